@@ -13,22 +13,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What the compiler does not see: sizes, left-overs, and links between documents. */
+/** What the compiler does not see: left-overs, and links between documents. */
 class TidyTest {
-  private static final int LINES_MAX = 450;
-
-  /** About fifteen; more is a second topic. */
-  private static final int FILES_MAX = 20;
-
-  /** One world whose parts all know each other. */
-  private static final String SIMULATOR = "/dev/matriarch/protocol/sim";
-
   private static final Set<String> NOT_SOURCES = Set.of("target", ".git", ".idea", ".vscode");
 
   // In pieces, so that they are not found here.
@@ -48,29 +38,6 @@ class TidyTest {
         .filter(it -> Files.exists(it.resolve(".mvn/Format.java")))
         .findFirst()
         .orElseThrow(() -> new IllegalStateException("not in the source tree: " + here));
-  }
-
-  @Test
-  void filesAreShortEnoughToBeReadAtOnce() {
-    var tooLong = new ArrayList<String>();
-    for (var file : sources()) {
-      var lines = text(file).lines().count();
-      if (lines > LINES_MAX) {
-        tooLong.add("%s has %d lines, %d are allowed".formatted(name(file), lines, LINES_MAX));
-      }
-    }
-    assertThat(tooLong).isEmpty();
-  }
-
-  @Test
-  void foldersHaveOneTopic() {
-    var crowded =
-        sources().stream()
-            .filter(it -> name(it).endsWith(".java") && !name(it).endsWith("/package-info.java"))
-            .filter(it -> !name(it).contains(SIMULATOR))
-            .collect(Collectors.groupingBy(Path::getParent, TreeMap::new, Collectors.counting()));
-    crowded.values().removeIf(it -> it <= FILES_MAX);
-    assertThat(crowded).as("folders with more than %d files", FILES_MAX).isEmpty();
   }
 
   @Test

@@ -1,5 +1,7 @@
 package dev.matriarch.config.dynamic;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -52,6 +54,20 @@ public record ServerTraits(int major) {
   /** Whether a standby can keep logical slots ready; it asks for them in a database. */
   public boolean copiesSlots() {
     return major >= 17;
+  }
+
+  /** The parameters that end a statement, a transaction or a session after some time. */
+  public List<String> sessionTimeouts() {
+    var names =
+        new ArrayList<>(
+            List.of("statement_timeout", "lock_timeout", "idle_in_transaction_session_timeout"));
+    if (major >= 14) {
+      names.add("idle_session_timeout");
+    }
+    if (major >= 17) {
+      names.add("transaction_timeout");
+    }
+    return List.copyOf(names);
   }
 
   /** PostgreSQL's own {@code max_locks_per_transaction}; 19 has twice as many in the same room. */

@@ -27,7 +27,7 @@ import java.util.TreeMap;
  * @param pgHba lines of {@code pg_hba.conf}; empty: the file is left alone, or for a new cluster a
  *     safe default is written
  * @param useUnixSocket whether the superuser comes in by the socket, if the server lets it
- * @param useUnixSocketRepl the same of the role for replication, where the agent itself connects
+ * @param useUnixSocketRepl the same for the agent's replication connection to its own server
  * @param usePgRewind of this member; see {@link #rewinds}
  * @param basebackup further options of pg_basebackup, without the leading dashes; an empty value is
  *     a flag

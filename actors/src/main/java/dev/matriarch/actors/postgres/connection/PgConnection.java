@@ -1,5 +1,7 @@
 package dev.matriarch.actors.postgres.connection;
 
+import dev.matriarch.actors.postgres.process.PgVersion;
+import dev.matriarch.config.dynamic.ServerTraits;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.protocol.model.Endpoint;
@@ -15,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.postgresql.Driver;
@@ -28,14 +31,16 @@ import org.postgresql.jdbc.SslMode;
  * @param otherwise where the same server is to be had if its {@code pg_hba.conf} refuses this role
  *     at {@code server}
  * @param socketOf the data directory of a local server whose Unix socket is tried first
- * @param database not used by replication connections
+ * @param database not used by physical replication connections
+ * @param own the data directory, if this is the agent's own server and the role its superuser
  */
 public record PgConnection(
     Endpoint server,
     Optional<Endpoint> otherwise,
     Optional<Path> socketOf,
     String database,
-    Credentials credentials) {
+    Credentials credentials,
+    Optional<Path> own) {
   /** The names by which monitoring tells the agent's own connections from others (Patroni's). */
   public static final String HEARTBEAT = "Patroni heartbeat";
 
@@ -63,6 +68,9 @@ public record PgConnection(
   /** Which way was the last that worked: each refusal is a line in the server's log. */
   private static final Map<PgConnection, Way> WAYS = new ConcurrentHashMap<>();
 
+  /** Those that were last refused over TCP and admitted by the socket. */
+  private static final Set<PgConnection> BY_SOCKET = ConcurrentHashMap.newKeySet();
+
   private record Way(Endpoint server, SslMode encryption) {}
 
   static {
@@ -70,10 +78,21 @@ public record PgConnection(
     ServerTimeZone.install();
   }
 
+  /** Any server, as any role. */
+  public PgConnection(
+      Endpoint server,
+      Optional<Endpoint> otherwise,
+      Optional<Path> socketOf,
+      String database,
+      Credentials credentials) {
+    this(server, otherwise, socketOf, database, credentials, Optional.empty());
+  }
+
   /**
    * The local PostgreSQL as superuser: at a loopback address if it listens on one, where {@code
    * pg_hba.conf} lets the host's own programs in; else, or if it does not, at the first on which it
-   * listens. With {@code use_unix_socket} or without a password its socket comes before all.
+   * listens. With {@code use_unix_socket} or without a password its socket comes before all, and
+   * otherwise last.
    */
   public static PgConnection local(PostgresSettings settings) {
     var addresses =
@@ -89,7 +108,8 @@ public record PgConnection(
         Optional.of(first).filter(it -> !it.equals(server)),
         Optional.of(settings.dataDir()).filter(_ -> bySocket),
         MAINTENANCE_DATABASE,
-        settings.superuser());
+        settings.superuser(),
+        Optional.of(settings.dataDir()));
   }
 
   public static PgConnection to(Endpoint server, Credentials credentials) {
@@ -103,9 +123,10 @@ public record PgConnection(
     return new PgConnection(
         local.server,
         local.otherwise,
-        Optional.of(settings.dataDir()).filter(_ -> settings.useUnixSocketRepl()),
+        settings.useUnixSocketRepl() ? local.own : local.socketOf,
         local.database,
-        settings.replication());
+        local.credentials,
+        local.own);
   }
 
   /**
@@ -118,26 +139,62 @@ public record PgConnection(
    */
   public Connection open(String applicationName, Duration statementTimeout) throws SQLException {
     var properties = properties(applicationName, statementTimeout.plus(NETWORK_GRACE));
-    PGProperty.ASSUME_MIN_SERVER_VERSION.set(properties, "12");
-    var options =
-        "-c statement_timeout=%d -c search_path=pg_catalog".formatted(statementTimeout.toMillis());
+    var major = own.flatMap(PgVersion::majorOf);
+    var settings = sessionSettings(major);
+    settings.put("statement_timeout", Long.toString(statementTimeout.toMillis()));
     // Only the superuser may set it, as which the heartbeat connects.
-    var untracked = applicationName.equals(HEARTBEAT) ? " -c pg_stat_statements.track=none" : "";
-    PGProperty.OPTIONS.set(properties, options + untracked);
+    if (applicationName.equals(HEARTBEAT)) {
+      settings.put("pg_stat_statements.track", "none");
+    }
+    PGProperty.OPTIONS.set(properties, SessionSettings.options(settings));
     // What is asked twice is asked a hundred times: the server plans it once.
     PGProperty.PREPARE_THRESHOLD.set(properties, 1);
-    return connect(properties);
+    var connection = connect(properties);
+    if (major.isEmpty()) {
+      disableNewerTimeouts(connection, settings.keySet());
+    }
+    return connection;
+  }
+
+  /** A server refuses a login that sets a parameter of a later version. */
+  private SortedMap<String, String> sessionSettings(Optional<Integer> major) {
+    var settings = SessionSettings.forQueries(new ServerTraits(major.orElse(ServerTraits.OLDEST)));
+    own.ifPresent(_ -> settings.putAll(SessionSettings.FOR_SUPERUSER));
+    return settings;
+  }
+
+  /**
+   * For a server whose version was not known before the login. Closes the connection on failure.
+   */
+  private static void disableNewerTimeouts(Connection connection, Set<String> sent)
+      throws SQLException {
+    try (var statement = connection.createStatement()) {
+      var server = new ServerTraits(connection.getMetaData().getDatabaseMajorVersion());
+      for (var name : server.sessionTimeouts()) {
+        if (!sent.contains(name)) {
+          statement.execute("SET %s = 0".formatted(name));
+        }
+      }
+    } catch (SQLException e) {
+      connection.close();
+      throw e;
+    }
   }
 
   /**
    * Opens a connection that speaks the replication protocol (PostgreSQL documentation, "Streaming
    * Replication Protocol"); it takes one of the server's {@code max_wal_senders}.
+   *
+   * <p>To the agent's own server it is a connection to a database. That answers {@code
+   * IDENTIFY_SYSTEM} as a physical one does, but {@code pg_hba.conf} treats it as an ordinary
+   * login: an agent that can monitor its server can also fence it.
    */
   public Connection openReplication(String applicationName, Duration answerTimeout)
       throws SQLException {
     var properties = properties(applicationName, answerTimeout);
-    PGProperty.ASSUME_MIN_SERVER_VERSION.set(properties, "12");
-    PGProperty.REPLICATION.set(properties, "true");
+    PGProperty.REPLICATION.set(properties, own.isPresent() ? "database" : "true");
+    PGProperty.OPTIONS.set(
+        properties, SessionSettings.options(sessionSettings(own.flatMap(PgVersion::majorOf))));
     PGProperty.PREFER_QUERY_MODE.set(properties, "simple");
     return connect(properties);
   }
@@ -165,6 +222,7 @@ public record PgConnection(
     PGProperty.USER.set(properties, credentials.username());
     credentials.password().ifPresent(password -> PGProperty.PASSWORD.set(properties, password));
     PGProperty.APPLICATION_NAME.set(properties, applicationName);
+    PGProperty.ASSUME_MIN_SERVER_VERSION.set(properties, "12");
     PGProperty.CONNECT_TIMEOUT.set(properties, seconds(CONNECT_TIMEOUT));
     PGProperty.SOCKET_TIMEOUT.set(properties, seconds(answerTimeout));
     PGProperty.TCP_KEEP_ALIVE.set(properties, true);
@@ -178,12 +236,14 @@ public record PgConnection(
   }
 
   private Connection connect(Properties properties) throws SQLException {
-    if (socketOf.isPresent()) {
-      var connection = LocalSocket.open(socketOf.get(), database, properties);
+    var socket = BY_SOCKET.contains(this) ? own : socketOf;
+    if (socket.isPresent()) {
+      var connection = LocalSocket.open(socket.get(), database, properties);
       if (connection.isPresent()) {
         return connection.get();
       }
     }
+    BY_SOCKET.remove(this);
     var refusals = new ArrayList<SQLException>();
     for (var way : ways()) {
       try {
@@ -196,6 +256,13 @@ public record PgConnection(
           throw e;
         }
         refusals.add(e);
+      }
+    }
+    if (socket.isEmpty() && own.isPresent()) {
+      var connection = LocalSocket.open(own.get(), database, properties);
+      if (connection.isPresent()) {
+        BY_SOCKET.add(this);
+        return connection.get();
       }
     }
     throw refusals.getFirst();

@@ -73,6 +73,27 @@ class StandbyFenceTest {
   }
 
   @Test
+  void aFenceNeedsNoReplicationLineAndIgnoresTheSessionDefaults() throws Exception {
+    b.node.stop();
+    Files.writeString(
+        b.node.dataDir().resolve("pg_hba.conf"),
+        """
+        host replication all all reject
+        host all all 127.0.0.1/32 scram-sha-256
+        """);
+    b.node.configure("default_transaction_isolation = serializable");
+    b.node.start();
+    try (var writer = new SyncWriter(a, "b")) {
+      writer.awaitMore(20);
+
+      var fenced = b.fenced();
+
+      assertThat(fenced.how()).isEqualTo(How.IN_PLACE);
+      writer.assertNothingLost(fenced.position(), b.node);
+    }
+  }
+
+  @Test
   void aFenceInPlaceIsFast() throws Exception {
     try (var writer = new SyncWriter(a, "b")) {
       measure("connections kept", writer, true, 9);

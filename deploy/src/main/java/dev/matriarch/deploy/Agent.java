@@ -6,6 +6,8 @@ import dev.matriarch.actors.Node;
 import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.actors.postgres.os.Latest;
+import dev.matriarch.actors.postgres.os.Priority;
+import dev.matriarch.actors.postgres.process.RunningPostmaster;
 import dev.matriarch.actors.postgres.sql.ProgressQuery;
 import dev.matriarch.actors.store.StoreDesk;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
@@ -111,6 +113,10 @@ final class Agent {
       }
       case AgentFile.Usable(var settings, var tls, var rest, var warnings) -> {
         Logging.apply(settings.log());
+        // A lease may be running out. Otherwise the start is not urgent, and gets no priority.
+        if (settings.postgresql().flatMap(it -> RunningPostmaster.find(it.dataDir())).isPresent()) {
+          Priority.raise();
+        }
         warnings.forEach(it -> LOG.warn("{}: {}", source, it));
         settings.postgresql().ifPresent(it -> it.withoutPassword().forEach(LOG::warn));
         var exit = LeftStore.of(settings);
@@ -213,6 +219,7 @@ final class Agent {
   /** The agent works once it has looked at its PostgreSQL, in whatever state it found that. */
   private void tellReady() {
     awaitFirstLook();
+    Priority.raise();
     tell(ServiceNotice.READY);
   }
 

@@ -13,6 +13,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
@@ -83,13 +84,18 @@ final class LauncherTest {
 
   private Started launchWith(String ownOptions, String... arguments)
       throws IOException, InterruptedException {
+    return launchWith(Map.of("MATRIARCH_JAVA_OPTIONS", ownOptions), arguments);
+  }
+
+  private Started launchWith(Map<String, String> variables, String... arguments)
+      throws IOException, InterruptedException {
     var command = new ArrayList<>(List.of(folder.resolve("home/bin/matriarch").toString()));
     command.addAll(List.of(arguments));
     var err = folder.resolve("err");
     var builder = new ProcessBuilder(command).redirectError(err.toFile());
     builder.environment().put("MATRIARCH_JAVA_HOME", folder.resolve("jdk").toString());
     builder.environment().put("MATRIARCH_CACHE_DIR", folder.resolve("cache").toString());
-    builder.environment().put("MATRIARCH_JAVA_OPTIONS", ownOptions);
+    builder.environment().putAll(variables);
     builder.environment().put("NOTIFY_SOCKET", "@systemd");
     var process = builder.start();
     var out = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
@@ -184,6 +190,22 @@ final class LauncherTest {
             .findFirst()
             .orElseThrow();
     return Long.parseUnsignedLong(mask, 16) % 2 == 1;
+  }
+
+  @Test
+  void onlyTheAgentIsGivenANiceValue() throws Exception {
+    assertThat(launch("run", "a.yml").out()).contains("-Dmatriarch.nice=-20");
+    assertThat(launchWith(Map.of("MATRIARCH_NICE", "0"), "run").out())
+        .contains("-Dmatriarch.nice=0");
+    assertThat(launch("list").out()).noneMatch(it -> it.contains("matriarch.nice"));
+  }
+
+  @Test
+  void aNiceValueOutOfRangeIsRefused() throws Exception {
+    var started = launchWith(Map.of("MATRIARCH_NICE", "-21"), "run", "a.yml");
+
+    assertThat(started.status()).isEqualTo(1);
+    assertThat(started.err()).contains("MATRIARCH_NICE must be a number from -20 to 0, not '-21'");
   }
 
   @Test

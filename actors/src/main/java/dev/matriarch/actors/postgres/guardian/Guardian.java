@@ -4,6 +4,7 @@ import dev.matriarch.actors.postgres.file.LogPlace;
 import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.actors.postgres.os.PgCommand;
 import dev.matriarch.actors.postgres.os.PosixCalls;
+import dev.matriarch.actors.postgres.os.Priority;
 import dev.matriarch.actors.postgres.os.ProcessExit;
 import dev.matriarch.actors.postgres.os.ProcessId;
 import java.io.File;
@@ -343,7 +344,7 @@ public final class Guardian implements AutoCloseable {
       for (var old : List.of(PID_FILE, PIPE)) {
         Files.deleteIfExists(home.controlDir().resolve(old));
       }
-      return awaitStart(home.controlDir(), beginning, builder.start());
+      return awaitStart(home.controlDir(), beginning, Priority.startWithout(builder));
     } catch (IOException e) {
       return new Start.NotStarted("cannot start the guardian: " + e.getMessage());
     }

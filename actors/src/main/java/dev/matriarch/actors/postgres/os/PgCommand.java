@@ -78,9 +78,12 @@ public record PgCommand(
     return new PgCommand(osUser, argv, Map.of());
   }
 
-  /** The argument list that runs a program as {@code osUser}; the pid stays that of the program. */
+  /**
+   * The argument list that runs a program as {@code osUser} and without the agent's capabilities;
+   * the pid stays that of the program.
+   */
   public static List<String> asUser(Optional<String> osUser, List<String> argv) {
-    var full = new ArrayList<String>();
+    var full = new ArrayList<>(Priority.droppingCapabilities());
     osUser.ifPresent(user ->
         full.addAll(
             List.of(
@@ -99,13 +102,15 @@ public record PgCommand(
 
   /** As {@link #run(Duration)}, with somebody who listens. */
   public Result run(Duration timeout, Listener listener) {
-    var builder = new ProcessBuilder(asUser(osUser, argv)).directory(Path.of("/").toFile());
+    var command = new ArrayList<>(Priority.leavingAutogroup());
+    command.addAll(asUser(osUser, argv));
+    var builder = new ProcessBuilder(command).directory(Path.of("/").toFile());
     builder.environment().keySet().removeIf(AgentVariables::contains);
     builder.environment().put("LC_ALL", "C");
     builder.environment().putAll(environment);
     Process process;
     try {
-      process = builder.start();
+      process = Priority.startWithout(builder);
       process.getOutputStream().close();
     } catch (IOException e) {
       return new Result.NotRun("cannot run %s: %s".formatted(argv.getFirst(), e.getMessage()));

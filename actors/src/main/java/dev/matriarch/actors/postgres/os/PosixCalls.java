@@ -55,6 +55,10 @@ public final class PosixCalls {
   private static final int SO_KEEPALIVE = 9;
   private static final long FIONREAD = 0x541B;
   private static final short POLLIN = 1;
+  private static final int PRIO_PROCESS = 0;
+  private static final int SCHED_RESET_ON_FORK = 0x40000000;
+  private static final int MCL_CURRENT = 1;
+  private static final int MCL_ONFAULT = 4;
   // The numbers of new system calls are the same on every architecture.
   private static final long SYS_PIDFD_OPEN = 434;
 
@@ -93,6 +97,12 @@ public final class PosixCalls {
           "setsockopt",
           FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT));
   private static final MethodHandle GETEUID = function("geteuid", FunctionDescriptor.of(JAVA_INT));
+  private static final MethodHandle SETPRIORITY =
+      function("setpriority", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT));
+  private static final MethodHandle SCHED_SETSCHEDULER =
+      function("sched_setscheduler", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS));
+  private static final MethodHandle MLOCKALL =
+      function("mlockall", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
   private static final MethodHandle SYSCALL =
       function(
           "syscall",
@@ -240,6 +250,26 @@ public final class PosixCalls {
 
   public static int effectiveUser() {
     return (int) call(state -> (int) GETEUID.invokeExact(state));
+  }
+
+  /** Sets the nice value of one thread; 0 is the calling one. */
+  static int setNice(int thread, int nice) {
+    return (int) call(state -> (int) SETPRIORITY.invokeExact(state, PRIO_PROCESS, thread, nice));
+  }
+
+  /** Children of the calling thread get the normal policy and no negative nice value. */
+  static int resetPriorityOnFork() {
+    try (var arena = Arena.ofConfined()) {
+      var parameter = arena.allocateFrom(JAVA_INT, 0);
+      return (int)
+          call(state ->
+              (int) SCHED_SETSCHEDULER.invokeExact(state, 0, SCHED_RESET_ON_FORK, parameter));
+    }
+  }
+
+  /** Keeps the pages of all current mappings in memory once they have been used. */
+  static int lockMemory() {
+    return (int) call(state -> (int) MLOCKALL.invokeExact(state, MCL_CURRENT | MCL_ONFAULT));
   }
 
   private interface SocketName {

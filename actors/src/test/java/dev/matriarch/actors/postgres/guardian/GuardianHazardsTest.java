@@ -321,6 +321,20 @@ class GuardianHazardsTest {
     }
   }
 
+  @Test
+  void theGuardianLogsItsPriority() throws Exception {
+    try (var instance = TestInstance.create()) {
+      var guardian = instance.primary();
+      var log = Path.of("/proc", Integer.toString(guardian.process().pid()), "fd/1");
+
+      var said = Files.readString(log);
+
+      var isRealTime = niceAndPolicy(guardian.process()).getLast().equals("2");
+      assertThat(said).containsOnlyOnce("CPU priority: ");
+      assertThat(said.contains("CPU priority: real-time")).isEqualTo(isRealTime);
+    }
+  }
+
   /** Fields 19 and 41 of /proc/PID/stat (proc(5)). */
   private static List<String> niceAndPolicy(ProcessId process) throws IOException {
     var stat = Files.readString(Path.of("/proc", Integer.toString(process.pid()), "stat"));

@@ -18,8 +18,6 @@ cluster:
 # Used once, by the node that makes the cluster.
 bootstrap:
   dcs:
-    ttl: 5
-    loop_wait: 1
     synchronous_mode: quorum    # an acknowledged commit is on two members
     maximum_lag_on_failover: 1048576
     postgresql:
@@ -39,5 +37,6 @@ postgresql:
   pg_hba:
     - local all all peer
     - host all all 127.0.0.1/32 scram-sha-256
+    - host replication replicator 127.0.0.1/32 scram-sha-256
     - host all all 10.0.0.0/24 scram-sha-256
     - host replication replicator 10.0.0.0/24 scram-sha-256

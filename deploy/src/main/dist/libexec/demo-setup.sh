@@ -3,6 +3,8 @@
 # shellcheck disable=SC2154
 # shellcheck source=deploy/src/main/dist/libexec/server-programs.sh
 source "$home/libexec/server-programs.sh"
+# shellcheck source=deploy/src/main/dist/libexec/example.sh
+source "$home/libexec/example.sh"
 
 # Sets folder and made_folder. A folder of an earlier demo keeps its ports, passwords and version of PostgreSQL.
 make_folder() {
@@ -50,15 +52,15 @@ check_version() {
 
 choose_ports() {
   local node next
-  declare -gA postgres_port=() rest_port=() cluster_port=()
+  declare -gA postgres_port_of=() rest_port_of=() cluster_port_of=()
   taken=" $(ss -Hltn | awk '{sub(/.*:/, "", $4); print $4}' | sort -u | tr '\n' ' ') "
   take_port 54320 && primary_port=$next
   take_port 54321 && replica_port=$next
   take_port 54322 && stats_port=$next
   for node in "${nodes[@]}"; do
-    take_port 5433 && postgres_port[$node]=$next
-    take_port 8008 && rest_port[$node]=$next
-    take_port 7400 && cluster_port[$node]=$next
+    take_port 5433 && postgres_port_of[$node]=$next
+    take_port 8008 && rest_port_of[$node]=$next
+    take_port 7400 && cluster_port_of[$node]=$next
   done
   ((primary_port == 54320)) || say "port 54320 is in use; the primary is reached by port $primary_port"
 }
@@ -80,7 +82,7 @@ write_files() {
   replication_password=$(random_password)
   for node in "${nodes[@]}"; do
     install -d -o postgres -g postgres -m 755 "$folder/$node"
-    write_node "$node"
+    (umask 077 && example_member demo "$node" "${nodes[@]}" >"$folder/$node.yml")
   done
   write_haproxy
   write_tools
@@ -91,98 +93,22 @@ write_files() {
       "haproxy.primary=$primary_port" "haproxy.replicas=$replica_port" >"$folder/demo.properties.new"
   )
   for node in "${nodes[@]}"; do
-    printf '%s\n' "$node.postgres=${postgres_port[$node]}" "$node.rest=${rest_port[$node]}"
+    printf '%s\n' "$node.postgres=${postgres_port_of[$node]}" "$node.rest=${rest_port_of[$node]}"
   done >>"$folder/demo.properties.new"
   mv "$folder/demo.properties.new" "$folder/demo.properties"
 }
 
-write_node() {
-  local node=$1 member
-  (
-    umask 077
-    cat >"$folder/$node.yml" <<YAML
-scope: demo
-name: $node
-restapi:
-  listen: 127.0.0.1:${rest_port[$node]}
-  connect_address: 127.0.0.1:${rest_port[$node]}
-cluster:
-  listen: 127.0.0.1:${cluster_port[$node]}
-  connect_address: 127.0.0.1:${cluster_port[$node]}
-  data_dir: $folder/$node/state
-  members:
-$(for member in "${nodes[@]}"; do printf '    %s: 127.0.0.1:%s\n' "$member" "${cluster_port[$member]}"; done)
-bootstrap:
-  dcs:
-    ttl: 5
-    loop_wait: 1
-    synchronous_mode: quorum
-    maximum_lag_on_failover: 1048576
-    postgresql:
-      use_pg_rewind: true
-      parameters:
-        max_connections: 50
-        shared_buffers: 32MB
-        wal_keep_size: 64MB
-postgresql:
-  listen: 127.0.0.1:${postgres_port[$node]}
-  connect_address: 127.0.0.1:${postgres_port[$node]}
-  data_dir: $folder/$node/data
-  bin_dir: $pg_bin
-  pgpass: $folder/$node/pgpass
-  parameters:
-    unix_socket_directories: $folder/$node
-  authentication:
-    superuser:
-      username: postgres
-      password: $superuser_password
-    replication:
-      username: replicator
-      password: $replication_password
-  pg_hba:
-    - local all all peer
-    - host all all 127.0.0.1/32 scram-sha-256
-    - host replication replicator 127.0.0.1/32 scram-sha-256
-YAML
-  )
-}
-
+# The shipped haproxy.cfg with the addresses of the demo.
 write_haproxy() {
-  {
-    cat <<CFG
-global
-    maxconn 200
-defaults
-    mode tcp
-    retries 5
-    option redispatch 1
-    timeout client 30m
-    timeout connect 500ms
-    timeout server 30m
-    timeout check 5s
-listen stats
-    mode http
-    bind 127.0.0.1:$stats_port
-    stats enable
-    stats uri /
-CFG
-    haproxy_listener primary "$primary_port" /primary
-    haproxy_listener replicas "$replica_port" /replica
-  } >"$folder/haproxy.cfg"
-}
-
-haproxy_listener() {
-  local name=$1 port=$2 path=$3 node
-  cat <<CFG
-listen $name
-    bind 127.0.0.1:$port
-    option httpchk OPTIONS $path
-    http-check expect status 200
-    default-server inter 1s fastinter 200ms downinter 200ms fall 2 rise 1 on-marked-down shutdown-sessions observe layer4 error-limit 1 on-error fastinter
-CFG
+  local node edits=(
+    -e "s/bind .*:5000/bind 127.0.0.1:$primary_port/"
+    -e "s/bind .*:5001/bind 127.0.0.1:$replica_port/"
+    -e "s/bind .*:7000/bind 127.0.0.1:$stats_port/"
+  )
   for node in "${nodes[@]}"; do
-    printf '    server %s 127.0.0.1:%s check port %s\n' "$node" "${postgres_port[$node]}" "${rest_port[$node]}"
+    edits+=(-e "/server $node /{s/[0-9.]*:5432/127.0.0.1:${postgres_port_of[$node]}/; s/port 8008/port ${rest_port_of[$node]}/}")
   done
+  sed "${edits[@]}" "$home/haproxy/haproxy.cfg" >"$folder/haproxy.cfg"
 }
 
 # The commands that the demo's screen names; start is also how the demo itself starts an agent.
@@ -213,7 +139,7 @@ PGPASSFILE=$folder/pgpass exec psql -h 127.0.0.1 -p $primary_port -U postgres "\
 TOOL
   write_tool matriarch <<TOOL
 export MATRIARCH_JAVA_HOME='${MATRIARCH_JAVA_HOME:-}'
-exec $home/bin/matriarch "\$@"$(for node in "${nodes[@]}"; do printf ' --url http://127.0.0.1:%s' "${rest_port[$node]}"; done)
+exec $home/bin/matriarch "\$@"$(for node in "${nodes[@]}"; do printf ' --url http://127.0.0.1:%s' "${rest_port_of[$node]}"; done)
 TOOL
 }
 

@@ -64,7 +64,7 @@ train() {
   source "$home/libexec/rehearsal.sh"
   if [[ $1 == yes ]] && can_rehearse; then
     make_rehearsal
-    config=$folder/first.yml rest_port=${rest[first]}
+    config=$folder/first.yml rest_port=${rest_port_of[first]}
     say "making the AOT cache with a small cluster on loopback, in $folder: a minute, or several on a busy host"
   else
     write_witness

@@ -7,6 +7,8 @@
 source "$home/libexec/node-processes.sh"
 # shellcheck source=deploy/src/main/dist/libexec/server-programs.sh
 source "$home/libexec/server-programs.sh"
+# shellcheck source=deploy/src/main/dist/libexec/example.sh
+source "$home/libexec/example.sh"
 
 readonly rehearsal_patience_seconds=30
 # The JVM of the first is the one that is trained; the witness only votes.
@@ -26,13 +28,14 @@ make_rehearsal() {
   local node port=28010
   folder=$(mktemp -d "${TMPDIR:-/tmp}/matriarch-prepare.XXXXXX")
   chmod 755 "$folder"
-  declare -gA rest=() cluster=() postgres=()
+  declare -gA rest_port_of=() cluster_port_of=() postgres_port_of=()
   for node in "${rehearsal_nodes[@]}"; do
-    take_port && rest[$node]=$port
-    take_port && cluster[$node]=$port
-    take_port && postgres[$node]=$port
+    take_port && rest_port_of[$node]=$port
+    take_port && cluster_port_of[$node]=$port
+    take_port && postgres_port_of[$node]=$port
   done
-  secret=$(od -An -N12 -tx1 /dev/urandom | tr -d ' \n')
+  superuser_password=$(od -An -N12 -tx1 /dev/urandom | tr -d ' \n')
+  replication_password=$superuser_password
   for node in "${rehearsal_nodes[@]}"; do
     mkdir -m 755 "$folder/$node"
     [[ -z $pg_user ]] || chown "$pg_user:" "$folder/$node"
@@ -43,43 +46,11 @@ make_rehearsal() {
 # The next port after $port that is free.
 take_port() { port=$(free_port $((port + 1))); }
 
+# A short lease keeps the installation short. A witness has no postgresql section.
 write_node() {
-  local node=$1 member
-  (
-    umask 077
-    cat >"$folder/$node.yml" <<YAML
-scope: rehearsal
-name: $node
-restapi: {listen: '127.0.0.1:${rest[$node]}', connect_address: '127.0.0.1:${rest[$node]}'}
-cluster:
-  listen: 127.0.0.1:${cluster[$node]}
-  connect_address: 127.0.0.1:${cluster[$node]}
-  data_dir: $folder/$node/state
-  members:
-$(for member in "${rehearsal_nodes[@]}"; do printf '    %s: 127.0.0.1:%s\n' "$member" "${cluster[$member]}"; done)
-bootstrap:
-  dcs:
-    ttl: 5
-    loop_wait: 1
-    synchronous_mode: quorum
-    postgresql: {use_pg_rewind: true, parameters: {max_connections: 30, shared_buffers: 16MB}}
-YAML
-    [[ $node == witness ]] || cat >>"$folder/$node.yml" <<YAML
-postgresql:
-  listen: 127.0.0.1:${postgres[$node]}
-  connect_address: 127.0.0.1:${postgres[$node]}
-  data_dir: $folder/$node/data
-  bin_dir: $pg_bin
-  pgpass: $folder/$node/pgpass
-  parameters: {unix_socket_directories: $folder/$node}
-  authentication:
-    superuser: {username: postgres, password: $secret}
-    replication: {username: replicator, password: $secret}
-  pg_hba:
-    - host all all 127.0.0.1/32 scram-sha-256
-    - host replication replicator 127.0.0.1/32 scram-sha-256
-YAML
-  )
+  local edits=(-e '/^  dcs:/a\    ttl: 5')
+  [[ $1 != witness ]] || edits+=(-e "/^postgresql:/,\$d")
+  (umask 077 && example_member rehearsal "$1" "${rehearsal_nodes[@]}" | sed "${edits[@]}" >"$folder/$1.yml")
 }
 
 start_node() {
@@ -119,7 +90,7 @@ crash() {
 # hand_over FROM TO
 hand_over() {
   local deadline=$((SECONDS + rehearsal_patience_seconds))
-  until [[ $(rest_port=${rest[$1]} ask POST /switchover "{\"leader\":\"$1\",\"candidate\":\"$2\"}") == 'HTTP/1.'?' 200'* ]]; do
+  until [[ $(rest_port=${rest_port_of[$1]} ask POST /switchover "{\"leader\":\"$1\",\"candidate\":\"$2\"}") == 'HTTP/1.'?' 200'* ]]; do
     ((SECONDS < deadline)) || return 1
     sleep 0.2
   done
@@ -154,7 +125,7 @@ await() {
   done
 }
 
-is_ok() { [[ $(rest_port=${rest[$1]} ask GET "$2") == 'HTTP/1.'?' 200'* ]]; }
+is_ok() { [[ $(rest_port=${rest_port_of[$1]} ask GET "$2") == 'HTTP/1.'?' 200'* ]]; }
 
 kill_node() {
   local pids

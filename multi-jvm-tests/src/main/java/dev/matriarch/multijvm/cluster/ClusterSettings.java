@@ -7,7 +7,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What a new cluster is told about itself, {@code bootstrap.dcs}. Values are YAML.
+ * What a test overrides in {@code bootstrap.dcs} of the shipped example. Values are YAML.
  *
  * @param dynamic without {@code postgresql}
  * @param parameters of PostgreSQL
@@ -21,13 +21,13 @@ public record ClusterSettings(
     parameters = Collections.unmodifiableSortedMap(new TreeMap<>(parameters));
   }
 
-  /** Nothing: the defaults of agent and PostgreSQL. */
+  /** No override: the example, with the default timing of the agent. */
   public static ClusterSettings defaults() {
     return new ClusterSettings(new TreeMap<>(), new TreeMap<>());
   }
 
   /**
-   * Servers that need little memory and disk.
+   * Asynchronous replication, and servers that need little memory and disk.
    *
    * @param lease the {@code ttl}, in whole seconds
    */
@@ -37,7 +37,7 @@ public record ClusterSettings(
             Map.of(
                 "ttl", Long.toString(lease.toSeconds()),
                 "loop_wait", "1",
-                "maximum_lag_on_failover", Long.toString(NodeFile.LAG_MAX))),
+                "synchronous_mode", "false")),
         new TreeMap<>(
             Map.of(
                 "max_connections", "30",
@@ -59,14 +59,18 @@ public record ClusterSettings(
         : new ClusterSettings(changed, parameters);
   }
 
-  /** YAML, not indented. */
+  /** The example's {@code bootstrap.dcs} with these overrides; YAML, not indented. */
   public String text() {
     var text = new StringBuilder();
     dynamic.forEach((key, value) -> text.append("%s: %s%n".formatted(key, value)));
-    text.append("postgresql:\n  use_pg_rewind: true\n");
-    if (!parameters.isEmpty()) {
-      text.append("  parameters:\n");
-      parameters.forEach((name, value) -> text.append("    %s: %s%n".formatted(name, value)));
+    for (var line : Example.dcs().lines().toList()) {
+      if (!dynamic.containsKey(line.replaceFirst(":.*", ""))) {
+        text.append(line).append('\n');
+      }
+      if (line.equals("postgresql:") && !parameters.isEmpty()) {
+        text.append("  parameters:\n");
+        parameters.forEach((name, value) -> text.append("    %s: %s%n".formatted(name, value)));
+      }
     }
     return text.toString();
   }

@@ -13,7 +13,8 @@ public final class Distribution {
           .toAbsolutePath()
           .resolve("../deploy/target")
           .normalize();
-  private static final Path PROGRAM = DEPLOY.resolve("matriarch/bin/matriarch");
+  static final Path HOME = DEPLOY.resolve("matriarch");
+  private static final Path PROGRAM = HOME.resolve("bin/matriarch");
 
   /** Where the AOT cache lies; the demo uses the same one. */
   static final Path CACHE = DEPLOY.resolve("cache");
@@ -33,11 +34,6 @@ public final class Distribution {
       prepare();
     }
     return PROGRAM;
-  }
-
-  /** The configuration of HAProxy that comes with it, for nodes that nobody has. */
-  static Path haproxyExample() {
-    return DEPLOY.resolve("matriarch/haproxy/haproxy.cfg");
   }
 
   /** Without a cache the agents only start slower. */

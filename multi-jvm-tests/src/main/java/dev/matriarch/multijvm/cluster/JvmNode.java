@@ -1,5 +1,6 @@
 package dev.matriarch.multijvm.cluster;
 
+import java.util.function.UnaryOperator;
 import dev.matriarch.multijvm.os.OsProcess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -144,12 +145,17 @@ public final class JvmNode {
 
   /** Writes {@code after} into its file in place of {@code before}, which is there. */
   public void edit(String before, String after) {
-    try {
-      var text = Files.readString(file);
+    edit(text -> {
       if (!text.contains(before)) {
         throw new IllegalStateException("%s has no \"%s\"".formatted(file, before));
       }
-      Files.writeString(file, text.replace(before, after));
+      return text.replace(before, after);
+    });
+  }
+
+  void edit(UnaryOperator<String> change) {
+    try {
+      Files.writeString(file, change.apply(Files.readString(file)));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -16,11 +16,22 @@ import java.util.stream.Stream;
  * switch. Nothing of it is in the host's own network. Needs root.
  */
 public final class Network implements AutoCloseable {
-  private static final String SUBNET = "10.77.0.";
+  /** The only kind of address that the nodes have. Packet filters work with IPv4 only. */
+  public enum Family {
+    IPV4("10.77.0."),
+    IPV6("fd77::");
+
+    private final String prefix;
+
+    Family(String prefix) {
+      this.prefix = prefix;
+    }
+  }
+
   private static final int CLIENTS = 200;
 
-  /** The address of the clients. */
-  static final String CLIENTS_HOST = SUBNET + CLIENTS;
+  /** The IPv4 address of the clients. */
+  static final String CLIENTS_HOST = Family.IPV4.prefix + CLIENTS;
 
   /** A filter that loses what comes from the addresses in its set. */
   private static final String CUTS =
@@ -45,11 +56,13 @@ public final class Network implements AutoCloseable {
 
   private final String prefix;
   private final int size;
+  private final Family family;
   private final List<String> namespaces = new ArrayList<>();
   private final Set<String> filtered = new HashSet<>();
   private final Set<String> lossy = new HashSet<>();
 
-  private Network(String prefix, int size) {
+  private Network(String prefix, int size, Family family) {
+    this.family = family;
     this.prefix = prefix;
     this.size = size;
   }
@@ -66,8 +79,12 @@ public final class Network implements AutoCloseable {
    * @param size how many nodes it has
    */
   public static Network of(int size) {
+    return of(size, Family.IPV4);
+  }
+
+  static Network of(int size, Family family) {
     var number = HexFormat.of().toHexDigits((short) new Random().nextInt());
-    var network = new Network("mjt" + number, size);
+    var network = new Network("mjt" + number, size, family);
     try {
       network.build();
       return network;
@@ -87,13 +104,20 @@ public final class Network implements AutoCloseable {
     connect(hub, add("c"), CLIENTS);
   }
 
-  private static void connect(String hub, String own, int number) {
+  private void connect(String hub, String own, int number) {
     ip(
         List.of("-n", hub, "link", "add", port(number), "type", "veth"),
         List.of("peer", "name", "eth0", "netns", own));
     ip("-n", hub, "link", "set", port(number), "master", "br0", "up");
-    ip("-n", own, "addr", "add", host(number) + "/24", "dev", "eth0");
     ip("-n", own, "link", "set", "lo", "up");
+    if (family == Family.IPV4) {
+      ip("-n", own, "addr", "add", host(number) + "/24", "dev", "eth0");
+    } else {
+      ip("-n", own, "addr", "add", host(number) + "/64", "dev", "eth0", "nodad");
+      if (number != CLIENTS) {
+        ip("-n", own, "addr", "del", "127.0.0.1/8", "dev", "lo");
+      }
+    }
     ip("-n", own, "link", "set", "eth0", "up");
   }
 
@@ -122,6 +146,10 @@ public final class Network implements AutoCloseable {
   /** The network namespace of a host where no node lives. */
   public String clients() {
     return prefix + "c";
+  }
+
+  String clientsHost() {
+    return host(CLIENTS);
   }
 
   /** Pulls the cable of a node: the others and it hear nothing of each other. */
@@ -213,8 +241,8 @@ public final class Network implements AutoCloseable {
     OsProcess.require(List.of("ip", "netns", "exec", namespace(node), "nft", command));
   }
 
-  private static String host(int node) {
-    return SUBNET + node;
+  private String host(int node) {
+    return family.prefix + node;
   }
 
   private static String port(int node) {

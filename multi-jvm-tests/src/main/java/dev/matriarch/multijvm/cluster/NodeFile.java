@@ -1,16 +1,21 @@
 package dev.matriarch.multijvm.cluster;
 
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** The configuration file of one node. */
+/**
+ * The configuration file of one node: the shipped example with other names, addresses, paths and
+ * passwords, and with the overrides of {@link ClusterSettings}.
+ */
 public final class NodeFile {
   public static final String PASSWORD = "super";
   public static final String REPLICATION_PASSWORD = "stream";
   public static final long LAG_MAX = 1 << 20;
+
+  private static final String POSTGRESQL = "\npostgresql:\n";
+  private static final String HBA = "  pg_hba:\n";
 
   private NodeFile() {}
 
@@ -27,80 +32,65 @@ public final class NodeFile {
       Map<String, Place> all,
       ClusterSettings settings,
       boolean witness) {
-    var members =
-        all.entrySet().stream()
-            .map(it -> "    %s: %s".formatted(it.getKey(), it.getValue().agent()))
-            .collect(Collectors.joining("\n"));
-    return """
-    scope: trial
-    name: %s
-    restapi:
-      listen: %s
-      connect_address: %s
-    cluster:
-      listen: %s
-      connect_address: %s
-      data_dir: %s/state
-      members:
-    %s
-    bootstrap:
-      dcs:
-    %s
-    """
-            .formatted(
-                name,
-                own.rest(),
-                own.rest(),
-                own.agent(),
-                own.agent(),
-                folder,
-                members,
-                settings.text().indent(4).stripTrailing())
-        + (witness ? "" : postgresql(folder, own));
+    var example = Example.member();
+    var agent =
+        Example.before(example, POSTGRESQL)
+            .replace("scope: main", "scope: trial")
+            .replace("name: node1", "name: " + name)
+            .replace("0.0.0.0:8008", scalar(own.listening().rest()))
+            .replace("0.0.0.0:7400", scalar(own.listening().agent()))
+            .replace("10.0.0.1:8008", scalar(own.rest()))
+            .replace("connect_address: 10.0.0.1:7400", "connect_address: " + scalar(own.agent()))
+            .replaceFirst("  members:\n(    .*\n)+", members(all))
+            .replace("/var/lib/matriarch", folder + "/state")
+            .replace(Example.dcs().indent(4), settings.text().indent(4));
+    return agent + (witness ? "" : postgresql(folder, own));
+  }
+
+  /** The key {@code cluster.members}. */
+  static String members(Map<String, Place> all) {
+    return all.entrySet().stream()
+        .map(it -> "    %s: %s\n".formatted(it.getKey(), scalar(it.getValue().agent())))
+        .collect(Collectors.joining("", "  members:\n", ""));
   }
 
   /** The section of its PostgreSQL, which Patroni has as well. */
   public static String postgresql(Path folder, Place own) {
-    return """
-    postgresql:
-      listen: %s
-      connect_address: %s
-      data_dir: %s/data
-      bin_dir: %s
-      pgpass: %s/pgpass
-      parameters:
-        unix_socket_directories: %s
-      authentication:
-        superuser: {username: postgres, password: %s}
-        replication: {username: replicator, password: %s}
-      pg_hba:
-    %s
-    """
-        .formatted(
-            own.postgres(),
-            own.postgres(),
-            folder,
-            PostgresPrograms.usual().folder(),
-            folder,
-            folder,
-            PASSWORD,
-            REPLICATION_PASSWORD,
-            hba(own).stream().map("    - "::concat).collect(Collectors.joining("\n")));
+    var paths =
+        """
+        %1$s/data
+          bin_dir: %2$s
+          pgpass: %1$s/pgpass
+          parameters:
+            unix_socket_directories: %1$s\
+        """
+            .formatted(folder, PostgresPrograms.usual().folder());
+    return (POSTGRESQL.stripLeading() + Example.after(Example.member(), POSTGRESQL))
+        .replace("0.0.0.0:5432", scalar(own.listening().postgres()))
+        .replace("10.0.0.1:5432", scalar(own.postgres()))
+        .replace("/var/lib/postgresql/matriarch", paths)
+        .replaceFirst("change-me", PASSWORD)
+        .replaceFirst("change-me", REPLICATION_PASSWORD)
+        .replace("127.0.0.1/32", own.isIpv6() ? "::1/128" : "127.0.0.1/32")
+        .replace("10.0.0.0/24", own.subnet());
   }
 
-  /**
-   * The network of the nodes is let in. Clients with a host of their own need no password: the
-   * processor time of their logins would be that host's, and not the cluster's.
-   */
+  /** The lines of {@code pg_hba} in {@link #postgresql}. */
   public static List<String> hba(Place place) {
-    var network = place.host().replaceFirst("[.][0-9]+$", ".0/24");
-    var lines = new ArrayList<String>();
-    lines.add("local all all peer");
-    if (place.namespace().isPresent()) {
-      lines.add("host all all %s/32 trust".formatted(Network.CLIENTS_HOST));
-    }
-    lines.add("host all all %s scram-sha-256".formatted(network));
-    lines.add("host replication replicator %s scram-sha-256".formatted(network));
-    return List.copyOf(lines);
+    return Example.after(postgresql(Path.of(""), place), HBA)
+        .lines()
+        .filter(it -> it.startsWith("    - "))
+        .map(it -> it.substring("    - ".length()))
+        .toList();
+  }
+
+  /** Lets the clients' host of a {@link Network} log in without a password. */
+  public static String trustingClients(String text) {
+    return text.replace(HBA, HBA + "    - host all all %s/32 trust\n".formatted(Network.CLIENTS_HOST));
+  }
+
+  /** In YAML an unquoted {@code [} begins a list. */
+  private static String scalar(String address) {
+    return address.startsWith("[") ? "'" + address + "'" : address;
   }
 }

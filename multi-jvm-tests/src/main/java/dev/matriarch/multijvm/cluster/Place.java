@@ -14,15 +14,34 @@ import java.util.Optional;
 public record Place(
     String host, int agentPort, int restPort, int postgresPort, Optional<String> namespace) {
   public String agent() {
-    return host + ":" + agentPort;
+    return address(agentPort);
   }
 
   public String rest() {
-    return host + ":" + restPort;
+    return address(restPort);
   }
 
   public String postgres() {
-    return host + ":" + postgresPort;
+    return address(postgresPort);
+  }
+
+  private String address(int port) {
+    return (isIpv6() ? "[" + host + "]" : host) + ":" + port;
+  }
+
+  boolean isIpv6() {
+    return host.contains(":");
+  }
+
+  /** The network of its cluster, in CIDR notation. */
+  String subnet() {
+    return host.replaceFirst("[0-9]+$", isIpv6() ? "/64" : "0/24");
+  }
+
+  /** Where it listens: in a namespace of its own on all addresses, as in the example. */
+  Place listening() {
+    var all = isIpv6() ? "::" : "0.0.0.0";
+    return namespace.isEmpty() ? this : new Place(all, agentPort, restPort, postgresPort, namespace);
   }
 
   /** Sockets as a program on the node's host would open them: they work also when it is cut off. */

@@ -1,5 +1,6 @@
 package dev.matriarch.multijvm.cluster;
 
+import java.util.regex.Pattern;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.Sockets;
 import java.io.IOException;
@@ -29,12 +30,15 @@ public final class Router implements AutoCloseable {
   private static final int STATUS = 17;
   private static final int CHECK = 36;
 
-  private static final String EXAMPLE_SERVER = "^ +server node[0-9]+ .*\\R";
+  /** The servers of one section; the first one is the pattern for the nodes. */
+  private static final Pattern SERVERS = Pattern.compile("( +server node1 .*\n)( +server .*\n)*");
 
   private final Process process;
   private final String namespace;
+  private final String host;
 
-  private Router(Process process, String namespace) {
+  private Router(Process process, String namespace, String host) {
+    this.host = host;
     this.process = process;
     this.namespace = namespace;
   }
@@ -59,23 +63,26 @@ public final class Router implements AutoCloseable {
               .redirectOutput(
                   ProcessBuilder.Redirect.appendTo(cluster.logs().resolve("haproxy.log").toFile()))
               .start();
-      return new Router(process, namespace);
+      return new Router(process, namespace, cluster.network().clientsHost());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
   /** The example's, with these nodes instead of its own. */
-  private static String configuration(TestCluster cluster) throws IOException {
-    var servers =
-        cluster.dataNodes().stream()
-            .map(it ->
-                "    server %s %s check port %d%n"
-                    .formatted(it.name(), it.place().postgres(), it.place().restPort()))
-            .collect(Collectors.joining());
-    return Files.readString(Distribution.haproxyExample())
-        .replaceAll("(?m)" + EXAMPLE_SERVER, "")
-        .replaceAll("(?m)^ +default-server .*\\R", "$0" + servers);
+  private static String configuration(TestCluster cluster) {
+    var text =
+        SERVERS
+            .matcher(Example.haproxy())
+            .replaceAll(first ->
+                cluster.dataNodes().stream()
+                    .map(it ->
+                        first
+                            .group(1)
+                            .replace("node1", it.name())
+                            .replace("10.0.0.1:5432", it.place().postgres()))
+                    .collect(Collectors.joining()));
+    return cluster.node(1).place().isIpv6() ? text.replace("bind *:", "bind :::") : text;
   }
 
   /** One that has failed its first check is still up, and shown as {@code UP 1/2}. */
@@ -117,7 +124,7 @@ public final class Router implements AutoCloseable {
   }
 
   private Place door(int port) {
-    return new Place(Network.CLIENTS_HOST, 0, 0, port, Optional.of(namespace));
+    return new Place(host, 0, 0, port, Optional.of(namespace));
   }
 
   /**

@@ -108,12 +108,24 @@ public final class TestCluster implements AutoCloseable {
    */
   public static TestCluster atSwitch(
       String name, int size, ClusterSettings settings, int witnesses) {
-    var network = Network.of(size);
+    var cluster = atSwitch(name, Network.of(size), size, settings, witnesses);
+    // The CPU time of password logins belongs to the clients' host, which shares this machine.
+    cluster.nodes.forEach(it -> it.edit(NodeFile::trustingClients));
+    return cluster;
+  }
+
+  private static TestCluster atSwitch(
+      String name, Network network, int size, ClusterSettings settings, int witnesses) {
     var places = new TreeMap<String, Place>();
     for (var node = 1; node <= size; node++) {
       places.put("node" + node, network.place(node));
     }
     return make(name, places, Optional.of(network), settings, witnesses);
+  }
+
+  /** Not started; three nodes at a switch, with the shipped example and no override. */
+  public static TestCluster asShipped(String name, Network.Family family) {
+    return atSwitch(name, Network.of(3, family), 3, ClusterSettings.defaults(), 0);
   }
 
   private static TestCluster make(
@@ -173,9 +185,9 @@ public final class TestCluster implements AutoCloseable {
   }
 
   private String members() {
-    return nodes.stream()
-        .map(it -> "    %s: %s%n".formatted(it.name(), it.place().agent()))
-        .collect(Collectors.joining("", "  members:\n", ""));
+    var places = new TreeMap<String, Place>();
+    nodes.forEach(it -> places.put(it.name(), it.place()));
+    return NodeFile.members(places);
   }
 
   /** The agents elect by themselves, whatever their files say. */

@@ -90,7 +90,7 @@ public final class PatroniMember {
     """
             .formatted(
                 name, place.rest(), place.rest(), etcd, settings.text().indent(4).stripTrailing())
-        + NodeFile.postgresql(folder.resolve(name), place);
+        + NodeFile.trustingClients(NodeFile.postgresql(folder.resolve(name), place));
   }
 
   public String name() {

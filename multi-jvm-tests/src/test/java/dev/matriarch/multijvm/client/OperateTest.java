@@ -195,7 +195,7 @@ class OperateTest {
     leader.edit("scope: trial", "scope: another");
     var own = "    unix_socket_directories:";
     leader.edit(own, "    work_mem: 9MB\n    shared_buffers: 24MB\n" + own);
-    leader.edit("replicator, password: stream", "replicator, password: other");
+    leader.edit("password: stream", "password: other");
     leader.setTags(Map.of("rack", "r7"));
     leader.hangUp();
     cluster.await("the member's work_mem", PATIENCE, () -> shows(leader, "work_mem", "9MB"));
@@ -213,7 +213,7 @@ class OperateTest {
         .isEqualTo(new Rest.Answer(202, "reload scheduled"));
     cluster.await("what is wrong", PATIENCE, () -> says(leader, "postgresql.pg_ctl_timeout is"));
     leader.edit("  pg_ctl_timeout: soon\n", "");
-    leader.edit("replicator, password: other", "replicator, password: stream");
+    leader.edit("password: other", "password: stream");
     assertThat(shows(leader, "work_mem", "9MB")).as("nothing has changed").isTrue();
     leader.hangUp();
     cluster.await("the right file", PATIENCE, () -> shows(leader, "work_mem", "8MB"));

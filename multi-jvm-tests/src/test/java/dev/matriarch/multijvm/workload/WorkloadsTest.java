@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 class WorkloadsTest {
   private static final ClusterSettings SMALL =
       ClusterSettings.defaults()
+          .with("synchronous_mode", "false")
           .with("ttl", "5")
           .with("loop_wait", "1")
           .with("postgresql.parameters.shared_buffers", "16MB");

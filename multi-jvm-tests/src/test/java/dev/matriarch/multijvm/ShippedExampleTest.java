@@ -1,0 +1,57 @@
+package dev.matriarch.multijvm;
+
+import static dev.matriarch.multijvm.cluster.TestCluster.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.matriarch.multijvm.cluster.Network;
+import dev.matriarch.multijvm.cluster.Place;
+import dev.matriarch.multijvm.cluster.Router;
+import dev.matriarch.multijvm.cluster.TestCluster;
+import java.sql.SQLException;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Three hosts with {@code conf/matriarch.yml} as shipped, default timing and passwords, and a
+ * client behind the shipped {@code haproxy.cfg}.
+ */
+class ShippedExampleTest {
+  @ParameterizedTest
+  @EnumSource
+  void theClusterFailsOverWhenTheLeaderLosesPower(Network.Family family) {
+    assumeTrue(Network.isPossible(), "network namespaces need root");
+    try (var cluster = TestCluster.asShipped("shipped-" + family, family)) {
+      cluster.startAll();
+      var leader = cluster.awaitWhole();
+      cluster.awaitQuorum(leader, 2);
+      try (var router = Router.start(cluster)) {
+        var write = "CREATE TABLE acknowledged AS SELECT 1 AS id";
+        cluster.await("a commit", PATIENCE, () -> succeeds(router.primary(), write));
+
+        cluster.network().unplug(cluster.number(leader));
+        leader.crash();
+
+        var next = "INSERT INTO acknowledged VALUES (2)";
+        cluster.await("a commit after the failover", PATIENCE, () -> succeeds(router.primary(), next));
+        var successor = cluster.awaitPrimary(cluster.others(leader), PATIENCE);
+        assertThat(successor.query("SELECT DISTINCT id FROM acknowledged ORDER BY id"))
+            .containsExactly("1", "2");
+        var read = "SELECT FROM acknowledged";
+        cluster.await("a read on the standby", PATIENCE, () -> succeeds(router.replicas(), read));
+        assertThat(successor.operate("dsn"))
+            .isEqualToIgnoringNewLines("host=%s port=5432".formatted(successor.place().host()));
+      }
+    }
+  }
+
+  private static boolean succeeds(Place server, String sql) {
+    try (var connection = server.connect(server.namespace());
+        var statement = connection.createStatement()) {
+      statement.execute(sql);
+      return true;
+    } catch (SQLException _) {
+      return false;
+    }
+  }
+}

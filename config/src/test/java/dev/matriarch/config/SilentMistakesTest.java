@@ -55,6 +55,19 @@ class SilentMistakesTest {
   }
 
   @Test
+  void aPostgresThatListensOnIpv4AndIsPublishedOnIpv6IsWarnedOf() {
+    var text =
+        file("cluster: {members: {alpha: '[fd00::1]:7400'}}\n")
+            .replace(
+                "listen: 10.0.0.1\n", "listen: 0.0.0.0\n  connect_address: '[fd00::1]:5432'\n");
+
+    assertThat(Loading.loaded(SettingsLoader.parse(text)).warnings())
+        .anyMatch(it -> it.contains("PostgreSQL listens on IPv4 only"));
+    assertThat(Loading.loaded(SettingsLoader.parse(text.replace("0.0.0.0", "'*'"))).warnings())
+        .noneMatch(it -> it.contains("IPv4"));
+  }
+
+  @Test
   void aMemberOfMoreIsToldWhomItsFileLacks() throws IOException {
     hasRunBefore(false);
 

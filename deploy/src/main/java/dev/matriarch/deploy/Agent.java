@@ -318,7 +318,7 @@ final class Agent {
     var settings = file.get();
     var cluster = settings.cluster();
     var values = new HashMap<String, Object>();
-    values.put("pekko.remote.artery.canonical.hostname", cluster.connectAddress().host());
+    values.put("pekko.remote.artery.canonical.hostname", cluster.connectAddress().urlHost());
     values.put("pekko.remote.artery.canonical.port", cluster.connectAddress().port());
     values.put("pekko.remote.artery.bind.hostname", bindHost(cluster));
     values.put("pekko.remote.artery.bind.port", cluster.listen().port());

@@ -33,7 +33,8 @@ class ShippedExampleTest {
         leader.crash();
 
         var next = "INSERT INTO acknowledged VALUES (2)";
-        cluster.await("a commit after the failover", PATIENCE, () -> succeeds(router.primary(), next));
+        cluster.await(
+            "a commit after the failover", PATIENCE, () -> succeeds(router.primary(), next));
         var successor = cluster.awaitPrimary(cluster.others(leader), PATIENCE);
         assertThat(successor.query("SELECT DISTINCT id FROM acknowledged ORDER BY id"))
             .containsExactly("1", "2");

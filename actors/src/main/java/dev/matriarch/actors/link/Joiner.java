@@ -113,7 +113,8 @@ public final class Joiner extends AbstractBehavior<Joiner.Command> {
         var endpoint = configured.get(peer);
         if (endpoint != null) {
           var system = getContext().getSystem().name();
-          join(new Address("pekko", system, endpoint.host(), endpoint.port()), "joining " + peer);
+          join(
+              new Address("pekko", system, endpoint.urlHost(), endpoint.port()), "joining " + peer);
         }
       }
       case Formation.Action.Restart(var because) -> restart.accept(because);

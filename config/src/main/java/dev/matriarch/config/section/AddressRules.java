@@ -30,6 +30,17 @@ public final class AddressRules {
   public void check() {
     refuseLoopbackAmongHosts();
     refuseSharedPorts();
+    postgres.ifPresent(this::warnOfIpv4Only);
+  }
+
+  /** Unlike the agent's own listeners, PostgreSQL takes {@code 0.0.0.0} for IPv4 alone. */
+  private void warnOfIpv4Only(PostgresSection section) {
+    if (section.connectAddress.filter(at -> at.host().contains(":")).isPresent()
+        && section.listen.filter(it -> it.hosts().equals(List.of("0.0.0.0"))).isPresent()) {
+      findings.warn(
+          "postgresql.connect_address is an IPv6 address, but PostgreSQL listens on IPv4 only:"
+              + " write * in place of 0.0.0.0 in postgresql.listen");
+    }
   }
 
   /** Loopback addresses reach only this host: fine for a whole cluster on it, and for no other. */

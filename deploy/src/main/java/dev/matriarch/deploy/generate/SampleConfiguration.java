@@ -14,6 +14,10 @@ public final class SampleConfiguration {
 
   public static String text(ThisHost host) {
     var sample = swapped(swapped(sample(), "node1", host.name()), "10.0.0.1", host.address());
+    if (host.address().contains(":")) {
+      sample =
+          sample.replaceAll("(%s):(\\d+)".formatted(Pattern.quote(host.address())), "'[$1]:$2'");
+    }
     return """
     # Made for %s at %s. Change what is said of the other members, and the passwords.
     #

@@ -2,6 +2,7 @@ package dev.matriarch.deploy.generate;
 
 import dev.matriarch.config.yaml.ListenAddress;
 import dev.matriarch.deploy.cli.client.CliFailure;
+import dev.matriarch.protocol.model.Endpoint;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -67,10 +68,10 @@ public final class ServerConfiguration {
     var root = new LinkedHashMap<String, Object>();
     root.put("scope", scope);
     root.put("name", host.name());
-    root.put("cluster", Map.of("members", Map.of(host.name(), host.address() + ":" + AGENT_PORT)));
+    root.put("cluster", Map.of("members", Map.of(host.name(), host.at(AGENT_PORT))));
     var restApi = new LinkedHashMap<String, Object>();
-    restApi.put("listen", host.address() + ":" + REST_PORT);
-    restApi.put("connect_address", host.address() + ":" + REST_PORT);
+    restApi.put("listen", host.at(REST_PORT));
+    restApi.put("connect_address", host.at(REST_PORT));
     root.put("restapi", restApi);
     root.put("bootstrap", Map.of("dcs", Map.of("postgresql", Map.of("parameters", shared))));
     root.put("postgresql", postgresql(host, server, own));
@@ -89,8 +90,8 @@ public final class ServerConfiguration {
     roles.put("replication", replication);
 
     var section = new LinkedHashMap<String, Object>();
-    section.put("listen", listen(host, server) + ":" + server.port());
-    section.put("connect_address", host.address() + ":" + server.port());
+    section.put("listen", listen(host, server));
+    section.put("connect_address", host.at(server.port()));
     section.put("data_dir", server.dataDir().toString());
     section.put("bin_dir", server.binDir().toString());
     section.put("authentication", roles);
@@ -113,6 +114,7 @@ public final class ServerConfiguration {
     if (hosts.stream().allMatch(ListenAddress::isLoopback)) {
       hosts.addFirst(host.address());
     }
+    hosts.addLast(new Endpoint(hosts.removeLast(), server.port()).format());
     return String.join(",", hosts);
   }
 }

@@ -1,17 +1,20 @@
 package dev.matriarch.deploy.generate;
 
-import java.net.Inet4Address;
+import dev.matriarch.protocol.model.Endpoint;
+import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InterfaceAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.net.UnknownHostException;
+import java.util.Comparator;
 import java.util.Optional;
 
 /**
  * What a configuration says of the host on which it is made.
  *
- * @param address by which others reach it; a loopback address if it has no other
+ * @param address by which others reach it, IPv4 if it has both; a loopback address if it has no
+ *     other
  * @param network of that address, {@code 10.0.0.0/24}
  */
 public record ThisHost(String name, String address, String network) {
@@ -20,7 +23,9 @@ public record ThisHost(String name, String address, String network) {
     var found = interfaceAddress();
     return new ThisHost(
         ownName(),
-        found.map(it -> it.getAddress().getHostAddress()).orElse("127.0.0.1"),
+        found
+            .map(it -> it.getAddress().getHostAddress().replaceFirst("%.*", ""))
+            .orElse("127.0.0.1"),
         found
             .map(it -> network(it.getAddress().getAddress(), it.getNetworkPrefixLength()))
             .orElse("127.0.0.0/8"));
@@ -40,22 +45,29 @@ public record ThisHost(String name, String address, String network) {
     try {
       return NetworkInterface.networkInterfaces()
           .flatMap(it -> it.getInterfaceAddresses().stream())
-          .filter(it ->
-              it.getAddress() instanceof Inet4Address at
-                  && !at.isLoopbackAddress()
-                  && !at.isLinkLocalAddress())
+          .filter(
+              it -> !it.getAddress().isLoopbackAddress() && !it.getAddress().isLinkLocalAddress())
+          .sorted(Comparator.comparing(it -> it.getAddress() instanceof Inet6Address))
           .findFirst();
     } catch (SocketException e) {
       return Optional.empty();
     }
   }
 
+  /** Its address with a port. */
+  String at(int port) {
+    return new Endpoint(address, port).format();
+  }
+
   static String network(byte[] address, int bits) {
-    var text = new StringBuilder();
-    for (var at = 0; at < address.length; at++) {
-      var kept = Math.clamp(bits - 8L * at, 0, 8);
-      text.append(at == 0 ? "" : ".").append(address[at] & (0xff00 >> kept) & 0xff);
+    var masked = address.clone();
+    for (var at = 0; at < masked.length; at++) {
+      masked[at] &= (byte) (0xff00 >> Math.clamp(bits - 8L * at, 0, 8));
     }
-    return text + "/" + bits;
+    try {
+      return InetAddress.getByAddress(masked).getHostAddress() + "/" + bits;
+    } catch (UnknownHostException e) {
+      throw new IllegalArgumentException("not an IP address", e);
+    }
   }
 }

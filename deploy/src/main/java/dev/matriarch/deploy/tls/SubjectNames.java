@@ -1,5 +1,6 @@
 package dev.matriarch.deploy.tls;
 
+import java.net.Inet6Address;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
@@ -43,10 +44,19 @@ final class SubjectNames {
    * @param pattern a name, or {@code *.example.com} for all hosts below
    */
   static boolean match(String pattern, List<String> names) {
-    var meant = pattern.toLowerCase(Locale.ROOT);
+    var meant = comparable(pattern);
     return names.stream()
-        .map(it -> it.toLowerCase(Locale.ROOT))
+        .map(SubjectNames::comparable)
         .anyMatch(
             it -> meant.startsWith("*.") ? it.endsWith(meant.substring(1)) : it.equals(meant));
+  }
+
+  /** An IPv6 address has many spellings, and the JDK reads a certificate's in the long one. */
+  private static String comparable(String name) {
+    try {
+      return Inet6Address.ofLiteral(name).getHostAddress();
+    } catch (IllegalArgumentException _) {
+      return name.toLowerCase(Locale.ROOT);
+    }
   }
 }

@@ -12,6 +12,7 @@ import dev.matriarch.protocol.model.NodeId;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -37,6 +38,7 @@ class GeneratedConfigurationTest {
     for (var host :
         List.of(
             new ThisHost("db-7", "192.168.5.9", "192.168.5.0/24"),
+            new ThisHost("db-6", "fd00:0:0:0:0:0:0:6", "fd00:0:0:0:0:0:0:0/64"),
             new ThisHost("node2", "10.0.0.2", "10.0.0.0/24"))) {
       var text = SampleConfiguration.text(host);
       var settings = valid(text);
@@ -54,6 +56,8 @@ class GeneratedConfigurationTest {
     assertThat(ThisHost.network(address, 20)).isEqualTo("10.200.64.0/20");
     assertThat(ThisHost.network(address, 32)).isEqualTo("10.200.77.255/32");
     assertThat(ThisHost.network(address, 0)).isEqualTo("0.0.0.0/0");
+    assertThat(ThisHost.network(InetAddress.ofLiteral("fd00:1::7").getAddress(), 64))
+        .isEqualTo("fd00:1:0:0:0:0:0:0/64");
   }
 
   @Test
@@ -85,6 +89,30 @@ class GeneratedConfigurationTest {
     assertThat(postgres.port()).isEqualTo(5433);
     assertThat(postgres.superuser().password()).contains("010");
     assertThat(postgres.pgHba()).containsExactly("local all all peer");
+  }
+
+  @Test
+  void aServerOnIpv6GetsItsAddressesInBrackets() {
+    var server =
+        new RunningServer(
+            "postgres",
+            Optional.of("secret"),
+            "::1",
+            5433,
+            "",
+            Path.of("/srv/pg"),
+            Path.of("/usr/lib/postgresql/15/bin"),
+            new TreeMap<>(),
+            List.of(),
+            List.of());
+
+    var postgres =
+        valid(ServerConfiguration.text(new ThisHost("db-7", "fd00::7", "fd00::/64"), server))
+            .postgresql()
+            .orElseThrow();
+
+    assertThat(postgres.listenAddresses()).isEqualTo("fd00::7,::1");
+    assertThat(postgres.connectAddress()).isEqualTo(new Endpoint("fd00::7", 5433));
   }
 
   @Test

@@ -116,6 +116,19 @@ final class AgentTlsTest {
   }
 
   @Test
+  void anIpv6AddressInTheNamesMatchesHoweverItIsSpelled() throws Exception {
+    var files = root.member("db1", 1, "subjectAltName=IP:fd00::1");
+    var choosy =
+        agent(
+            new ClusterSettings.Tls(
+                files.certFile(), files.keyFile(), files.caFile(), List.of("FD00::1")));
+
+    assertTalk(choosy, agent(files));
+    assertThat(Handshake.failure(choosy, agent(root.member("db2", 1, "subjectAltName=IP:fd00::2"))))
+        .isPresent();
+  }
+
+  @Test
   void whatOthersWillRefuseIsSaidBefore() throws Exception {
     assertThat(warning(root.member("db1"))).isEmpty();
     assertThat(warning(root.member("db1", -1, ""))).contains("it expired at ");

@@ -116,7 +116,12 @@ public final class PageApi {
 
   /** Nothing comes from elsewhere, no text becomes markup, and no other page may frame it. */
   private List<HttpHeader> headers() {
-    var members = origins.all().stream().map(" "::concat).collect(Collectors.joining());
+    // A policy has no syntax for an IPv6 address, so only the port restricts such a member.
+    var members =
+        origins.all().stream()
+            .map(it -> " " + it.replaceFirst("\\[.*]", "*"))
+            .distinct()
+            .collect(Collectors.joining());
     return List.of(
         RawHeader.create(
             "Content-Security-Policy",

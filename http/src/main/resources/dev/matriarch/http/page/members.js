@@ -61,7 +61,7 @@ function facts(member) {
   const tags = Object.entries(member.tags ?? {}).map(([key, value]) => `${key}: ${value}`);
   const replay = member.replay_lag;
   return el('ul', { class: 'facts' },
-    member.host && el('li', {}, `${member.host}:${member.port}`),
+    member.host && el('li', {}, `${member.host.includes(':') ? `[${member.host}]` : member.host}:${member.port}`),
     member.timeline && el('li', {}, `timeline ${member.timeline}`),
     member.since && el('li', {}, `last heard ${time(member.since)}`),
     typeof replay === 'number' && replay > 0 && el('li', {}, `${bytes(replay)} to replay`),

@@ -38,7 +38,8 @@ final class Example {
   private static int find(String text, String mark) {
     var at = text.indexOf(mark);
     if (at < 0) {
-      throw new IllegalStateException("the example does not contain \"%s\"".formatted(mark.strip()));
+      throw new IllegalStateException(
+          "the example does not contain \"%s\"".formatted(mark.strip()));
     }
     return at;
   }

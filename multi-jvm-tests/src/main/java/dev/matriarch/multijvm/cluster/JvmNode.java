@@ -1,6 +1,5 @@
 package dev.matriarch.multijvm.cluster;
 
-import java.util.function.UnaryOperator;
 import dev.matriarch.multijvm.os.OsProcess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -18,6 +17,7 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /** One node: the process of its agent, the guardian and the PostgreSQL that belong to it. */

@@ -86,7 +86,8 @@ public final class NodeFile {
 
   /** Lets the clients' host of a {@link Network} log in without a password. */
   public static String trustingClients(String text) {
-    return text.replace(HBA, HBA + "    - host all all %s/32 trust\n".formatted(Network.CLIENTS_HOST));
+    return text.replace(
+        HBA, HBA + "    - host all all %s/32 trust\n".formatted(Network.CLIENTS_HOST));
   }
 
   /** In YAML an unquoted {@code [} begins a list. */

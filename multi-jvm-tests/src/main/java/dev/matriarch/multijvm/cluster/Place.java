@@ -41,7 +41,9 @@ public record Place(
   /** Where it listens: in a namespace of its own on all addresses, as in the example. */
   Place listening() {
     var all = isIpv6() ? "::" : "0.0.0.0";
-    return namespace.isEmpty() ? this : new Place(all, agentPort, restPort, postgresPort, namespace);
+    return namespace.isEmpty()
+        ? this
+        : new Place(all, agentPort, restPort, postgresPort, namespace);
   }
 
   /** Sockets as a program on the node's host would open them: they work also when it is cut off. */

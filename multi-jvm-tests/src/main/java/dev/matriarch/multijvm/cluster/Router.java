@@ -1,6 +1,5 @@
 package dev.matriarch.multijvm.cluster;
 
-import java.util.regex.Pattern;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.Sockets;
 import java.io.IOException;
@@ -11,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**

@@ -40,7 +40,12 @@ public record Endpoint(String host, int port) {
   /** {@code host:port}, an IPv6 address in brackets. */
   @JsonValue
   public String format() {
-    return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
+    return urlHost() + ":" + port;
+  }
+
+  /** The host as it is written in a URL: an IPv6 address in brackets. */
+  public String urlHost() {
+    return host.indexOf(':') >= 0 ? "[" + host + "]" : host;
   }
 
   @Override

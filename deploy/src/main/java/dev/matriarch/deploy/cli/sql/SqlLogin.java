@@ -3,6 +3,7 @@ package dev.matriarch.deploy.cli.sql;
 import dev.matriarch.deploy.cli.client.CliFailure;
 import dev.matriarch.deploy.cli.client.ClusterReport.Member;
 import dev.matriarch.deploy.cli.table.Table;
+import dev.matriarch.protocol.model.Endpoint;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
@@ -71,7 +72,7 @@ public record SqlLogin(String user, String database, Optional<String> password) 
   private Connection connect(List<Member> members, String role) throws SQLException {
     var servers =
         members.stream()
-            .map(it -> host(it.text("host")) + ":" + it.text("port"))
+            .map(it -> new Endpoint(it.text("host"), it.json().path("port").asInt()).format())
             .collect(Collectors.joining(","));
     var properties = new Properties();
     PGProperty.USER.set(properties, user);
@@ -86,10 +87,6 @@ public record SqlLogin(String user, String database, Optional<String> password) 
       throw new SQLException("there is no way to " + servers);
     }
     return connection;
-  }
-
-  private static String host(String address) {
-    return address.contains(":") ? "[" + address + "]" : address;
   }
 
   private String hint(SQLException failure) {

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.IntNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import dev.matriarch.deploy.cli.client.ClusterReport;
 import dev.matriarch.deploy.cli.client.ClusterReport.Member;
+import dev.matriarch.protocol.model.Endpoint;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -118,7 +119,9 @@ public final class MemberListing {
   private String host(Member member) {
     var port = member.json().path("port");
     var host = member.text("host");
-    return portsShown && !host.isEmpty() && port.isNumber() ? host + ":" + port.asInt() : host;
+    return portsShown && !host.isEmpty() && port.isNumber()
+        ? new Endpoint(host, port.asInt()).format()
+        : host;
   }
 
   /** {@code sync_standby} is shown as {@code Sync Standby}. */

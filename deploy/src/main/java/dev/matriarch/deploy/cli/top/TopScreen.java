@@ -1,6 +1,7 @@
 package dev.matriarch.deploy.cli.top;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.matriarch.protocol.model.Endpoint;
 import java.time.DateTimeException;
 import java.time.OffsetDateTime;
 import java.time.ZoneId;
@@ -107,7 +108,9 @@ final class TopScreen {
               it.path("state").asText(),
               it.path("timeline").asText(),
               it.path("receive_lag").isNumber() ? bytes(it.path("receive_lag").asLong()) : "",
-              it.has("host") ? it.path("host").asText() + ":" + it.path("port").asText() : ""));
+              it.has("port")
+                  ? new Endpoint(it.path("host").asText(), it.path("port").asInt()).format()
+                  : ""));
       if (it.has("progress")) {
         progress(it.path("progress"));
       }

@@ -23,6 +23,13 @@ groups:
         annotations:
           summary: "{{ $labels.scope }}: if the leader were lost now, nobody would lead"
           manual: trouble.md#nobody-to-spare
+      - alert: MatriarchRehearsalFailed
+        expr: matriarch_rehearsal_failed > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.scope }}: {{ $labels.name }} fails its failover rehearsal; matriarch list shows why"
+          manual: trouble.md#the-failover-rehearsal-fails
       - alert: MatriarchMemberNotHeard
         expr: max by (scope) (matriarch_members_heard) < max by (scope) (max_over_time(matriarch_members_heard[1d]))
         for: 1m

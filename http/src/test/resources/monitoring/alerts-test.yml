@@ -12,6 +12,8 @@ tests:
       - {series: 'matriarch_members_heard{scope="lost", name="b"}', values: '2x6 1x54'}
       - {series: 'matriarch_successor{scope="well", name="a"}', values: '1x60'}
       - {series: 'matriarch_successor{scope="lost", name="b"}', values: '1x6 0x54'}
+      - {series: 'matriarch_rehearsal_failed{scope="well", name="a"}', values: '0x60'}
+      - {series: 'matriarch_rehearsal_failed{scope="well", name="b"}', values: '0x6 1x30 0x24'}
       - {series: 'patroni_is_paused{scope="well", name="a"}', values: '0x60'}
       - {series: 'patroni_is_paused{scope="lost", name="b"}', values: '0x60'}
       - {series: 'patroni_xlog_location{scope="well", name="a"}', values: '900000000x60'}
@@ -42,6 +44,13 @@ tests:
         exp_alerts:
           - exp_labels: {scope: well, name: b, severity: warning}
             exp_annotations: {summary: 'well: b lacks 762.9MiB of WAL', manual: 'trouble.md#a-standby-was-left-behind'}
+      - {eval_time: 100s, alertname: MatriarchRehearsalFailed}
+      - eval_time: 3m
+        alertname: MatriarchRehearsalFailed
+        exp_alerts:
+          - exp_labels: {scope: well, name: b, severity: warning}
+            exp_annotations: {summary: 'well: b fails its failover rehearsal; matriarch list shows why', manual: 'trouble.md#the-failover-rehearsal-fails'}
+      - {eval_time: 8m, alertname: MatriarchRehearsalFailed}
       - {eval_time: 8m, alertname: MatriarchLeaderChanged}
       - eval_time: 9m
         alertname: MatriarchLeaderChanged

@@ -27,6 +27,7 @@ import dev.matriarch.protocol.status.EarlyFollowers;
 import dev.matriarch.protocol.status.InstanceDetail;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
+import dev.matriarch.protocol.status.Rehearsal;
 import dev.matriarch.protocol.status.Silence;
 import java.time.Duration;
 import java.time.Instant;
@@ -133,11 +134,16 @@ final class StatusPublisher {
   // --- for the others and the REST API
   // ------------------------------------------------------------
 
-  void show(NodeState knowledge, boolean ready, Decision decision, Duration now) {
+  void show(
+      NodeState knowledge,
+      boolean ready,
+      Optional<Rehearsal> rehearsal,
+      Decision decision,
+      Duration now) {
     lastState = state(knowledge, now);
     lastRole = role(knowledge, now);
     rememberEarlyFollowers(knowledge);
-    var status = status(knowledge, ready, now);
+    var status = status(knowledge, ready, rehearsal, now);
     if (!toldMembers.equals(Optional.of(status))) {
       toldMembers = Optional.of(status);
       members.tell(new Members.Publish(status));
@@ -182,7 +188,8 @@ final class StatusPublisher {
     return published.get();
   }
 
-  private MemberStatus status(NodeState knowledge, boolean ready, Duration now) {
+  private MemberStatus status(
+      NodeState knowledge, boolean ready, Optional<Rehearsal> rehearsal, Duration now) {
     var up = up(knowledge);
     var standby =
         up.map(InstanceStatus::role)
@@ -230,7 +237,8 @@ final class StatusPublisher {
         earlyFollowers,
         standby.flatMap(it -> leaderEnd(knowledge, it)),
         up.map(InstanceStatus::pendingRestart).filter(it -> !it.isEmpty()),
-        scheduled.get().map(ScheduledRestart::json));
+        scheduled.get().map(ScheduledRestart::json),
+        rehearsal);
   }
 
   /**

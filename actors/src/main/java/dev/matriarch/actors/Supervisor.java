@@ -17,6 +17,7 @@ import dev.matriarch.actors.upkeep.GuardianKeeper;
 import dev.matriarch.actors.upkeep.PreElectionProbe;
 import dev.matriarch.actors.upkeep.PrimaryChores;
 import dev.matriarch.actors.upkeep.Proposals;
+import dev.matriarch.actors.upkeep.RehearsalWatch;
 import dev.matriarch.actors.upkeep.SyncKeeper;
 import dev.matriarch.actors.upkeep.WalReceiverRetry;
 import dev.matriarch.actors.upkeep.WriteAttempts;
@@ -33,6 +34,7 @@ import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.Failover;
+import dev.matriarch.protocol.status.Rehearsal;
 import java.time.Duration;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -111,6 +113,8 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
 
   private record Wrote(WriteWatch.Report report) implements Command {}
 
+  private record Rehearsed(Rehearsal result) implements Command {}
+
   private record SetDecided(ElectionEffect.Verdict verdict) implements Command {}
 
   private final TimerScheduler<Command> timers;
@@ -122,6 +126,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
   private final Optional<PrimaryChores> chores;
   private final Optional<SyncKeeper> synchrony;
   private final Optional<WriteWatch> writes;
+  private final Optional<RehearsalWatch> rehearsals;
   private final LeaseRelease givingUp;
   private final PollInterval pace;
   private final TurnTimer next = new TurnTimer();
@@ -172,6 +177,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
     writes =
         host.map(it ->
             new WriteWatch(new WriteAttempts.OnHost(it, report -> self.tell(new Wrote(report)))));
+    rehearsals = host.map(it -> new RehearsalWatch(it, result -> self.tell(new Rehearsed(result))));
     missing = new PreElectionProbe(host, end -> self.tell(new Received(end)));
     givingUp = new LeaseRelease(knowledge, election, pictures);
     pace = new PollInterval(knowledge, missing, synchrony, writes);
@@ -268,6 +274,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
       case Worked(var report) -> chores.ifPresent(it -> it.done(report));
       case Synchronised(var worked) -> synchrony.ifPresent(it -> it.done(worked, now()));
       case Wrote(var report) -> writes.ifPresent(it -> it.done(report, now()));
+      case Rehearsed(var result) -> rehearsals.ifPresent(it -> it.finished(result, now()));
       case SetDecided(var verdict) -> synchrony.ifPresent(it -> it.decided(verdict, now()));
       case Turn() -> {
         next.turned();
@@ -304,7 +311,8 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
     chores.ifPresent(it -> it.look(knowledge, proposals(verdicts), now));
     synchrony.ifPresent(it -> it.look(knowledge, proposals(setVerdicts), now));
     operations.ifPresent(it -> it.turn(knowledge, now));
-    pictures.show(knowledge, chores.filter(PrimaryChores::isReady).isPresent(), decision, now);
+    var ready = chores.filter(PrimaryChores::isReady).isPresent();
+    pictures.show(knowledge, ready, rehearsals.map(it -> it.look(knowledge, now)), decision, now);
     pictures.shown().ifPresent(it -> journal.look(knowledge, it, now));
     next.timer(pace.next(last, now), now).ifPresent(it -> timers.startSingleTimer(new Turn(), it));
     return view.instance().isDown() || knowledge.isForeign(view.instance())
@@ -357,6 +365,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
   private void ended(OperationResult result) {
     current.ended();
     journal.ended(result, knowledge);
+    rehearsals.ifPresent(it -> it.ended(result, now()));
     if (result.operation() == Operation.START_PRIMARY && result.outcome() instanceof Outcome.Done) {
       pictures.started();
     }

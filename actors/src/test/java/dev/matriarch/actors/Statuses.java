@@ -97,7 +97,8 @@ public final class Statuses {
         followers,
         status.leaderEnd(),
         status.pendingParameters(),
-        status.scheduledRestart());
+        status.scheduledRestart(),
+        status.rehearsal());
   }
 
   private static MemberStatus status(
@@ -141,6 +142,7 @@ public final class Statuses {
         Set.of(),
         incarnation,
         incarnation.map(_ -> Ability.FREE),
+        Optional.empty(),
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),

@@ -37,6 +37,7 @@ import dev.matriarch.protocol.status.FailoverPhase;
 import dev.matriarch.protocol.status.Hindrance;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.Rebuilding;
+import dev.matriarch.protocol.status.Rehearsal;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -127,15 +128,18 @@ class WireMessageTest {
     assertThat(((ObjectNode) tree.get("status")).remove("trouble")).isNotNull();
     assertThat(((ObjectNode) tree.get("status")).remove("rebuilding")).isNotNull();
     assertThat(((ObjectNode) tree.get("status")).remove("scheduledRestart")).isNotNull();
+    assertThat(((ObjectNode) tree.get("status")).remove("rehearsal")).isNotNull();
     var arrived = (Members.Told) arrived(told, cbor.writeValueAsBytes(tree));
     assertThat(arrived.status().incarnation()).isEmpty();
     assertThat(arrived.status().ability()).isEmpty();
     assertThat(arrived.status().trouble()).isEmpty();
     assertThat(arrived.status().rebuilding()).isEmpty();
     assertThat(arrived.status().scheduledRestart()).isEmpty();
+    assertThat(arrived.status().rehearsal()).isEmpty();
     assertThat(arrived.status())
         .usingRecursiveComparison()
-        .ignoringFields("incarnation", "ability", "trouble", "rebuilding", "scheduledRestart")
+        .ignoringFields(
+            "incarnation", "ability", "trouble", "rebuilding", "scheduledRestart", "rehearsal")
         .isEqualTo(fullStatus());
   }
 
@@ -149,6 +153,15 @@ class WireMessageTest {
       ((ObjectNode) tree.get("message")).putObject("later").put("still", 2);
       assertThat(arrived(sent, cbor.writeValueAsBytes(tree))).isEqualTo(sent);
     }
+  }
+
+  @Test
+  void whatALaterVersionAddsToAStatusIsIgnored() throws IOException {
+    var cbor = new CBORMapper();
+    var told = new Members.Told(fullStatus());
+    var tree = cbor.readTree(bytes(told));
+    ((ObjectNode) tree.get("status")).putObject("later").put("recent", true);
+    assertThat(arrived(told, cbor.writeValueAsBytes(tree))).isEqualTo(told);
   }
 
   /** What bytes of the type of {@code sent} are here. */
@@ -341,7 +354,13 @@ class WireMessageTest {
         Optional.of(new EarlyFollowers(B, Set.of(A))),
         Optional.of(Lsn.parse("FFFFFFFF/FFFFFFFF")),
         Optional.of(List.of(new PendingParameter("max_connections", "100", "200"))),
-        Optional.of(Map.of("schedule", "2027-03-14T02:00:00+01:00", "timeout", 30)));
+        Optional.of(Map.of("schedule", "2027-03-14T02:00:00+01:00", "timeout", 30)),
+        Optional.of(
+            new Rehearsal(
+                true,
+                Optional.of("no login"),
+                Optional.of("no privilege"),
+                Optional.of("refused"))));
   }
 
   private static MemberStatus emptyStatus() {

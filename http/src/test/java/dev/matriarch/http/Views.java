@@ -26,6 +26,7 @@ import dev.matriarch.protocol.status.InstanceDetail;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.Rebuilding;
+import dev.matriarch.protocol.status.Rehearsal;
 import dev.matriarch.protocol.status.Silence;
 import dev.matriarch.protocol.status.WritePathStatus;
 import dev.matriarch.protocol.sync.SyncPolicy;
@@ -76,6 +77,7 @@ public final class Views {
   private Optional<Lsn> leaderEnd = Optional.empty();
   private Optional<Map<String, Object>> scheduledRestart = Optional.empty();
   private boolean hangs;
+  private Rehearsal rehearsal = Rehearsal.PASSED;
   private Optional<Rebuilding> rebuilding = Optional.empty();
   private final SortedMap<NodeId, Silence> silent = new TreeMap<>();
 
@@ -92,6 +94,11 @@ public final class Views {
     views.holdsLease = true;
     views.replicationState = Optional.empty();
     return views;
+  }
+
+  public Views rehearsal(Rehearsal own) {
+    rehearsal = own;
+    return this;
   }
 
   public Views state(PgState newState) {
@@ -420,6 +427,7 @@ public final class Views {
         leaderEnd.filter(_ -> node.equals(self)),
         Optional.of(List.of(new PendingParameter("max_connections", "100", "200")))
             .filter(_ -> pendingRestart && node.equals(self)),
-        scheduledRestart.filter(_ -> node.equals(self)));
+        scheduledRestart.filter(_ -> node.equals(self)),
+        Optional.of(node.equals(self) ? rehearsal : Rehearsal.PASSED));
   }
 }

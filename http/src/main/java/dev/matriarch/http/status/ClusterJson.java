@@ -10,6 +10,7 @@ import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.Rehearsal;
 import dev.matriarch.protocol.status.Silence;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -129,11 +130,19 @@ final class ClusterJson {
     putTags(row, member);
     putWork(row, member);
     if (!leads) {
+      member.rehearsal().ifPresent(it -> row.put("rehearsal", stateOf(it)));
       putLag(row, "receive_lsn", "receive_lag", picture, member, member.received());
       putLag(row, "replay_lsn", "replay_lag", picture, member, member.replayed());
       putLag(row, "lsn", "lag", picture, member, member.newest());
     }
     return row;
+  }
+
+  private static String stateOf(Rehearsal rehearsal) {
+    if (rehearsal.failure().isPresent()) {
+      return "failed";
+    }
+    return rehearsal.recent() ? "passed" : "pending";
   }
 
   private static void putAddresses(Map<String, Object> row, MemberStatus member) {
@@ -195,6 +204,10 @@ final class ClusterJson {
           row.put("progress", progress);
         });
     member.trouble().ifPresent(it -> row.put("trouble", it));
+    member
+        .rehearsal()
+        .flatMap(Rehearsal::failure)
+        .ifPresent(it -> row.put("rehearsal_failure", it));
   }
 
   /** Which parameters wait for a restart, as far as the member says. */

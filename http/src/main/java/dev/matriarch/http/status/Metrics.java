@@ -10,6 +10,7 @@ import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.Failover;
 import dev.matriarch.protocol.status.FailoverLog;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.Rehearsal;
 import dev.matriarch.protocol.store.state.StoreFacts;
 import java.math.BigDecimal;
 import java.time.Duration;
@@ -213,6 +214,10 @@ final class Metrics {
         "matriarch_wal_at_risk_bytes",
         "WAL that would be lost with the leader, as far as it is known, 0 in synchronous mode",
         loss.map(LeaderLoss::atRiskBytes).filter(it -> it < Long.MAX_VALUE).orElse(0L));
+    flag(
+        "matriarch_rehearsal_failed",
+        "1 if the failover rehearsal of this standby fails",
+        it -> it.view().self().rehearsal().flatMap(Rehearsal::failure).isPresent());
   }
 
   /** Of the last fail-over that this node won; a phase that it did not have is not there. */

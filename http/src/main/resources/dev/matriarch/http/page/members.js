@@ -109,6 +109,7 @@ function card(member, picture) {
       el('p', { class: 'role' }, role(member))),
     leads && member.state !== 'running' && el('p', { class: 'notice' }, `Its PostgreSQL: ${member.state}`),
     member.trouble && el('p', { class: 'notice' }, member.trouble),
+    member.rehearsal_failure && el('p', { class: 'notice' }, `This standby ${member.rehearsal_failure}`),
     member.progress && progress(member),
     member.pending_restart && pending(member),
     facts(member),

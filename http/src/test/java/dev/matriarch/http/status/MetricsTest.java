@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.http.Views;
 import dev.matriarch.http.exchange.Identity;
 import dev.matriarch.protocol.postgres.PgState;
+import dev.matriarch.protocol.status.Rehearsal;
 import dev.matriarch.protocol.status.WritePathStatus;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -65,6 +66,7 @@ class MetricsTest {
             "matriarch_members_joined",
             "matriarch_successor",
             "matriarch_wal_at_risk_bytes",
+            "matriarch_rehearsal_failed",
             "matriarch_failovers_total");
     for (var name : names) {
       var type = COUNTERS.contains(name) ? " counter\n" : " gauge\n";
@@ -112,6 +114,19 @@ class MetricsTest {
     assertThat(Metrics.page(Views.IDENTITY, Views.replica().pause().picture()))
         .contains("matriarch_successor{scope=\"main\",name=\"db2\"} 0\n")
         .doesNotContain("matriarch_successor_info");
+  }
+
+  @Test
+  void aFailedRehearsalIsReportedAndLeavesNoSuccessor() {
+    assertThat(Metrics.page(Views.IDENTITY, Views.replica().picture()))
+        .contains("matriarch_rehearsal_failed{scope=\"main\",name=\"db2\"} 0\n");
+    var failed = new Rehearsal(true, Optional.empty(), Optional.of("permission denied"));
+    var picture = Views.replica().rehearsal(failed).picture();
+    assertThat(Metrics.page(Views.IDENTITY, picture))
+        .contains("matriarch_rehearsal_failed{scope=\"main\",name=\"db2\"} 1\n")
+        .contains("matriarch_successor{scope=\"main\",name=\"db2\"} 0\n");
+    assertThat(ClusterJson.cluster(picture.orElseThrow()).toString())
+        .contains("rehearsal_failure=cannot be promoted: permission denied, rehearsal=failed");
   }
 
   private static String phase(String phase, int ms) {

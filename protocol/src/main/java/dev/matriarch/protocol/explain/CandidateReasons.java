@@ -35,7 +35,11 @@ final class CandidateReasons {
     status.ability().map(Ability::reasons).ifPresent(obstacles::addAll);
     data(scene, status).ifPresent(obstacles::add);
     lag(scene, status).ifPresent(obstacles::add);
-    alone(scene, node).or(scene::tooFew).ifPresent(obstacles::add);
+    alone(scene, node).or(scene::tooFewReachable).ifPresent(obstacles::add);
+    RehearsalReasons.own(scene, status)
+        .map(it -> "it " + it)
+        .or(() -> RehearsalReasons.fences(scene))
+        .ifPresent(obstacles::add);
     return obstacles.isEmpty()
         ? Verdict.yes(told(scene, facts(scene, status), status))
         : Verdict.no(told(scene, obstacles, status));
@@ -142,6 +146,7 @@ final class CandidateReasons {
         .flatMap(Ability::fencedFor)
         .map("fenced for ballot %s: it receives nothing until that one's leader runs"::formatted)
         .ifPresent(facts::add);
+    RehearsalReasons.unverified(scene, status).ifPresent(facts::add);
     if (!hasVote(scene, status.node())) {
       facts.add("its vote does not count yet: the record does not name its store");
     }

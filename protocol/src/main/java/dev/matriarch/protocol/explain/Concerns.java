@@ -8,6 +8,7 @@ import dev.matriarch.protocol.postgres.PendingParameter;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.Rehearsal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -85,6 +86,7 @@ final class Concerns {
     if (status.postgres().isPresent()) {
       if (!scene.leads(node)) {
         follower(status);
+        rehearsal(status);
       }
       disk(status);
     }
@@ -126,6 +128,19 @@ final class Concerns {
           "It is started again by itself; its log says if it cannot be");
     } else if (!ExplanationFacts.streams(status)) {
       about(Weight.WARNING, status, "does not stream", "matriarch explain " + status.node());
+    }
+  }
+
+  private void rehearsal(MemberStatus status) {
+    var failure = status.rehearsal().flatMap(Rehearsal::failure);
+    if (failure.isPresent()) {
+      about(
+          Weight.WARNING,
+          status,
+          failure.get(),
+          "Fix the cause; the agent repeats the failover rehearsal every few seconds");
+    } else if (status.streams() && RehearsalReasons.isRunningUnrehearsed(scene, status)) {
+      about(Weight.WARNING, status, RehearsalReasons.PENDING, "");
     }
   }
 

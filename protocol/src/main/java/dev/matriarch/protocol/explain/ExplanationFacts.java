@@ -14,6 +14,7 @@ import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -55,21 +56,36 @@ record ExplanationFacts(
     return record().flatMap(ClusterRecord::sync);
   }
 
-  /**
-   * Why nobody could be elected, whoever it was: those that are heard, the leader apart, are too
-   * few.
-   */
+  /** Why no candidate could be elected: too few members are reachable, or can be fenced. */
   Optional<String> tooFew() {
+    return tooFewReachable().or(() -> RehearsalReasons.fences(this));
+  }
+
+  /** The leader does not count. */
+  Optional<String> tooFewReachable() {
     return record()
         .filter(ClusterRecord::isElected)
         .flatMap(it -> tooFewVotes(it.voters()).or(() -> it.sync().flatMap(this::tooFewCopies)));
   }
 
+  /** The reachable voters other than the leader. */
+  List<MemberStatus> votesLeft(VoterSet voters) {
+    return voters.stores().entrySet().stream()
+        .filter(it -> !it.getValue().equals(StoreId.UNKNOWN) && isLeft(it.getKey()))
+        .flatMap(it -> status(it.getKey()).stream())
+        .toList();
+  }
+
+  /** The reachable members of the synchronous set other than the leader. */
+  List<MemberStatus> copiesLeft(SyncSet set) {
+    return set.members().stream()
+        .filter(this::isLeft)
+        .flatMap(it -> status(it.node()).stream())
+        .toList();
+  }
+
   private Optional<String> tooFewVotes(VoterSet voters) {
-    var votes =
-        voters.stores().entrySet().stream()
-            .filter(it -> !it.getValue().equals(StoreId.UNKNOWN) && isLeft(it.getKey()))
-            .count();
+    var votes = votesLeft(voters).size();
     return votes >= voters.majority()
         ? Optional.empty()
         : Optional.of(
@@ -78,7 +94,7 @@ record ExplanationFacts(
   }
 
   private Optional<String> tooFewCopies(SyncSet set) {
-    var copies = set.members().stream().filter(this::isLeft).count();
+    var copies = copiesLeft(set).size();
     return copies >= set.readQuorum()
         ? Optional.empty()
         : Optional.of(

@@ -7,6 +7,7 @@ import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.Rebuilding;
+import dev.matriarch.protocol.status.Rehearsal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -65,6 +66,12 @@ public final class Happenings {
         .trouble()
         .filter(_ -> old.trouble().isEmpty())
         .ifPresent(it -> told.add("%s: %s".formatted(node, it)));
+    var failed = old.rehearsal().flatMap(Rehearsal::failure).isPresent();
+    if (failed && after.rehearsal().equals(Optional.of(Rehearsal.PASSED))) {
+      told.add(node + " passes the failover rehearsal again");
+    } else if (!failed) {
+      after.rehearsal().flatMap(Rehearsal::failure).ifPresent(it -> told.add(node + " " + it));
+    }
     if (!old.pendingRestart() && after.pendingRestart()) {
       told.add(node + " waits for a restart");
     }

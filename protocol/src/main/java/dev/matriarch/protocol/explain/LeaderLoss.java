@@ -51,7 +51,18 @@ public record LeaderLoss(NodeId leader, Optional<NodeId> successor, long atRiskB
     return SuccessorRules.best(leader, able, _ -> true, byWal(scene))
         .flatMap(scene::status)
         .map(it -> somebody(scene, leader, it))
-        .orElseGet(() -> nobody(leader, "would lead until it is back: " + why(scene, leader)));
+        .orElseGet(() -> nobody(leader, verb(scene, leader) + ": " + why(scene, leader)));
+  }
+
+  /** An election ignores rehearsals, so a standby that has not passed one might still succeed. */
+  private static String verb(ExplanationFacts scene, NodeId leader) {
+    var isInDoubt =
+        scene.tooFewReachable().isEmpty()
+            && scene.set().filter(it -> it.copies() == 1).isEmpty()
+            && scene.view().members().values().stream()
+                .filter(it -> !it.node().equals(leader))
+                .anyMatch(it -> RehearsalReasons.own(scene, it).isPresent());
+    return isInDoubt ? "is certain to take over" : "would lead until it is back";
   }
 
   private static LeaderLoss nobody(NodeId leader, String text) {
@@ -67,11 +78,15 @@ public record LeaderLoss(NodeId leader, Optional<NodeId> successor, long atRiskB
     var isSafe = scene.set().isPresent(); // of one member alone nobody could take over
     var bytes = isSafe ? 0 : lostBytes(scene, leader, successor);
     var lost = isSafe ? "no acknowledged commit would be lost" : lost(bytes);
+    var outcome =
+        RehearsalReasons.unverified(scene, successor)
+            .map(it -> "is expected to lead, and %s (%s)".formatted(lost, it))
+            .orElse("would lead, and " + lost);
     return new LeaderLoss(
         leader,
         Optional.of(successor.node()),
         bytes,
-        "%s%s would lead, and %s".formatted(begin(leader), successor.node(), lost));
+        "%s%s %s".formatted(begin(leader), successor.node(), outcome));
   }
 
   private static String lost(long bytes) {

@@ -49,6 +49,7 @@ import java.util.Set;
  * @param pendingParameters what waits for a restart; absent: an agent of an earlier version, or
  *     none
  * @param scheduledRestart of its PostgreSQL at a later time, as it is shown; absent: as above
+ * @param rehearsal absent: a witness, or an agent of an earlier version or of Patroni
  */
 public record MemberStatus(
     NodeId node,
@@ -79,7 +80,8 @@ public record MemberStatus(
     Optional<EarlyFollowers> earlyFollowers,
     Optional<Lsn> leaderEnd,
     Optional<List<PendingParameter>> pendingParameters,
-    Optional<Map<String, Object>> scheduledRestart) {
+    Optional<Map<String, Object>> scheduledRestart,
+    Optional<Rehearsal> rehearsal) {
 
   public MemberStatus {
     transportPeers = OrderedCopy.set(transportPeers);

@@ -20,6 +20,7 @@ import dev.matriarch.protocol.status.FailoverLog;
 import dev.matriarch.protocol.status.InstanceDetail;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
+import dev.matriarch.protocol.status.Rehearsal;
 import dev.matriarch.protocol.status.Silence;
 import dev.matriarch.protocol.status.WritePathStatus;
 import dev.matriarch.protocol.sync.SyncPolicy;
@@ -188,6 +189,7 @@ final class Members {
     Optional<Ability> ability = Optional.of(Ability.FREE);
     Optional<String> trouble = Optional.empty();
     String version = "0.1.0";
+    Optional<Rehearsal> rehearsal = Optional.of(Rehearsal.PASSED);
 
     One(NodeId node) {
       this.node = node;
@@ -201,6 +203,7 @@ final class Members {
 
     One witness() {
       witness = true;
+      rehearsal = Optional.empty();
       return empty();
     }
 
@@ -255,7 +258,12 @@ final class Members {
     /** Run by that version of Patroni, which tells less. */
     One patroni(String itsVersion) {
       version = itsVersion;
-      return ability(Optional.empty());
+      return ability(Optional.empty()).rehearsal(Optional.empty());
+    }
+
+    One rehearsal(Optional<Rehearsal> result) {
+      rehearsal = result;
+      return this;
     }
 
     One trouble(String text) {
@@ -295,7 +303,8 @@ final class Members {
           Optional.empty(),
           Optional.empty(),
           Optional.empty(),
-          Optional.empty());
+          Optional.empty(),
+          rehearsal);
     }
   }
 }

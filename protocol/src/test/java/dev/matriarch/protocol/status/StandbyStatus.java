@@ -78,6 +78,7 @@ public final class StandbyStatus {
         earlyFollowers,
         Optional.empty(),
         Optional.empty(),
+        Optional.empty(),
         Optional.empty());
   }
 }

@@ -13,6 +13,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.SortedSet;
+import java.util.TreeSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,6 +29,9 @@ public record Promote(TimelineNumbers numbers, SortedSet<String> slots) {
   private static final Duration CALL_EVERY = Duration.ofMillis(25);
   private static final Duration TELL_EVERY = Duration.ofSeconds(10);
 
+  private static final String PROMOTE =
+      "SELECT CASE WHEN pg_is_in_recovery() THEN pg_promote(false)::text END";
+  private static final String WAL_FILE = "SELECT pg_walfile_name(pg_current_wal_lsn())";
   private static final String REPLAYED =
       "SELECT CASE WHEN pg_is_in_recovery() THEN coalesce(pg_last_wal_replay_lsn(), '0/0') END";
 
@@ -121,7 +125,7 @@ public record Promote(TimelineNumbers numbers, SortedSet<String> slots) {
 
   private Result verify(Connection connection, int wanted, Duration took) throws SQLException {
     try (var statement = connection.createStatement();
-        var row = statement.executeQuery("SELECT pg_walfile_name(pg_current_wal_lsn())")) {
+        var row = statement.executeQuery(WAL_FILE)) {
       row.next();
       var timeline = Integer.parseInt(row.getString(1).substring(0, 8), 16);
       if (timeline != wanted) {
@@ -141,6 +145,32 @@ public record Promote(TimelineNumbers numbers, SortedSet<String> slots) {
     };
   }
 
+  /**
+   * Runs the queries of a promotion without promoting. EXPLAIN checks the privileges on the
+   * functions of a statement, and does not call them.
+   *
+   * @return what failed
+   */
+  public static Optional<String> rehearse(Connection connection) throws SQLException {
+    var _ = replayed(connection);
+    try (var statement = connection.createStatement()) {
+      statement.execute("EXPLAIN " + PROMOTE);
+      statement.execute("EXPLAIN " + WAL_FILE);
+      if (MemberSlots.createOnStandby(connection, new TreeSet<>())
+          instanceof Outcome.Failed(var reason)) {
+        return Optional.of(reason);
+      }
+      // For CHECKPOINT and pg_terminate_backend, which follow a promotion.
+      try (var row =
+          statement.executeQuery(
+              "SELECT rolname FROM pg_roles WHERE rolname = current_user AND NOT rolsuper")) {
+        return row.next()
+            ? Optional.of("role \"%s\" is not a superuser".formatted(row.getString(1)))
+            : Optional.empty();
+      }
+    }
+  }
+
   /** How far it is; empty: it is not in recovery any more. */
   private static Optional<Lsn> replayed(Connection connection) throws SQLException {
     try (var statement = connection.createStatement();
@@ -153,9 +183,7 @@ public record Promote(TimelineNumbers numbers, SortedSet<String> slots) {
   /** Orders the promotion; returns why that was not possible. */
   private static Optional<String> signal(Connection connection) throws SQLException {
     try (var statement = connection.createStatement();
-        var row =
-            statement.executeQuery(
-                "SELECT CASE WHEN pg_is_in_recovery() THEN pg_promote(false)::text END")) {
+        var row = statement.executeQuery(PROMOTE)) {
       row.next();
       var signalled = Optional.ofNullable(row.getString(1));
       return signalled.isEmpty()

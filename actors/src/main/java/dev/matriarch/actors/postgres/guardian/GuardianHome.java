@@ -1,10 +1,13 @@
 package dev.matriarch.actors.postgres.guardian;
 
+import dev.matriarch.actors.postgres.os.PgCommand;
 import dev.matriarch.actors.postgres.os.PosixCalls;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -19,6 +22,10 @@ public record GuardianHome(Path program, Path controlDir, Path dataDir) {
   static final String LOG = "guardian.log";
   static final String SERVER_LOG = "postgresql.log";
   private static final long LOG_BYTES_MAX = 1 << 20;
+  private static final Duration REHEARSAL_TIMEOUT = Duration.ofSeconds(10);
+
+  /** The exit status of the guardian for a wrong command line. */
+  private static final int BAD_ARGUMENTS = 64;
 
   public GuardianHome {
     controlDir = controlDir.toAbsolutePath();
@@ -35,8 +42,35 @@ public record GuardianHome(Path program, Path controlDir, Path dataDir) {
     return controlDir.resolve(SERVER_LOG);
   }
 
+  /** Runs the guardian without arguments, so that it exits at once; returns what failed. */
+  public Optional<String> rehearse() {
+    var argv = List.of("setsid", "--", program.toAbsolutePath().toString());
+    return unfit()
+        .or(() ->
+            switch (PgCommand.of(Optional.empty(), argv).run(REHEARSAL_TIMEOUT)) {
+              case PgCommand.Result.Exited(var code, _, var said) ->
+                  Optional.of("the guardian %s exited with %d: %s".formatted(program, code, said))
+                      .filter(_ -> code != BAD_ARGUMENTS);
+              case PgCommand.Result.TimedOut _ ->
+                  Optional.of("the guardian %s did not start in time".formatted(program));
+              case PgCommand.Result.NotRun(var reason) -> Optional.of(reason);
+            });
+  }
+
   /** Makes the directory; empty if it is fit for a guardian, else what is wrong. */
   Optional<String> prepare() {
+    var unfit = unfit();
+    try {
+      if (unfit.isEmpty() && Files.exists(log()) && Files.size(log()) > LOG_BYTES_MAX) {
+        Files.delete(log());
+      }
+      return unfit;
+    } catch (IOException e) {
+      return Optional.of("cannot prepare %s: %s".formatted(controlDir, e));
+    }
+  }
+
+  private Optional<String> unfit() {
     try {
       if (!Files.isExecutable(program)) {
         return Optional.of(
@@ -51,9 +85,6 @@ public record GuardianHome(Path program, Path controlDir, Path dataDir) {
         return Optional.of(
             "the directory %s belongs to user number %d and not to the agent's user; give it to the agent or remove it"
                 .formatted(controlDir, owner));
-      }
-      if (Files.exists(log()) && Files.size(log()) > LOG_BYTES_MAX) {
-        Files.delete(log());
       }
       return Optional.empty();
     } catch (IOException e) {

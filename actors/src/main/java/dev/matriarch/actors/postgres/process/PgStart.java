@@ -5,8 +5,10 @@ import dev.matriarch.actors.postgres.guardian.Guardian;
 import dev.matriarch.actors.postgres.guardian.GuardianHome;
 import dev.matriarch.actors.postgres.guardian.PostmasterLaunch;
 import dev.matriarch.actors.postgres.os.OsUser;
+import dev.matriarch.actors.postgres.os.PgCommand;
 import dev.matriarch.actors.postgres.os.PosixCalls;
 import dev.matriarch.actors.postgres.os.ProcessExit;
+import dev.matriarch.protocol.postgres.Outcome;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,6 +30,8 @@ public record PgStart(
   public static final String STANDBY_SIGNAL = "standby.signal";
   public static final String RECOVERY_SIGNAL = "recovery.signal";
   private static final Duration POLL = Duration.ofMillis(10);
+
+  private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
 
   /** More make it no quicker. */
   private static final int REHEARSALS = 10;
@@ -53,6 +57,13 @@ public record PgStart(
       var _ = ServerProcesses.workingIn(home.dataDir());
       var _ = obstacle();
     }
+  }
+
+  /** Runs the command line of a start so that it only reads the configuration files. */
+  public Outcome readConfiguration() {
+    var argv = new ArrayList<>(argv());
+    argv.addAll(List.of("-C", "port", "-c", "log_line_prefix=", "-c", "log_destination=stderr"));
+    return PgCommand.of(user.switchTo(), argv).runToSuccess(READ_TIMEOUT);
   }
 
   /** Starts a server that cannot become a primary by itself. */

@@ -26,7 +26,8 @@ final class MemberNotes {
             Optional.of(member.json().path("progress"))
                 .filter(JsonNode::isObject)
                 .map(it -> "%s from %s".formatted(member.state(), progress(it))),
-            Optional.of(member.text("trouble")).filter(it -> !it.isEmpty()))
+            Optional.of(member.text("trouble")).filter(it -> !it.isEmpty()),
+            Optional.of(member.text("rehearsal_failure")).filter(it -> !it.isEmpty()))
         .flatMap(Optional::stream)
         .map(it -> "%s: %s".formatted(member.name(), it))
         .toList();

@@ -162,7 +162,8 @@ final class MemberText {
         Optional.empty(),
         Optional.empty(),
         pendingParameters(fields.path("pending_restart_reason")),
-        scheduledRestart(fields.path("scheduled_restart")));
+        scheduledRestart(fields.path("scheduled_restart")),
+        Optional.empty());
   }
 
   private static PgRole role(String text) {

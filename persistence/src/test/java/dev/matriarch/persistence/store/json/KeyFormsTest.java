@@ -14,6 +14,7 @@ import dev.matriarch.protocol.status.EarlyFollowers;
 import dev.matriarch.protocol.status.Hindrance;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.Rebuilding;
+import dev.matriarch.protocol.status.Rehearsal;
 import dev.matriarch.protocol.store.key.FailoverKey;
 import dev.matriarch.protocol.store.key.HistoryRow;
 import dev.matriarch.protocol.store.key.LeavingKey;
@@ -226,7 +227,8 @@ class KeyFormsTest {
         Optional.of(new EarlyFollowers(N1, Set.of(N2))),
         Optional.of(new Lsn(512)),
         Optional.of(List.of(new PendingParameter("max_connections", "100", "200"))),
-        Optional.of(Map.of("schedule", "2027-03-14T02:00:00+01:00", "timeout", 30)));
+        Optional.of(Map.of("schedule", "2027-03-14T02:00:00+01:00", "timeout", 30)),
+        Optional.of(new Rehearsal(true, Optional.of("no login"), Optional.empty())));
   }
 
   // --- the cluster's keys

@@ -116,7 +116,8 @@ class LeavingMachineTest {
         it.earlyFollowers(),
         it.leaderEnd(),
         it.pendingParameters(),
-        it.scheduledRestart());
+        it.scheduledRestart(),
+        it.rehearsal());
   }
 
   /** It reads the store, whose lease it has just renewed if it leads. */

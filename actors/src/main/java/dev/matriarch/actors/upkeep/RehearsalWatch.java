@@ -1,0 +1,174 @@
+package dev.matriarch.actors.upkeep;
+
+import dev.matriarch.actors.postgres.FailoverRehearsal;
+import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.actors.state.NodeState;
+import dev.matriarch.actors.state.OperationResult;
+import dev.matriarch.actors.state.OperationResult.Learned;
+import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.node.state.Operation;
+import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.postgres.PgRole;
+import dev.matriarch.protocol.postgres.PgState;
+import dev.matriarch.protocol.status.Rehearsal;
+import dev.matriarch.protocol.status.RehearsalSchedule;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs a {@link FailoverRehearsal} on a standby whenever one is due, and logs failures and their
+ * end. Touched by the supervisor only.
+ */
+public final class RehearsalWatch {
+  private static final Logger LOG = LoggerFactory.getLogger(RehearsalWatch.class);
+
+  /** A reload takes effect a moment after it was signalled. */
+  private static final Duration AFTER_CHANGE = Duration.ofMillis(200);
+
+  /** Clients are waiting for the failover, which needs the CPU. */
+  private static final Duration AFTER_FENCE = Duration.ofSeconds(1);
+
+  private final PostgresHost host;
+  private final Consumer<Rehearsal> finished;
+  private RehearsalSchedule schedule = new RehearsalSchedule();
+  private Optional<Thread> running = Optional.empty();
+  private final Set<Endpoint> known = new HashSet<>();
+  private List<Object> settings = List.of();
+  private Optional<String> logged = Optional.empty();
+
+  /**
+   * @param finished gets each result, on any thread, and is to call {@link #finished}
+   */
+  public RehearsalWatch(PostgresHost host, Consumer<Rehearsal> finished) {
+    this.host = host;
+    this.finished = finished;
+  }
+
+  /** Called at every turn; returns what the member reports. */
+  public Rehearsal look(NodeState knowledge, Duration now) {
+    var instance = knowledge.instance(now);
+    if (instance instanceof Instance.Primary) {
+      running.ifPresent(Thread::interrupt);
+      schedule = new RehearsalSchedule();
+      logged = Optional.empty();
+      return Rehearsal.PENDING;
+    }
+    var standbys = otherStandbys(knowledge);
+    var isNewStandby = known.addAll(standbys.values());
+    var current = List.<Object>of(host.agent(), knowledge.dynamic());
+    if (knowledge.work().busy().filter(RehearsalWatch::disturbs).isPresent()
+        || !current.equals(settings)
+        || isNewStandby) {
+      settings = current;
+      repeat(AFTER_CHANGE, now);
+    } else if (running.isEmpty()
+        && schedule.isDue(now)
+        && isStandby(instance)
+        && !knowledge.isForeign(instance)) {
+      start(knowledge, standbys, now);
+    }
+    var status = schedule.status(now);
+    log(status.failure());
+    return status;
+  }
+
+  public void finished(Rehearsal result, Duration now) {
+    running = Optional.empty();
+    schedule.finished(result, now);
+  }
+
+  /** An operation has ended. */
+  public void ended(OperationResult result, Duration now) {
+    if (disturbs(result.operation())) {
+      repeat(delayAfter(result.operation()), now);
+    }
+    if (result.learned() instanceof Learned.Measured) {
+      schedule.fenced(Optional.empty());
+    } else if (result.outcome() instanceof Outcome.Failed(var reason)
+        && (result.operation() == Operation.FENCE || result.learned() instanceof Learned.Closed)) {
+      schedule.fenced(Optional.of(reason));
+    }
+  }
+
+  /** A standby that cannot stream repeats these two all the time, and has to rehearse as well. */
+  private static boolean disturbs(Operation operation) {
+    return operation != Operation.JUDGE && operation != Operation.FOLLOW;
+  }
+
+  private static Duration delayAfter(Operation operation) {
+    return switch (operation) {
+      case FENCE, FETCH -> AFTER_FENCE;
+      case CONFIGURE -> AFTER_CHANGE;
+      default -> Duration.ZERO;
+    };
+  }
+
+  /** Also one that does not answer the agent: the rehearsal finds out why. */
+  private static boolean isStandby(Instance instance) {
+    return instance instanceof Instance.Standby
+        || (instance instanceof Instance.Silent silent && !silent.primary());
+  }
+
+  private static Map<NodeId, Endpoint> otherStandbys(NodeState knowledge) {
+    var standbys = new TreeMap<NodeId, Endpoint>();
+    for (var member : knowledge.members().all().values()) {
+      if (member.role() == PgRole.REPLICA && member.state() == PgState.RUNNING) {
+        member.postgres().ifPresent(it -> standbys.put(member.node(), it));
+      }
+    }
+    standbys.remove(knowledge.self());
+    return standbys;
+  }
+
+  private void repeat(Duration delay, Duration now) {
+    running.ifPresent(Thread::interrupt);
+    schedule.repeatAt(now.plus(delay));
+  }
+
+  /** On a platform thread: on a hung disk a virtual one would hold one of the few carriers. */
+  private void start(NodeState knowledge, Map<NodeId, Endpoint> standbys, Duration now) {
+    var rehearsal = new FailoverRehearsal(host, knowledge.dynamic(), standbys);
+    var guarded = knowledge.guardian().isThere();
+    schedule.started(now);
+    running =
+        Optional.of(
+            Thread.ofPlatform()
+                .daemon()
+                .name("rehearsal")
+                .start(() -> finished.accept(run(rehearsal, guarded))));
+  }
+
+  private static Rehearsal run(FailoverRehearsal rehearsal, boolean guarded) {
+    try {
+      var result = rehearsal.run();
+      var unguarded = Optional.of("PostgreSQL is running without a guardian").filter(_ -> !guarded);
+      return new Rehearsal(
+          true,
+          result.fenceFailure(),
+          result.promotionFailure().or(() -> unguarded),
+          result.replicationFailure());
+    } catch (RuntimeException | Error e) {
+      var reason = Optional.of("the rehearsal failed unexpectedly: " + e);
+      return new Rehearsal(true, reason, reason);
+    }
+  }
+
+  private void log(Optional<String> failure) {
+    if (!failure.equals(logged)) {
+      logged = failure;
+      failure.ifPresentOrElse(
+          it -> LOG.warn("failover rehearsal failed: this standby {}", it),
+          () -> LOG.info("failover rehearsal passed: the failure reported earlier is repaired"));
+    }
+  }
+}

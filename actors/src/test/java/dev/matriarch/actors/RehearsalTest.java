@@ -1,0 +1,210 @@
+package dev.matriarch.actors;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.matriarch.actors.postgres.FailoverRehearsal;
+import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.actors.postgres.Site;
+import dev.matriarch.actors.postgres.TestPlace;
+import dev.matriarch.actors.postgres.data.Promote;
+import dev.matriarch.config.SettingsLoader;
+import dev.matriarch.config.SettingsResult;
+import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.status.Rehearsal;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/**
+ * The failover rehearsal on a real standby, {@code b}, that streams from {@code a}, as {@code c}
+ * does.
+ */
+class RehearsalTest {
+  private static final NodeId A = new NodeId("a");
+
+  private static ActorTestKit kit;
+  private static TestHost hostA;
+  private static TestHost hostB;
+  private static TestHost hostC;
+  private static TestAgent a;
+  private static TestAgent b;
+  private static ClusterRecord record;
+  private static Path prePromote;
+
+  @BeforeAll
+  static void start() throws Exception {
+    kit = TestSystem.create();
+    var hub = new TestAgent.Hub(kit);
+    hostA = new TestHost("a");
+    var root = TestPlace.directory("matriarch-actors");
+    prePromote = script(root.resolve("pre-promote"), "exit 1");
+    hostB = new TestHost("b", root, "", "  pre_promote: %s%n".formatted(prePromote));
+    a = new TestAgent(kit, hostA, hub);
+    a.hears(new LeaseView.Vacant(Optional.empty()));
+    a.decides("no data; a new cluster begins");
+    a.leads(a.record(1, A, 1, Optional.empty()));
+    var identifier =
+        a.told(
+            "identify",
+            it ->
+                it instanceof Election.Change(RecordChange.Identify(var id, _), _)
+                    ? Optional.of(id)
+                    : Optional.empty());
+    record = a.record(1, A, 1, Optional.of(identifier));
+    a.leads(record);
+    a.isReady();
+    b = new TestAgent(kit, hostB, hub);
+    b.hears(new LeaseView.Theirs(A, record));
+    b.streams();
+    hostC = new TestHost("c");
+    var c = new TestAgent(kit, hostC, hub);
+    c.hears(new LeaseView.Theirs(A, record));
+    c.streams();
+    TestHost.eventually("b has rehearsed", () -> reported().equals(Rehearsal.PASSED));
+  }
+
+  @AfterAll
+  static void stop() throws Exception {
+    kit.shutdownTestKit();
+    hostA.close();
+    hostB.close();
+    hostC.close();
+  }
+
+  private static Path script(Path file, String command) throws Exception {
+    Files.writeString(file, "#!/bin/sh\n" + command + "\n");
+    return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
+  }
+
+  /** As the leader sees it. */
+  private static Rehearsal reported() {
+    return a.view().heard(hostB.name()).flatMap(it -> it.rehearsal()).orElse(Rehearsal.PENDING);
+  }
+
+  private static Rehearsal rehearse() {
+    return new FailoverRehearsal(hostB.postgres, hostB.dynamic(), Map.of()).run();
+  }
+
+  private static void replicate(String sql) throws Exception {
+    hostA.execute(sql);
+    var replayed =
+        "SELECT pg_last_wal_replay_lsn() >= '%s'"
+            .formatted(hostA.query("SELECT pg_current_wal_lsn()"));
+    TestHost.eventually("b has replayed " + sql, () -> hostB.answers(replayed, "t"));
+  }
+
+  @Test
+  void aRehearsalPassesAndChangesNothing() throws Exception {
+    var state =
+        "SELECT concat_ws(' ', pg_is_in_recovery(), pg_conf_load_time(),"
+            + " pg_postmaster_start_time(), (SELECT pid FROM pg_stat_wal_receiver))";
+    var before = hostB.query(state);
+    assertThat(rehearse()).isEqualTo(Rehearsal.PASSED);
+    assertThat(hostB.query(state)).isEqualTo(before);
+    assertThat(hostB.dataDir()).isDirectoryNotContaining("regex:.*/(promote|.*rehearsal)");
+  }
+
+  @Test
+  void aBrokenReplicationLoginIsReportedAfterAConfigurationChangeAndClearedOnceRepaired()
+      throws Exception {
+    replicate("ALTER ROLE repl NOLOGIN");
+    var config = new HashMap<>(record.config());
+    config.put("maximum_lag_on_failover", 4096);
+    b.hears(new LeaseView.Theirs(A, record.withConfig(config, record.ttlMs())));
+    TestHost.eventually("the failure is reported", () -> reported().failure().isPresent());
+    assertThat(reported().failure().orElseThrow())
+        .startsWith("cannot replicate after a failover: c refuses its replication login: ")
+        .endsWith("FATAL: role \"repl\" is not permitted to log in");
+
+    replicate("ALTER ROLE repl LOGIN");
+    TestHost.eventually("the failure is cleared", () -> reported().equals(Rehearsal.PASSED));
+  }
+
+  @Test
+  void aWrongSuperuserPasswordPreventsAFenceAndAPromotion() throws Exception {
+    var text = Files.readString(hostB.root().resolve("agent.yml")).replace("super:", "wrong:");
+    var file = Files.writeString(hostB.root().resolve("wrong.yml"), text);
+    var wrong = ((SettingsResult.Loaded) SettingsLoader.load(file)).settings();
+    var host = new PostgresHost(() -> wrong, hostB.postgres.site());
+    assertThat(new FailoverRehearsal(host, hostB.dynamic(), Map.of()).run().failure().orElseThrow())
+        .startsWith("cannot be fenced or promoted: ")
+        .endsWith("password authentication failed for user \"postgres\"");
+  }
+
+  @Test
+  void aConfigurationThatPostgresRejectsPreventsAFence() throws Exception {
+    var base = hostB.dataDir().resolve("postgresql.base.conf");
+    var before = Files.readAllBytes(base);
+    Files.writeString(base, "wrok_mem = 1MB\n", StandardOpenOption.APPEND);
+    try {
+      assertThat(rehearse().fenceFailure().orElseThrow())
+          .contains("unrecognized configuration parameter \"wrok_mem\"");
+    } finally {
+      Files.write(base, before);
+    }
+  }
+
+  @Test
+  void aGuardianThatDoesNotRunPreventsAFence() throws Exception {
+    var broken = script(hostB.root().resolve("guardian"), "echo no bash >&2; exit 127");
+    var host = new PostgresHost(() -> hostB.agent, Site.of(() -> hostB.agent, broken));
+    assertThat(
+            new FailoverRehearsal(host, hostB.dynamic(), Map.of())
+                .run()
+                .fenceFailure()
+                .orElseThrow())
+        .endsWith("exited with 127: no bash");
+  }
+
+  @Test
+  void aPrePromoteScriptThatCannotRunPreventsAPromotion() throws Exception {
+    Files.setPosixFilePermissions(prePromote, PosixFilePermissions.fromString("rw-r--r--"));
+    try {
+      assertThat(rehearse().failure().orElseThrow())
+          .startsWith("cannot be promoted: the pre_promote script " + prePromote);
+    } finally {
+      script(prePromote, "exit 1");
+    }
+  }
+
+  @Test
+  void aDirectoryThatCannotBeWrittenPreventsAPromotion() throws Exception {
+    // Permissions do not stop root; a directory in the place of the file does.
+    var obstacle = hostB.dataDir().resolve("pg_wal/pgsql_tmp.rehearsal/full");
+    Files.createDirectories(obstacle);
+    try {
+      assertThat(rehearse().failure().orElseThrow())
+          .startsWith("cannot be promoted: could not write a file in")
+          .contains("pg_wal");
+    } finally {
+      Files.delete(obstacle);
+    }
+  }
+
+  @Test
+  void aRoleWithoutThePrivilegeForPgPromoteIsRefusedByPostgres() throws Exception {
+    replicate("CREATE ROLE plain");
+    try (var connection = hostB.connect();
+        var statement = connection.createStatement()) {
+      statement.execute("SET ROLE plain");
+      assertThatThrownBy(() -> Promote.rehearse(connection))
+          .hasMessageContaining("permission denied for function pg_promote");
+      replicate("GRANT EXECUTE ON FUNCTION pg_promote TO plain");
+      assertThat(Promote.rehearse(connection)).contains("role \"plain\" is not a superuser");
+    }
+    assertThat(hostB.dataDir().resolve("promote")).doesNotExist();
+    assertThat(hostB.query("SELECT pg_is_in_recovery()")).isEqualTo("t");
+  }
+}

@@ -7,6 +7,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
+import java.net.SocketTimeoutException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
@@ -18,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -86,24 +88,86 @@ class HaproxyTest {
         var third = LiveServer.start(Views.replica().replicationState("").view());
         var postgres = new GreetingServer()) {
       var door = LiveServer.freePort();
-      var statistics = "    stats socket %s\n".formatted(folder.resolve("stats"));
-      var config =
-          Files.readString(SHIPPED)
-              .replace("\nglobal\n", "\nglobal\n" + statistics)
-              .replace("127.0.0.1:7000", "127.0.0.1:" + LiveServer.freePort())
-              .replace("*:5000", "127.0.0.1:" + door)
-              .replace("*:5001", "127.0.0.1:" + LiveServer.freePort())
-              .replaceAll("10[.]0[.]0[.][123]:5432", "127.0.0.1:" + postgres.port())
-              .replaceAll("(server node1 .*)8008", "$1" + first.port())
-              .replaceAll("(server node2 .*)8008", "$1" + second.port())
-              .replaceAll("(server node3 .*)8008", "$1" + third.port());
-      var process = start(config);
+      var process =
+          startShipped(
+              door,
+              List.of(postgres, postgres, postgres),
+              List.of(first.port(), second.port(), third.port()));
       try {
         awaitStates(process, "node1=UP node2=DOWN node3=DOWN", "node1=DOWN node2=UP node3=DOWN");
         assertThat(greeted(door, 150)).isEqualTo(150);
       } finally {
         process.destroyForcibly().waitFor();
       }
+    }
+  }
+
+  @Test
+  void sessionsSurviveAnOutageOfThreeSecondsAndEndOnADeadHost() throws Exception {
+    try (var first = LiveServer.start(Views.leader().view());
+        var second = LiveServer.start(Views.replica().view());
+        var network = new CheckRelay(first.port());
+        var postgres = new GreetingServer()) {
+      var door = LiveServer.freePort();
+      var process =
+          startShipped(
+              door,
+              List.of(postgres, postgres, postgres),
+              List.of(network.port(), second.port(), second.port()));
+      try {
+        awaitPrimaries(process, "node1=UP node2=DOWN node3=DOWN");
+        try (var session = session(door)) {
+          network.cut();
+          assertThat(endsWithin(session, Duration.ofSeconds(3))).isFalse();
+          network.restore();
+          awaitPrimaries(process, "node1=UP node2=DOWN node3=DOWN");
+          assertThat(endsWithin(session, Duration.ofMillis(100))).isFalse();
+
+          network.cut();
+          assertThat(endsWithin(session, Duration.ofSeconds(6))).isTrue();
+        }
+      } finally {
+        process.destroyForcibly().waitFor();
+      }
+    }
+  }
+
+  /** The shipped configuration, with these servers and REST ports for its three members. */
+  private Process startShipped(int door, List<GreetingServer> servers, List<Integer> agents)
+      throws IOException {
+    var statistics = "    stats socket %s\n".formatted(folder.resolve("stats"));
+    var config =
+        Files.readString(SHIPPED)
+            .replace("\nglobal\n", "\nglobal\n" + statistics)
+            .replace("127.0.0.1:7000", "127.0.0.1:" + LiveServer.freePort())
+            .replace("*:5000", "127.0.0.1:" + door)
+            .replace("*:5001", "127.0.0.1:" + LiveServer.freePort());
+    for (var i = 0; i < agents.size(); i++) {
+      config =
+          config.replace(
+              "10.0.0.%d:5432 check port 8008".formatted(i + 1),
+              "127.0.0.1:%d check port %d".formatted(servers.get(i).port(), agents.get(i)));
+    }
+    assertThat(config).as("no example address is left").doesNotContain("10.0.0.");
+    return start(config);
+  }
+
+  /** A connection that has reached a server. */
+  private static Socket session(int door) throws IOException {
+    var socket = new Socket(InetAddress.getLoopbackAddress(), door);
+    socket.setSoTimeout(5000);
+    assertThat(socket.getInputStream().read()).isEqualTo('N');
+    return socket;
+  }
+
+  private static boolean endsWithin(Socket session, Duration time) throws IOException {
+    session.setSoTimeout(Math.toIntExact(time.toMillis()));
+    try {
+      return session.getInputStream().read() < 0;
+    } catch (SocketTimeoutException open) {
+      return false;
+    } catch (SocketException reset) {
+      return true;
     }
   }
 
@@ -206,13 +270,23 @@ class HaproxyTest {
 
   /** Waits until both backends see the servers so. */
   private void awaitStates(Process process, String primary, String replicas) throws Exception {
-    var expected = "primary: %s; replicas: %s".formatted(primary, replicas);
+    await(
+        process,
+        "primary: %s; replicas: %s".formatted(primary, replicas),
+        () -> "primary: %s; replicas: %s".formatted(states("primary"), states("replicas")));
+  }
+
+  private void awaitPrimaries(Process process, String expected) throws Exception {
+    await(process, expected, () -> states("primary"));
+  }
+
+  private void await(Process process, String expected, Callable<String> look) throws Exception {
     var deadline = System.nanoTime() + PATIENCE.toNanos();
     var seen = "";
     while (!seen.equals(expected)) {
       // Waiting for the end of the process is the pause between two looks.
       assertThat(process.waitFor(50, TimeUnit.MILLISECONDS)).as(this::log).isFalse();
-      seen = "primary: %s; replicas: %s".formatted(states("primary"), states("replicas"));
+      seen = look.call();
       assertThat(System.nanoTime())
           .as(() -> "expected " + expected + "\n" + log())
           .isLessThan(deadline);

@@ -1,5 +1,7 @@
 package dev.matriarch.multijvm.bench;
 
+import dev.matriarch.multijvm.bench.busy.BusyBench;
+import dev.matriarch.multijvm.bench.busy.Product;
 import dev.matriarch.multijvm.bench.result.Bench;
 import dev.matriarch.multijvm.bench.result.JsonLines;
 import dev.matriarch.multijvm.bench.result.Machine;
@@ -7,8 +9,11 @@ import dev.matriarch.multijvm.bench.result.Mode;
 import dev.matriarch.multijvm.bench.result.Outcome;
 import dev.matriarch.multijvm.bench.result.Results;
 import dev.matriarch.multijvm.bench.result.Scenario;
+import dev.matriarch.multijvm.bench.result.Timeouts;
 import dev.matriarch.multijvm.cluster.ClusterSettings;
 import dev.matriarch.multijvm.os.Program;
+import dev.matriarch.multijvm.store.EtcdServers;
+import dev.matriarch.multijvm.store.PatroniMember;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -16,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,6 +30,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The program; {@code multi-jvm-tests/bench} starts it. */
@@ -44,11 +51,12 @@ import picocli.CommandLine.Option;
     })
 final class Benchmark extends Program {
   private static final String ALL = "all";
+  private static final String BUSY = "busy";
 
   private static final class Scenarios implements Iterable<String> {
     @Override
     public Iterator<String> iterator() {
-      return Stream.concat(Stream.of(Scenario.values()).map(Scenario::option), Stream.of(ALL))
+      return Stream.concat(Stream.of(Scenario.values()).map(Scenario::option), Stream.of(BUSY, ALL))
           .iterator();
     }
   }
@@ -60,8 +68,8 @@ final class Benchmark extends Program {
       paramLabel = "NAME",
       completionCandidates = Scenarios.class,
       description =
-          "one of, or several with commas: ${COMPLETION-CANDIDATES} (all faults, without the soak"
-              + " and what is done by hand)")
+          "one of, or several with commas: ${COMPLETION-CANDIDATES} (all: every fault; not the"
+              + " soak, idle, busy and what is done by hand)")
   private List<String> scenarios = List.of();
 
   @Option(names = "--runs", paramLabel = "N", description = "of each scenario (default: 1)")
@@ -111,7 +119,7 @@ final class Benchmark extends Program {
       description = {
         "a key of the dynamic configuration, ttl=3 or postgresql.parameters.shared_buffers=256MB"
             + " for example;",
-        "may be repeated. Goals are for the defaults"
+        "may be repeated. Goals follow suspicion and primary_race_backoff"
       })
   private Map<String, String> set = new LinkedHashMap<>();
 
@@ -121,6 +129,15 @@ final class Benchmark extends Program {
       description = "append the JSON lines there instead of printing them")
   private Optional<Path> json = Optional.empty();
 
+  @Option(
+      names = "--new-clusters",
+      description =
+          "use a new cluster for each run instead of waiting a minute between failovers; its JVMs"
+              + " are cold")
+  private boolean newClusters;
+
+  @Mixin private BusyOptions busy = new BusyOptions();
+
   private Benchmark() {}
 
   public static void main(String[] words) {
@@ -129,9 +146,12 @@ final class Benchmark extends Program {
 
   @Override
   public Integer call() throws IOException {
+    require("--runs", runs, 1, 1000);
+    if (scenarios.contains(BUSY)) {
+      return measureBusy() ? 0 : 1;
+    }
     var chosen = chosen();
     var mode = mode();
-    require("--runs", runs, 1, 1000);
     require("--nodes", nodes, 3, 7);
     require("--freeze", freeze, 1, 600);
     require("--minutes", minutes, 1, 10_000);
@@ -146,7 +166,11 @@ final class Benchmark extends Program {
             Duration.ofMinutes(minutes),
             scale,
             writers,
-            quiet);
+            quiet,
+            new Timeouts(
+                seconds("suspicion", Timeouts.DEFAULT.suspicion()),
+                seconds("primary_race_backoff", Timeouts.DEFAULT.backoff())),
+            newClusters);
     var settings = mode.in(ClusterSettings.defaults());
     for (var entry : set.entrySet()) {
       settings = settings.with(entry.getKey(), entry.getValue());
@@ -156,20 +180,46 @@ final class Benchmark extends Program {
     }
   }
 
+  private boolean measureBusy() {
+    if (scenarios.size() > 1 || mode() != Mode.QUORUM || nodes != 3) {
+      throw wrong("--scenario busy runs alone, with three nodes in mode quorum");
+    }
+    var plan = busy.plan(this, runs, set);
+    var withPatroni = plan.runs().containsKey(Product.PATRONI);
+    if (withPatroni && !(PatroniMember.isPossible() && EtcdServers.isPossible())) {
+      throw wrong("Patroni or etcd is not installed. Install both, or use --systems matriarch.");
+    }
+    var machine = Machine.here().text();
+    try (var lines = lines()) {
+      var results = BusyBench.run(plan, new JsonLines(lines));
+      var patroni = withPatroni ? ", Patroni " + PatroniMember.version() : "";
+      say(
+          "%n%s%s%n%s, loads of %d s%n"
+              .formatted(machine, patroni, plan.size(), plan.time().toSeconds()));
+      say(results.table());
+      results.failures().forEach(this::say);
+      return results.good();
+    }
+  }
+
   private boolean measure(
       List<Scenario> chosen, Bench bench, ClusterSettings settings, JsonLines lines) {
     var machine = Machine.here();
     lines.header(machine, bench, settings);
     var before = Machine.load();
-    var results = new Results(bench.mode());
+    var results = new Results(bench.mode(), bench.timeouts());
     try (var session = new Session(bench, settings)) {
-      for (var scenario : chosen) {
-        for (var number = 1; number <= (scenario == Scenario.PGBENCH_SOAK ? 1 : runs); number++) {
+      // In turns, so that other scenarios use the minute that one has to wait for its next run.
+      var due = new ArrayList<>(chosen);
+      for (var number = 1; number <= runs; number++) {
+        for (var scenario : List.copyOf(due)) {
           var run = session.run(scenario, number);
           lines.run(run);
           results.add(run);
-          if (run.outcome() instanceof Outcome.NotSupported) {
-            break;
+          if (run.outcome() instanceof Outcome.NotSupported
+              || scenario == Scenario.PGBENCH_SOAK
+              || scenario == Scenario.IDLE) {
+            due.remove(scenario);
           }
         }
       }
@@ -212,6 +262,17 @@ final class Benchmark extends Program {
                                     .formatted(name, String.join(", ", new Scenarios()))))))
         .distinct()
         .toList();
+  }
+
+  private Duration seconds(String key, Duration unset) {
+    var text = set.get(key);
+    if (text == null) {
+      return unset;
+    }
+    if (!text.matches("[0-9]{1,6}([.][0-9]+)?")) {
+      throw wrong("--set %s: '%s' is not a number of seconds, such as 0.5".formatted(key, text));
+    }
+    return Duration.ofMillis(Math.round(Double.parseDouble(text) * 1000));
   }
 
   private Mode mode() {

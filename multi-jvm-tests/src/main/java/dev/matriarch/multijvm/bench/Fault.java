@@ -71,7 +71,7 @@ final class Fault {
       case SWITCHOVER -> {
         return handOver();
       }
-      case SWITCHOVER_BY_HAND, POSTGRES_CRASH_BY_HAND, PGBENCH_SOAK -> {
+      case SWITCHOVER_BY_HAND, POSTGRES_CRASH_BY_HAND, PGBENCH_SOAK, IDLE -> {
         // Nothing happens to what the agents see but work.
       }
     }
@@ -115,7 +115,8 @@ final class Fault {
           SWITCHOVER,
           SWITCHOVER_BY_HAND,
           POSTGRES_CRASH_BY_HAND,
-          PGBENCH_SOAK -> {
+          PGBENCH_SOAK,
+          IDLE -> {
         // What is left to do is done below.
       }
     }

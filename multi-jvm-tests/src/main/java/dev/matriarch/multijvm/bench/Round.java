@@ -25,6 +25,7 @@ final class Round {
   private final Scenario scenario;
   private final TestCluster cluster;
   private final Bench bench;
+  private long recovered = System.nanoTime();
 
   Round(Scenario scenario, TestCluster cluster, Bench bench) {
     this.scenario = scenario;
@@ -74,6 +75,11 @@ final class Round {
       var seen = new Seen(primary, timeline, lastSession, marks, moment, healed);
       return measured(seen, workload, roles, whole, ended);
     }
+  }
+
+  /** When the new primary acknowledged its first row, by {@link System#nanoTime}. */
+  long recovered() {
+    return recovered;
   }
 
   // --- before -----------------------------------------------------------------------------------
@@ -130,6 +136,7 @@ final class Round {
           RECOVERY,
           () -> log.firstSince(moment.nanos(), it -> isOfNew(it, old, lastSession)).isPresent());
       var first = log.firstSince(moment.nanos(), it -> isOfNew(it, old, lastSession)).orElseThrow();
+      recovered = first.acknowledged();
       cluster.await(
           "a row of the client that looks for the primary",
           RECOVERY,
@@ -209,7 +216,7 @@ final class Round {
     }
   }
 
-  private static void gaps(
+  private void gaps(
       Acknowledgements rows,
       Workload workload,
       Seen seen,
@@ -220,6 +227,10 @@ final class Round {
     figures.put(
         Figure.COMMIT_STALL,
         rows.longestGapOfOne(workload.stayingOn(seen.old()), from, until) / 1e6);
+    var backoffEnds = from + bench.timeouts().earliestBackoff().toNanos();
+    figures.put(
+        Figure.EARLY_STALL,
+        rows.longestGapOfOne(workload.stayingOn(seen.old()), from, backoffEnds) / 1e6);
     figures.put(Figure.WRITER_OUTAGE, rows.longestGapOfOne(workload.moving(), from, until) / 1e6);
     figures.put(Figure.HEAL_GAP, rows.longestGap(_ -> true, until, ended) / 1e6);
   }

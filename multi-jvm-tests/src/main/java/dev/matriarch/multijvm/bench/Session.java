@@ -24,13 +24,18 @@ import java.util.stream.Collectors;
 final class Session implements AutoCloseable {
   private static final Duration NEIGHBOURS = Duration.ofMinutes(10);
 
-  /** After a minute without a crash the agent has forgotten the last one. */
-  private static final Duration BETWEEN_CRASHES = Duration.ofSeconds(65);
+  /**
+   * For a minute the agents remember a crash of PostgreSQL, and double their timeouts after a
+   * failover on silence. Either would distort the next run of the same kind.
+   */
+  private static final Duration MEMORY = Duration.ofSeconds(61);
 
   private final Bench bench;
   private final ClusterSettings settings;
   private final Thread ending = new Thread(() -> ended = true, "end-session");
   private Optional<TestCluster> cluster = Optional.empty();
+  private long crashForgotten = System.nanoTime();
+  private long silenceForgotten = System.nanoTime();
   private int clusters;
   private volatile boolean ended;
 
@@ -42,8 +47,13 @@ final class Session implements AutoCloseable {
 
   Run run(Scenario scenario, int number) {
     System.err.printf("%s, run %d: ", scenario.option(), number);
-    if (scenario == Scenario.POSTGRES_CRASH && number > 1) {
-      Await.holdsFor(BETWEEN_CRASHES, () -> true, () -> "");
+    if (bench.newClusters()) {
+      cluster.ifPresent(this::end);
+    }
+    var crashes = scenario == Scenario.POSTGRES_CRASH;
+    if (cluster.isPresent() && (crashes || scenario.failsOverOnSilence())) {
+      var left = (crashes ? crashForgotten : silenceForgotten) - System.nanoTime();
+      Await.holdsFor(Duration.ofNanos(left), () -> true, () -> "");
     }
     var busy = bench.quiet().flatMap(Session::awaitQuiet);
     var begun = Instant.now();
@@ -80,7 +90,17 @@ final class Session implements AutoCloseable {
         end(current);
         return outcome;
       }
-      return new Round(scenario, current, bench).run();
+      if (scenario == Scenario.IDLE) {
+        return Idle.run(current, bench.mode());
+      }
+      var round = new Round(scenario, current, bench);
+      var outcome = round.run();
+      if (scenario == Scenario.POSTGRES_CRASH) {
+        crashForgotten = round.recovered() + MEMORY.toNanos();
+      } else if (scenario.failsOverOnSilence()) {
+        silenceForgotten = round.recovered() + MEMORY.toNanos();
+      }
+      return outcome;
     } catch (AssertionError | RuntimeException e) {
       awaitEndIfEnding();
       return new Outcome.Failed(abandon(e));

@@ -161,6 +161,15 @@ public final class Network implements AutoCloseable {
     ip("-n", prefix + "sw", "link", "set", port(node), "up");
   }
 
+  /** Drops all frames from and to a node. Unlike with {@link #unplug}, its link stays up. */
+  public void detach(int node) {
+    ip("-n", prefix + "sw", "link", "set", port(node), "nomaster");
+  }
+
+  public void attach(int node) {
+    ip("-n", prefix + "sw", "link", "set", port(node), "master", "br0");
+  }
+
   /**
    * Gives a node the network of a machine that has just been switched on, with its cable in. The
    * kernel of a dead machine sends nothing any more; a namespace would, when its cable is back: the
@@ -229,7 +238,16 @@ public final class Network implements AutoCloseable {
 
   /** All processes of a node, whoever started them. */
   public long[] processes(int node) {
-    return OsProcess.run(List.of("ip", "netns", "pids", namespace(node)))
+    return processesIn(namespace(node));
+  }
+
+  /** All processes on the clients' host. */
+  public long[] clientProcesses() {
+    return processesIn(clients());
+  }
+
+  private static long[] processesIn(String namespace) {
+    return OsProcess.run(List.of("ip", "netns", "pids", namespace))
         .lines()
         .map(String::strip)
         .filter(it -> it.chars().allMatch(Character::isDigit) && !it.isEmpty())

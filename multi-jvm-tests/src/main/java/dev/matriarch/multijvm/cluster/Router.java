@@ -95,6 +95,17 @@ public final class Router implements AutoCloseable {
                 SETTLED.contains(it[STATUS]) && !it[CHECK].isEmpty() && !it[CHECK].equals("INI"));
   }
 
+  /** Whether exactly one server is up as the primary, and no health check is changing that. */
+  public boolean isSettled() {
+    return statistics()
+        .lines()
+        .map(it -> it.split(",", -1))
+        .filter(it -> isServer(it) && it[0].equals("primary") && !it[STATUS].equals("DOWN"))
+        .map(it -> it[STATUS])
+        .toList()
+        .equals(List.of("UP"));
+  }
+
   private static boolean isServer(String[] row) {
     return row.length > CHECK
         && DOORS.contains(row[0])

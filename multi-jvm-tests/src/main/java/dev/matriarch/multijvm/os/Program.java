@@ -53,7 +53,7 @@ public abstract class Program implements Callable<Integer> {
    *
    * @throws ParameterException if it is not between {@code min} and {@code max}
    */
-  protected final void require(String option, int value, int min, int max) {
+  public final void require(String option, int value, int min, int max) {
     if (value < min || value > max) {
       throw wrong("%s: %d is not between %d and %d".formatted(option, value, min, max));
     }

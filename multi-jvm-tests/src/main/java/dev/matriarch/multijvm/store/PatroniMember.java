@@ -37,6 +37,16 @@ public final class PatroniMember {
     return HostProgram.isInstalled("patroni");
   }
 
+  /** The version of the installed Patroni, such as {@code 4.1.4}. */
+  public static String version() {
+    return OsProcess.require(List.of("patroni", "--version")).strip().replaceFirst("(?s).* ", "");
+  }
+
+  /** Older versions take {@code synchronous_mode: quorum} for asynchronous replication. */
+  public static boolean hasQuorumMode() {
+    return Integer.parseInt(version().replaceFirst("[.].*", "")) >= 4;
+  }
+
   /**
    * A member, not started.
    *

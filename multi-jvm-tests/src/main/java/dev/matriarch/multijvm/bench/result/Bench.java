@@ -12,6 +12,7 @@ import java.util.Optional;
  * @param writers that go to where rows are taken
  * @param quiet how long {@link dev.matriarch.multijvm.os.Processors#workMs} may take when a run
  *     begins
+ * @param newClusters whether each run gets a new cluster
  */
 public record Bench(
     Mode mode,
@@ -20,4 +21,6 @@ public record Bench(
     Duration soak,
     int scale,
     int writers,
-    Optional<Integer> quiet) {}
+    Optional<Integer> quiet,
+    Timeouts timeouts,
+    boolean newClusters) {}

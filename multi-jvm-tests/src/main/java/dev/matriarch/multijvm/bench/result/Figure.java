@@ -10,6 +10,7 @@ public enum Figure {
   WRITE_GAP("nobody's write acknowledged", "ms"),
   OLD_CUT_OFF("clients of the old primary cut off", "ms"),
   COMMIT_STALL("longest commit stall", "ms"),
+  EARLY_STALL("longest commit before primary_race_backoff ends", "ms"),
   WRITER_OUTAGE("write outage of a writer that gives up after 1 s", "ms"),
   FIRST_REPLICA("first replica streams, since promotion", "ms"),
   DOUBLY_ACKNOWLEDGED("rows acknowledged while two nodes did", "rows"),
@@ -19,7 +20,9 @@ public enum Figure {
   WHOLE("whole again, since healing", "ms"),
   HEAL_GAP("nobody's write acknowledged while healing", "ms"),
   ROWS("rows acknowledged", "rows"),
-  TRANSACTIONS("pgbench transactions", "1/s");
+  TRANSACTIONS("pgbench transactions", "1/s"),
+  PRIMARY_CPU("CPU per minute, agent and guardian of the primary", "ms"),
+  STANDBY_CPU("CPU per minute, agent and guardian of a standby", "ms");
 
   private final String text;
   private final String unit;

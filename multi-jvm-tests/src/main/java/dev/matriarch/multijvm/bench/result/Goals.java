@@ -18,18 +18,24 @@ final class Goals {
   private static final Optional<Limit> ZERO = Optional.of(Limit.both(0));
   private static final Optional<Limit> NONE = Optional.empty();
 
+  /** The default {@code ttl} in synchronous mode, which stops a primary that is cut off. */
+  private static final long LEASE_MS = 15_000;
+
   private Goals() {}
 
   /** Empty: there is no goal, the figure is for information. */
-  static Optional<Limit> of(Scenario scenario, Mode mode, Figure figure) {
+  static Optional<Limit> of(Scenario scenario, Mode mode, Timeouts timeouts, Figure figure) {
     if (scenario.isByHand()) {
       return NONE;
     }
     return switch (figure) {
-      case NEW_PRIMARY -> waitsForTheLease(scenario, mode) ? NONE : newPrimary(scenario);
-      case CLIENT_OUTAGE -> waitsForTheLease(scenario, mode) ? NONE : clientOutage(scenario);
+      case NEW_PRIMARY -> waitsForTheLease(scenario, mode) ? NONE : newPrimary(scenario, timeouts);
+      case CLIENT_OUTAGE ->
+          waitsForTheLease(scenario, mode) ? NONE : clientOutage(scenario, timeouts);
       case WRITE_GAP -> scenario == Scenario.SWITCHOVER ? limit(300, 800) : NONE;
-      case OLD_CUT_OFF -> waitsForTheLease(scenario, mode) ? NONE : limit(2500, 2500);
+      case OLD_CUT_OFF -> waitsForTheLease(scenario, mode) ? NONE : limit(LEASE_MS, LEASE_MS);
+      case EARLY_STALL -> waitsForTheLease(scenario, mode) ? NONE : limit(200, 500);
+      case PRIMARY_CPU, STANDBY_CPU -> limit(1200, 1200);
       case COMMIT_STALL -> commitStall(scenario, mode);
       case FIRST_REPLICA -> limit(500, 500);
       case DOUBLY_ACKNOWLEDGED, OVERLAP -> ZERO;
@@ -39,35 +45,40 @@ final class Goals {
     };
   }
 
-  private static Optional<Limit> newPrimary(Scenario scenario) {
+  private static Optional<Limit> newPrimary(Scenario scenario, Timeouts timeouts) {
+    var suspicion = timeouts.suspicion().toMillis();
+    var backoff = timeouts.backoff().toMillis();
     return switch (scenario) {
-      case DEAD_HOST -> limit(900, 1800);
-      case AGENT_AND_POSTGRES_KILLED -> limit(900, 900);
-      case POSTGRES_CRASH -> limit(500, 500);
-      case AGENT_KILLED, AGENT_FROZEN, PARTITION_TWO_WAY, PARTITION_ONE_WAY -> limit(1000, 1000);
+      case DEAD_HOST -> limit(suspicion + (suspicion <= 500 ? 350 : 400), suspicion + 1300);
+      case AGENT_AND_POSTGRES_KILLED -> limit(400, 900);
+      case POSTGRES_CRASH -> limit(500, 1000);
+      case AGENT_KILLED, AGENT_FROZEN -> limit(backoff + 1000, backoff + 1500);
+      case PARTITION_TWO_WAY, PARTITION_ONE_WAY -> limit(suspicion + 500, suspicion + 1300);
       case SWITCHOVER,
           SYNC_STANDBY_DEAD,
           SWITCHOVER_BY_HAND,
           POSTGRES_CRASH_BY_HAND,
-          PGBENCH_SOAK ->
+          PGBENCH_SOAK,
+          IDLE ->
           NONE;
     };
   }
 
-  private static Optional<Limit> clientOutage(Scenario scenario) {
+  private static Optional<Limit> clientOutage(Scenario scenario, Timeouts timeouts) {
+    var suspicion = timeouts.suspicion().toMillis();
     return switch (scenario) {
-      case DEAD_HOST -> limit(1000, 1900);
+      case DEAD_HOST -> limit(suspicion + 500, suspicion + 1400);
+      case AGENT_KILLED, AGENT_FROZEN -> limit(1000, 1500);
       case SWITCHOVER -> limit(300, 800);
       case POSTGRES_CRASH,
           AGENT_AND_POSTGRES_KILLED,
-          AGENT_KILLED,
-          AGENT_FROZEN,
           PARTITION_TWO_WAY,
           PARTITION_ONE_WAY,
           SYNC_STANDBY_DEAD,
           SWITCHOVER_BY_HAND,
           POSTGRES_CRASH_BY_HAND,
-          PGBENCH_SOAK ->
+          PGBENCH_SOAK,
+          IDLE ->
           NONE;
     };
   }
@@ -98,7 +109,7 @@ final class Goals {
         && scenario != Scenario.PGBENCH_SOAK;
   }
 
-  private static Optional<Limit> limit(double median, double worst) {
-    return Optional.of(new Limit(median, worst));
+  private static Optional<Limit> limit(long median, long worst) {
+    return Optional.of(new Limit((double) median, (double) worst));
   }
 }

@@ -74,7 +74,7 @@ public final class JsonLines {
     return values;
   }
 
-  private void print(Map<String, Object> line) {
+  public void print(Map<String, Object> line) {
     try {
       out.println(JSON.writeValueAsString(line));
     } catch (JsonProcessingException e) {

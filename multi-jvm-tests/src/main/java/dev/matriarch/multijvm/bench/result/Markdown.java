@@ -5,7 +5,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /** A table that can be read as it is, and be pasted into a page. */
-final class Markdown {
+public final class Markdown {
   private static final String RULE = "---";
 
   private Markdown() {}
@@ -16,7 +16,7 @@ final class Markdown {
    * @param heads a cell for each column
    * @param rows with as many cells
    */
-  static String table(List<String> heads, List<List<String>> rows) {
+  public static String table(List<String> heads, List<List<String>> rows) {
     var widths = new int[heads.size()];
     Arrays.fill(widths, RULE.length());
     var lines = new ArrayList<List<String>>();

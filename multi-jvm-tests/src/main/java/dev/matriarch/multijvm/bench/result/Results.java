@@ -15,10 +15,12 @@ public final class Results {
   private static final String FAILED = "failed: ";
 
   private final Mode mode;
+  private final Timeouts timeouts;
   private final List<Run> runs = new ArrayList<>();
 
-  public Results(Mode mode) {
+  public Results(Mode mode, Timeouts timeouts) {
     this.mode = mode;
+    this.timeouts = timeouts;
   }
 
   public void add(Run run) {
@@ -62,7 +64,7 @@ public final class Results {
 
   /** Whether a goal is missed; what did not happen in a run misses any goal. */
   boolean misses(Scenario scenario, Figure figure) {
-    var goal = Goals.of(scenario, mode, figure);
+    var goal = Goals.of(scenario, mode, timeouts, figure);
     var summary = summary(scenario, figure);
     return goal.isPresent()
         && (summary.filter(it -> it.count() == measured(scenario).size()).isEmpty()
@@ -122,7 +124,7 @@ public final class Results {
     var all = measured(scenario).size();
     var summary = summary(scenario, figure);
     var count = summary.map(Summary::count).orElse(0);
-    var goal = Goals.of(scenario, mode, figure);
+    var goal = Goals.of(scenario, mode, timeouts, figure);
     return List.of(
         scenario.option(),
         figure.text(),

@@ -3,6 +3,7 @@ package dev.matriarch.multijvm.bench.result;
 import static dev.matriarch.multijvm.bench.result.Figure.CLIENT_OUTAGE;
 import static dev.matriarch.multijvm.bench.result.Figure.COMMIT_STALL;
 import static dev.matriarch.multijvm.bench.result.Figure.DOUBLY_ACKNOWLEDGED;
+import static dev.matriarch.multijvm.bench.result.Figure.EARLY_STALL;
 import static dev.matriarch.multijvm.bench.result.Figure.FAIL_OVERS;
 import static dev.matriarch.multijvm.bench.result.Figure.FIRST_REPLICA;
 import static dev.matriarch.multijvm.bench.result.Figure.HEAL_GAP;
@@ -10,7 +11,9 @@ import static dev.matriarch.multijvm.bench.result.Figure.LOST;
 import static dev.matriarch.multijvm.bench.result.Figure.NEW_PRIMARY;
 import static dev.matriarch.multijvm.bench.result.Figure.OLD_CUT_OFF;
 import static dev.matriarch.multijvm.bench.result.Figure.OVERLAP;
+import static dev.matriarch.multijvm.bench.result.Figure.PRIMARY_CPU;
 import static dev.matriarch.multijvm.bench.result.Figure.ROWS;
+import static dev.matriarch.multijvm.bench.result.Figure.STANDBY_CPU;
 import static dev.matriarch.multijvm.bench.result.Figure.TRANSACTIONS;
 import static dev.matriarch.multijvm.bench.result.Figure.WHOLE;
 import static dev.matriarch.multijvm.bench.result.Figure.WRITER_OUTAGE;
@@ -29,18 +32,19 @@ public enum Scenario {
   AGENT_AND_POSTGRES_KILLED(
       Expect.SUCCESSOR, 3, "SIGKILL of agent, guardian and PostgreSQL; the host lives"),
   AGENT_KILLED(
-      Expect.SUCCESSOR, 8, "SIGKILL of the primary's agent alone, with a writer that stays"),
-  AGENT_FROZEN(Expect.SUCCESSOR, 8, "SIGSTOP of the primary's agent, with a writer that stays"),
+      Expect.SUCCESSOR, 16, "SIGKILL of the primary's agent alone, with a writer that stays"),
+  AGENT_FROZEN(Expect.SUCCESSOR, 16, "SIGSTOP of the primary's agent, with a writer that stays"),
   PARTITION_TWO_WAY(
-      Expect.SUCCESSOR, 8, "the primary and the other nodes do not hear each other; clients do"),
-  PARTITION_ONE_WAY(Expect.SUCCESSOR, 8, "the other nodes do not hear the primary, it hears them"),
+      Expect.SUCCESSOR, 16, "the primary and the other nodes do not hear each other; clients do"),
+  PARTITION_ONE_WAY(Expect.SUCCESSOR, 16, "the other nodes do not hear the primary, it hears them"),
   SWITCHOVER(Expect.SUCCESSOR, 3, "POST /switchover"),
   SYNC_STANDBY_DEAD(Expect.NOTHING, 10, "a synchronous standby's host: link down, then SIGKILL"),
   SWITCHOVER_BY_HAND(
       Expect.SUCCESSOR, 3, "the same steps of PostgreSQL alone: no agents, nothing is checked"),
   POSTGRES_CRASH_BY_HAND(
       Expect.PRIMARY, 3, "the same, and started again at once: no agents, nothing is checked"),
-  PGBENCH_SOAK(Expect.NOTHING, 0, "pgbench at full load; nothing must happen");
+  PGBENCH_SOAK(Expect.NOTHING, 0, "pgbench at full load; nothing must happen"),
+  IDLE(Expect.NOTHING, 0, "no clients, only the health checks of HAProxy");
 
   /** What must come before the cluster is healed. */
   public enum Expect {
@@ -97,9 +101,17 @@ public enum Scenario {
           SYNC_STANDBY_DEAD,
           SWITCHOVER_BY_HAND,
           POSTGRES_CRASH_BY_HAND,
-          PGBENCH_SOAK ->
+          PGBENCH_SOAK,
+          IDLE ->
           false;
     };
+  }
+
+  /**
+   * Whether the failover follows a timeout. The members then double their timeouts for a minute.
+   */
+  public boolean failsOverOnSilence() {
+    return this == DEAD_HOST || leavesOldPrimary();
   }
 
   /**
@@ -112,7 +124,7 @@ public enum Scenario {
 
   /** Whether the agents have to answer something. */
   public boolean isFault() {
-    return this != PGBENCH_SOAK && !isByHand();
+    return this != PGBENCH_SOAK && this != IDLE && !isByHand();
   }
 
   public boolean cutsNetwork() {
@@ -126,17 +138,21 @@ public enum Scenario {
           case DEAD_HOST, AGENT_AND_POSTGRES_KILLED, SWITCHOVER ->
               List.of(NEW_PRIMARY, CLIENT_OUTAGE, WRITE_GAP, FIRST_REPLICA);
           case POSTGRES_CRASH -> List.of(NEW_PRIMARY, CLIENT_OUTAGE, WRITE_GAP, FAIL_OVERS);
-          case AGENT_KILLED, AGENT_FROZEN, PARTITION_TWO_WAY, PARTITION_ONE_WAY ->
+          case AGENT_KILLED, AGENT_FROZEN ->
+              List.of(
+                  NEW_PRIMARY, EARLY_STALL, CLIENT_OUTAGE, WRITE_GAP, OLD_CUT_OFF, FIRST_REPLICA);
+          case PARTITION_TWO_WAY, PARTITION_ONE_WAY ->
               List.of(NEW_PRIMARY, CLIENT_OUTAGE, WRITE_GAP, OLD_CUT_OFF, FIRST_REPLICA);
           case SYNC_STANDBY_DEAD -> List.of(COMMIT_STALL, WRITER_OUTAGE, CLIENT_OUTAGE, FAIL_OVERS);
           case SWITCHOVER_BY_HAND, POSTGRES_CRASH_BY_HAND ->
               List.of(NEW_PRIMARY, CLIENT_OUTAGE, WRITE_GAP);
           case PGBENCH_SOAK -> List.of(FAIL_OVERS, COMMIT_STALL, TRANSACTIONS);
+          case IDLE -> List.of(PRIMARY_CPU, STANDBY_CPU);
         };
     return Stream.concat(own.stream(), ALWAYS.stream().filter(this::isMeasured)).toList();
   }
 
   private boolean isMeasured(Figure figure) {
-    return isFault() || figure == LOST || figure == ROWS;
+    return isFault() || (this != IDLE && (figure == LOST || figure == ROWS));
   }
 }

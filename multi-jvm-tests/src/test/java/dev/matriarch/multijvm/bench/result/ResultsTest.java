@@ -2,6 +2,7 @@ package dev.matriarch.multijvm.bench.result;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -58,7 +59,7 @@ class ResultsTest {
 
   @Test
   void medianAndWorstHaveGoalsOfTheirOwn() {
-    var results = new Results(Mode.QUORUM);
+    var results = new Results(Mode.QUORUM, Timeouts.DEFAULT);
     results.add(switchover(100, 100));
     results.add(switchover(120, 120));
     results.add(switchover(790, 810));
@@ -71,7 +72,7 @@ class ResultsTest {
 
   @Test
   void whatNeverHappenedMissesItsGoal() {
-    var results = new Results(Mode.QUORUM);
+    var results = new Results(Mode.QUORUM, Timeouts.DEFAULT);
     results.add(
         run(
             Scenario.AGENT_KILLED,
@@ -83,25 +84,55 @@ class ResultsTest {
 
   @Test
   void onlyAnAsynchronousPrimaryMayTakeRowsAlong() {
-    assertThat(Goals.of(Scenario.DEAD_HOST, Mode.OFF, Figure.LOST)).isEmpty();
-    assertThat(Goals.of(Scenario.DEAD_HOST, Mode.QUORUM, Figure.LOST)).isPresent();
-    assertThat(Goals.of(Scenario.SWITCHOVER, Mode.OFF, Figure.LOST)).isPresent();
+    assertThat(Goals.of(Scenario.DEAD_HOST, Mode.OFF, Timeouts.DEFAULT, Figure.LOST)).isEmpty();
+    assertThat(Goals.of(Scenario.DEAD_HOST, Mode.QUORUM, Timeouts.DEFAULT, Figure.LOST))
+        .isPresent();
+    assertThat(Goals.of(Scenario.SWITCHOVER, Mode.OFF, Timeouts.DEFAULT, Figure.LOST)).isPresent();
   }
 
   @Test
   void anAsynchronousLeaderIsGivenItsLease() {
-    assertThat(Goals.of(Scenario.AGENT_KILLED, Mode.OFF, Figure.NEW_PRIMARY)).isEmpty();
-    assertThat(Goals.of(Scenario.AGENT_KILLED, Mode.OFF, Figure.OLD_CUT_OFF)).isEmpty();
-    assertThat(Goals.of(Scenario.AGENT_KILLED, Mode.OFF, Figure.OVERLAP)).isPresent();
-    assertThat(Goals.of(Scenario.AGENT_KILLED, Mode.QUORUM, Figure.NEW_PRIMARY)).isPresent();
-    assertThat(Goals.of(Scenario.POSTGRES_CRASH, Mode.OFF, Figure.NEW_PRIMARY)).isPresent();
+    assertThat(Goals.of(Scenario.AGENT_KILLED, Mode.OFF, Timeouts.DEFAULT, Figure.NEW_PRIMARY))
+        .isEmpty();
+    assertThat(Goals.of(Scenario.AGENT_KILLED, Mode.OFF, Timeouts.DEFAULT, Figure.OLD_CUT_OFF))
+        .isEmpty();
+    assertThat(Goals.of(Scenario.AGENT_KILLED, Mode.OFF, Timeouts.DEFAULT, Figure.OVERLAP))
+        .isPresent();
+    assertThat(Goals.of(Scenario.AGENT_KILLED, Mode.QUORUM, Timeouts.DEFAULT, Figure.NEW_PRIMARY))
+        .isPresent();
+    assertThat(Goals.of(Scenario.POSTGRES_CRASH, Mode.OFF, Timeouts.DEFAULT, Figure.NEW_PRIMARY))
+        .isPresent();
+  }
+
+  @Test
+  void theGoalOfADeadHostFollowsTheSuspicion() {
+    var eager = new Timeouts(Duration.ofMillis(500), Timeouts.DEFAULT.backoff());
+    assertThat(
+            Goals.of(Scenario.DEAD_HOST, Mode.QUORUM, Timeouts.DEFAULT, Figure.NEW_PRIMARY)
+                .map(Goals.Limit::median))
+        .hasValue(2400.0);
+    assertThat(
+            Goals.of(Scenario.DEAD_HOST, Mode.QUORUM, eager, Figure.NEW_PRIMARY)
+                .map(Goals.Limit::median))
+        .hasValue(850.0);
+  }
+
+  @Test
+  void aFrozenAgentMustNotInterruptCommitsBeforeTheBackoffEnds() {
+    var results = new Results(Mode.QUORUM, Timeouts.DEFAULT);
+    var figures =
+        Map.of(Figure.NEW_PRIMARY, 2400.0, Figure.CLIENT_OUTAGE, 400.0, Figure.EARLY_STALL, 7500.0);
+    results.add(
+        run(Scenario.AGENT_FROZEN, new Outcome.Measured("node1", "node2", figures, Map.of())));
+    assertThat(results.misses(Scenario.AGENT_FROZEN, Figure.CLIENT_OUTAGE)).isFalse();
+    assertThat(results.misses(Scenario.AGENT_FROZEN, Figure.EARLY_STALL)).isTrue();
   }
 
   // --- table ------------------------------------------------------------------------------------
 
   @Test
   void theTableHasALineForEachFigureAndOneForWhatWasNotMeasured() {
-    var results = new Results(Mode.OFF);
+    var results = new Results(Mode.OFF, Timeouts.DEFAULT);
     results.add(switchover(101.4, 120));
     results.add(
         run(
@@ -122,9 +153,9 @@ class ResultsTest {
 
   @Test
   void eachPhaseHasItsMedianWhereANewPrimaryToldIt() {
-    var results = new Results(Mode.QUORUM);
+    var results = new Results(Mode.QUORUM, Timeouts.DEFAULT);
     results.add(lost(Map.of("leader_lost", 500.0)));
-    assertThat(new Results(Mode.QUORUM).phases()).isEmpty();
+    assertThat(new Results(Mode.QUORUM, Timeouts.DEFAULT).phases()).isEmpty();
     results.add(lost(Map.of("leader_lost", 520.0)));
     results.add(lost(Map.of()));
     results.add(switchover(100, 100));
@@ -143,7 +174,7 @@ class ResultsTest {
 
   @Test
   void whatTheAgentsCannotDoYetIsNoFailure() {
-    var results = new Results(Mode.OFF);
+    var results = new Results(Mode.OFF, Timeouts.DEFAULT);
     results.add(run(Scenario.SWITCHOVER, new Outcome.NotSupported("POST /switchover: 501")));
     assertThat(results.table()).contains("not supported, see below").doesNotContain("**");
     assertThat(results.notes()).containsExactly("switchover: not supported: POST /switchover: 501");

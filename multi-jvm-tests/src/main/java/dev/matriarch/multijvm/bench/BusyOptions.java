@@ -1,0 +1,86 @@
+package dev.matriarch.multijvm.bench;
+
+import dev.matriarch.multijvm.bench.busy.BusyBench;
+import dev.matriarch.multijvm.bench.busy.Disturbance;
+import dev.matriarch.multijvm.bench.busy.Product;
+import dev.matriarch.multijvm.bench.busy.Size;
+import dev.matriarch.multijvm.os.Program;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import picocli.CommandLine.Option;
+
+/** The options of the scenario {@code busy}. */
+final class BusyOptions {
+  private static final class Disturbances implements Iterable<String> {
+    @Override
+    public Iterator<String> iterator() {
+      return Stream.of(Disturbance.values()).map(Disturbance::option).iterator();
+    }
+  }
+
+  @Option(
+      names = "--disturbances",
+      split = ",",
+      paramLabel = "NAME",
+      completionCandidates = Disturbances.class,
+      description = "busy: only these, of ${COMPLETION-CANDIDATES} (default: all)")
+  private List<String> disturbances = List.of();
+
+  @Option(
+      names = "--systems",
+      split = ",",
+      paramLabel = "NAME",
+      description = "busy: matriarch, patroni or both (default: both)")
+  private List<String> systems = List.of();
+
+  @Option(
+      names = "--patroni-runs",
+      paramLabel = "N",
+      description = "busy: runs of each disturbance with Patroni (default: --runs)")
+  private Optional<Integer> patroniRuns = Optional.empty();
+
+  @Option(
+      names = "--seconds",
+      paramLabel = "N",
+      description = "busy: how long each load lasts (default: 5)")
+  private int seconds = 5;
+
+  @Option(
+      names = "--small",
+      description = "busy: 15 MB of data and a few sessions, to try the benchmark itself")
+  private boolean small;
+
+  BusyBench.Plan plan(Program program, int runs, Map<String, String> set) {
+    program.require("--seconds", seconds, 1, 300);
+    patroniRuns.ifPresent(it -> program.require("--patroni-runs", it, 1, 1000));
+    var counts = new EnumMap<Product, Integer>(Product.class);
+    for (var product : chosen(program, "--systems", systems, Product.values(), Product::option)) {
+      counts.put(product, product == Product.PATRONI ? patroniRuns.orElse(runs) : runs);
+    }
+    return new BusyBench.Plan(
+        counts,
+        chosen(program, "--disturbances", disturbances, Disturbance.values(), Disturbance::option),
+        small ? Size.SMALL : Size.FULL,
+        Duration.ofSeconds(seconds),
+        set);
+  }
+
+  private static <T> List<T> chosen(
+      Program program, String option, List<String> names, T[] all, Function<T, String> name) {
+    var known = Stream.of(all).map(name).toList();
+    for (var given : names) {
+      if (!known.contains(given)) {
+        throw program.wrong(
+            "%s: '%s' does not exist. Choose from: %s."
+                .formatted(option, given, String.join(", ", known)));
+      }
+    }
+    return Stream.of(all).filter(it -> names.isEmpty() || names.contains(name.apply(it))).toList();
+  }
+}

@@ -1,0 +1,187 @@
+package dev.matriarch.multijvm.bench.busy;
+
+import dev.matriarch.multijvm.bench.result.JsonLines;
+import dev.matriarch.multijvm.bench.result.Results;
+import dev.matriarch.multijvm.client.AcknowledgedRow;
+import dev.matriarch.multijvm.client.WriteLog;
+import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.Router;
+import dev.matriarch.multijvm.cluster.TestCluster;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** Applies the disturbances to one cluster of each system, one system after the other. */
+public final class BusyBench {
+  /**
+   * What to run.
+   *
+   * @param runs of each disturbance, by system
+   * @param time how long a load lasts
+   * @param set changes to Matriarch's dynamic configuration
+   */
+  public record Plan(
+      Map<Product, Integer> runs,
+      List<Disturbance> disturbances,
+      Size size,
+      Duration time,
+      Map<String, String> set) {}
+
+  private final Plan plan;
+  private final JsonLines lines;
+  private final BusyResults results = new BusyResults();
+  private final Set<Long> lost = new HashSet<>();
+
+  private BusyBench(Plan plan, JsonLines lines) {
+    this.plan = plan;
+    this.lines = lines;
+  }
+
+  public static BusyResults run(Plan plan, JsonLines lines) {
+    var bench = new BusyBench(plan, lines);
+    plan.runs().forEach(bench::measure);
+    return bench.results;
+  }
+
+  private void measure(Product product, int runs) {
+    var settings = plan.size().cluster();
+    if (product == Product.MATRIARCH) {
+      for (var entry : plan.set().entrySet()) {
+        settings = settings.with(entry.getKey(), entry.getValue());
+      }
+    }
+    System.err.printf("busy, %s: creating the cluster and its tables%n", product.option());
+    try (var cluster = new BusyCluster(product, settings)) {
+      switch (product) {
+        case MATRIARCH -> cluster.hosts().startAll();
+        case PATRONI -> cluster.startPatroni(settings);
+      }
+      measure(product, runs, cluster);
+    } catch (SQLException | RuntimeException | AssertionError e) {
+      fail(product.option(), e);
+    }
+  }
+
+  private void measure(Product product, int runs, BusyCluster cluster) throws SQLException {
+    try (var disturber = disturber(cluster, cluster.awaitHealthyPrimary())) {
+      disturber.createTables();
+    }
+    var primary = cluster.awaitHealthyPrimary();
+    var log = WriteLog.of(primary);
+    lost.clear();
+    try (var router = Router.start(cluster.hosts())) {
+      for (var number = 1; number <= runs; number++) {
+        for (var disturbance : plan.disturbances()) {
+          primary = new Run(product, disturbance, number, cluster, router, log).from(primary);
+        }
+      }
+    }
+  }
+
+  private Disturber disturber(BusyCluster cluster, JvmNode primary) throws SQLException {
+    return new Disturber(cluster, primary, plan.size(), plan.time());
+  }
+
+  private void fail(String what, Throwable cause) {
+    System.err.printf("busy, %s: %s%n", what, cause);
+    results.addFailure("%s: failed: %s".formatted(what, Results.firstLine("" + cause)));
+  }
+
+  /** One disturbance, once. */
+  private final class Run {
+    private final Product product;
+    private final Disturbance disturbance;
+    private final int number;
+    private final BusyCluster cluster;
+    private final Router router;
+    private final WriteLog log;
+
+    Run(
+        Product product,
+        Disturbance disturbance,
+        int number,
+        BusyCluster cluster,
+        Router router,
+        WriteLog log) {
+      this.product = product;
+      this.disturbance = disturbance;
+      this.number = number;
+      this.cluster = cluster;
+      this.router = router;
+      this.log = log;
+    }
+
+    /** Returns the primary afterwards. The next run starts from it, so no failover goes unseen. */
+    JvmNode from(JvmNode primary) throws SQLException {
+      var hosts = cluster.hosts();
+      hosts.await("HAProxy to route to the primary", TestCluster.PATIENCE, router::isSettled);
+      var clients = hosts.network().clients();
+      try (var direct = OpenSession.open(primary.place(), clients, log);
+          var proxied = OpenSession.open(router.primary(), clients, log)) {
+        var error = disturb(primary);
+        Disturber.pause(disturbance.aftermath());
+        cluster.awaitHealthyPrimary();
+        var directKept = direct.isAlive();
+        var proxiedKept = proxied.isAlive();
+        var after = directKept ? primary : cluster.awaitHealthyPrimary();
+        if (error.isPresent() && directKept) {
+          // Only the end of the server's sessions excuses a load that failed.
+          fail(name(), error.get());
+        } else {
+          report(
+              new Observation(
+                  product,
+                  disturbance,
+                  !after.equals(primary),
+                  directKept,
+                  proxiedKept,
+                  newlyLost(after),
+                  direct.longestCommit()));
+        }
+        return after;
+      }
+    }
+
+    private Optional<Throwable> disturb(JvmNode primary) {
+      try (var disturber = disturber(cluster, primary)) {
+        disturber.apply(disturbance);
+        return Optional.empty();
+      } catch (SQLException | RuntimeException | AssertionError e) {
+        return Optional.of(e);
+      }
+    }
+
+    private int newlyLost(JvmNode primary) {
+      var acknowledged = log.rows().stream().map(AcknowledgedRow::id).toList();
+      var stored = WriteLog.storedOn(primary);
+      var before = lost.size();
+      acknowledged.stream().filter(it -> !stored.contains(it)).forEach(lost::add);
+      return lost.size() - before;
+    }
+
+    private String name() {
+      return "%s, %s, run %d".formatted(product.option(), disturbance.option(), number);
+    }
+
+    private void report(Observation seen) {
+      results.add(seen);
+      var line = new LinkedHashMap<String, Object>();
+      line.put("kind", "run");
+      line.put("scenario", "busy");
+      line.put("system", product.option());
+      line.put("disturbance", disturbance.option());
+      line.put("run", number);
+      line.put("failover", seen.failover());
+      line.put("session_kept", seen.directKept());
+      line.put("haproxy_session_kept", seen.proxiedKept());
+      line.put("lost", seen.lostRows());
+      line.put("longest_commit_ms", seen.longestCommit().toMillis());
+      lines.print(line);
+    }
+  }
+}

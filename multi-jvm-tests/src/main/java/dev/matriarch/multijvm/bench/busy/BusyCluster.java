@@ -1,0 +1,103 @@
+package dev.matriarch.multijvm.bench.busy;
+
+import dev.matriarch.multijvm.cluster.ClusterSettings;
+import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.os.Await;
+import dev.matriarch.multijvm.store.EtcdServers;
+import dev.matriarch.multijvm.store.PatroniMember;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** Three hosts with PostgreSQL that either Matriarch or Patroni manages. */
+final class BusyCluster implements AutoCloseable {
+  /** Covers crash recovery and a rewind of the full size. */
+  private static final Duration RECOVERY = Duration.ofMinutes(3);
+
+  private static final List<Integer> HOSTS = List.of(1, 2, 3);
+
+  private static final String STANDBYS_ARE_READY =
+      """
+      SELECT count(*) = 2 AND bool_or(sync_state IN ('sync', 'quorum'))
+      FROM pg_stat_replication
+      WHERE state = 'streaming' AND pg_current_wal_lsn() - replay_lsn < 16 * 1024 * 1024
+      """;
+
+  private final TestCluster hosts;
+  private final Map<JvmNode, PatroniMember> patroni = new HashMap<>();
+
+  /** Creates the hosts; nothing runs on them yet. */
+  BusyCluster(Product product, ClusterSettings settings) {
+    hosts = TestCluster.atSwitch("bench-busy-" + product.option(), HOSTS.size(), settings);
+  }
+
+  /** Starts Patroni and an etcd member on each host. */
+  void startPatroni(ClusterSettings settings) {
+    // The shortest lease that Patroni allows, and the most patient retries that fit into it.
+    var timed =
+        settings
+            .with("ttl", Long.toString(PatroniMember.TTL_MIN.toSeconds()))
+            .with("synchronous_mode", PatroniMember.hasQuorumMode() ? "quorum" : "true")
+            .with("loop_wait", "2")
+            .with("retry_timeout", "9");
+    var folder = hosts.folder();
+    var etcd = EtcdServers.start(HOSTS, hosts.network()::place, folder);
+    for (var node : hosts.nodes()) {
+      var file = PatroniMember.file(node.name(), node.place(), folder, etcd.hosts(), timed);
+      patroni.put(node, PatroniMember.with(node.name(), node.place(), folder, file));
+    }
+    patroni.values().forEach(PatroniMember::start);
+  }
+
+  TestCluster hosts() {
+    return hosts;
+  }
+
+  void killAgent(JvmNode node) {
+    member(node).ifPresentOrElse(PatroniMember::killPatroni, node::killAgent);
+  }
+
+  void startAgent(JvmNode node) {
+    member(node).ifPresentOrElse(PatroniMember::start, node::start);
+  }
+
+  private Optional<PatroniMember> member(JvmNode node) {
+    return Optional.ofNullable(patroni.get(node));
+  }
+
+  /** Waits until both standbys have caught up and replication is synchronous. */
+  JvmNode awaitHealthyPrimary() {
+    Await.until("a primary with two current standbys", RECOVERY, this::isHealthy, this::state);
+    return hosts.awaitPrimary(hosts.nodes(), RECOVERY);
+  }
+
+  private boolean isHealthy() {
+    var primaries = hosts.nodes().stream().filter(it -> it.rest().isPrimary()).toList();
+    return primaries.size() == 1
+        && (!patroni.isEmpty() || hosts.isWhole(hosts.nodes()))
+        && hasReadyStandbys(primaries.getFirst());
+  }
+
+  private static boolean hasReadyStandbys(JvmNode primary) {
+    try {
+      return primary.query(STANDBYS_ARE_READY).equals(List.of("t"));
+    } catch (IllegalStateException notAcceptingConnections) {
+      return false;
+    }
+  }
+
+  private String state() {
+    return patroni.isEmpty()
+        ? hosts.state()
+        : patroni.values().stream().map(PatroniMember::log).collect(Collectors.joining("\n"));
+  }
+
+  @Override
+  public void close() {
+    hosts.close();
+  }
+}

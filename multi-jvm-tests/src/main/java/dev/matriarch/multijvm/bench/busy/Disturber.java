@@ -1,0 +1,248 @@
+package dev.matriarch.multijvm.bench.busy;
+
+import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.PostgresPrograms;
+import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.os.Await;
+import dev.matriarch.multijvm.os.OsProcess;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Applies disturbances to one primary. Each is over, and undone, when the call returns. */
+final class Disturber implements AutoCloseable {
+  private static final Duration PATIENCE = Duration.ofMinutes(10);
+  private static final long MEGABYTE = 1 << 20;
+  private static final String QUERY_CANCELED = "57014";
+  private static final String OF_PGBENCH =
+      "FROM pg_stat_activity WHERE application_name = 'pgbench'";
+
+  private final BusyCluster cluster;
+  private final TestCluster hosts;
+  private final JvmNode primary;
+  private final Size size;
+  private final Duration time;
+
+  /** Opened beforehand, because a login can take longer than the load lasts. */
+  private final Connection control;
+
+  /**
+   * Connects to the primary.
+   *
+   * @param time how long a load lasts
+   */
+  Disturber(BusyCluster cluster, JvmNode primary, Size size, Duration time) throws SQLException {
+    this.cluster = cluster;
+    this.hosts = cluster.hosts();
+    this.primary = primary;
+    this.size = size;
+    this.time = time;
+    control = primary.connectFrom(Optional.of(hosts.network().clients()));
+    control.setNetworkTimeout(Runnable::run, Math.toIntExact(time.plusMinutes(2).toMillis()));
+  }
+
+  /** Creates the tables that the disturbances use. */
+  void createTables() {
+    try (var load = pgbench("public", "-i", "-q", "-s", "" + size.scale())) {
+      if (!load.runFor(PATIENCE)) {
+        throw new IllegalStateException("pgbench -i did not finish within " + PATIENCE);
+      }
+    }
+  }
+
+  void apply(Disturbance disturbance) throws SQLException {
+    switch (disturbance) {
+      case BULK_LOAD -> bulkLoad();
+      case WRITERS -> sessions(size.writers(), "-j", "2");
+      case LOGINS -> logins();
+      case BULK_UPDATE -> bulkUpdate();
+      case COMPUTE -> compute();
+      case AGENT_RESTART -> {
+        cluster.killAgent(primary);
+        pause(Duration.ofSeconds(1));
+        cluster.startAgent(primary);
+      }
+      case HOST_AWAY_1S -> detach(List.of(primary), Duration.ofSeconds(1));
+      case HOST_AWAY_1500MS -> detach(List.of(primary), Duration.ofMillis(1500));
+      case NETWORK_OUTAGE -> detach(hosts.nodes(), Duration.ofSeconds(3));
+      case MEMORY_PRESSURE -> memoryPressure();
+      case DISK_SATURATED -> saturatedDisk();
+    }
+  }
+
+  // --- load on the database ---------------------------------------------------------------------
+
+  /** Loads into a schema of its own, so that an interrupted load leaves the other tables intact. */
+  private void bulkLoad() throws SQLException {
+    execute("CREATE SCHEMA IF NOT EXISTS bulk");
+    try (var load = pgbench("bulk", "-i", "-q", "-s", "" + size.scale())) {
+      load.runFor(time);
+    } finally {
+      endSessions();
+    }
+    execute("DROP SCHEMA bulk CASCADE");
+  }
+
+  private void logins() throws SQLException {
+    var clients = "" + size.logins();
+    try (var load = pgbench("public", "-n", "-S", "-C", "-c", clients, "-j", clients, "-T3600")) {
+      load.runFor(time);
+    } finally {
+      endSessions();
+    }
+  }
+
+  private void bulkUpdate() throws SQLException {
+    execute("SET statement_timeout = " + time.toMillis());
+    try {
+      execute(
+          "UPDATE pgbench_accounts SET abalance = abalance + 1 WHERE aid <= " + size.updatedRows());
+    } catch (SQLException e) {
+      if (!QUERY_CANCELED.equals(e.getSQLState())) {
+        throw e;
+      }
+    }
+    execute("RESET statement_timeout");
+    execute("CHECKPOINT");
+  }
+
+  /** The standbys and the clients get the CPU first, as they would on machines of their own. */
+  private void compute() throws SQLException {
+    var script = hosts.folder().resolve("compute.sql");
+    try {
+      Files.writeString(script, "SELECT count(*) FROM (SELECT generate_series(1, 1e12::int8)) s;");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    try (var others = removedAtTheEnd(ControlGroup.withCpuPriority())) {
+      hosts.others(primary).forEach(it -> others.add(processes(it)));
+      others.add(hosts.network().clientProcesses());
+      others.add(ProcessHandle.current().pid());
+      sessions(size.computers(), "-f", script.toString());
+    }
+  }
+
+  /** The time starts when all sessions are open. */
+  private void sessions(int count, String... options) throws SQLException {
+    var words = Stream.concat(Stream.of("-n", "-c", "" + count, "-T3600"), Stream.of(options));
+    try (var load = pgbench("public", words.toArray(String[]::new))) {
+      Await.until(
+          count + " sessions of pgbench",
+          TestCluster.PATIENCE,
+          () -> !load.runFor(Duration.ZERO) && countSessions() >= count);
+      load.runFor(time);
+    } finally {
+      endSessions();
+    }
+  }
+
+  /** A backend does not notice that its client is gone while it computes. */
+  private void endSessions() throws SQLException {
+    execute("SELECT pg_terminate_backend(pid) " + OF_PGBENCH);
+    Await.until("the end of pgbench's sessions", TestCluster.PATIENCE, () -> countSessions() == 0);
+  }
+
+  private int countSessions() {
+    try (var statement = control.createStatement();
+        var rows = statement.executeQuery("SELECT count(*) " + OF_PGBENCH)) {
+      return rows.next() ? rows.getInt(1) : 0;
+    } catch (SQLException e) {
+      throw new IllegalStateException("could not count sessions: " + e.getMessage(), e);
+    }
+  }
+
+  private void execute(String sql) throws SQLException {
+    try (var statement = control.createStatement()) {
+      statement.execute(sql);
+    }
+  }
+
+  private Load pgbench(String schema, String... options) {
+    var command = new ArrayList<>(List.of("ip", "netns", "exec", hosts.network().clients()));
+    command.add(PostgresPrograms.usual().path("pgbench"));
+    command.addAll(List.of(options));
+    command.add(
+        "host=%s port=%d user=postgres dbname=postgres options=-csearch_path=%s"
+            .formatted(primary.place().host(), primary.place().postgresPort(), schema));
+    return new Load(command, hosts.folder());
+  }
+
+  // --- the host ---------------------------------------------------------------------------------
+
+  private void detach(List<JvmNode> nodes, Duration away) {
+    var numbers = nodes.stream().map(hosts::number).toList();
+    var back = System.nanoTime() + away.toNanos();
+    numbers.forEach(hosts.network()::detach);
+    pause(Duration.ofNanos(back - System.nanoTime()));
+    numbers.forEach(hosts.network()::attach);
+  }
+
+  /**
+   * Two readers hold half of the memory and fill the rest with page cache, so that every allocation
+   * on the host has to reclaim first. Their file is sparse: the disk is not involved.
+   */
+  private void memoryPressure() {
+    OsProcess.require(List.of("truncate", "-s", "1T", "" + hosts.folder().resolve("sparse")));
+    var read = List.of("dd", "if=sparse", "of=/dev/null", "bs=64M");
+    compete(ControlGroup.withMemory(256 * MEGABYTE), List.of(read, read));
+  }
+
+  /** Eight writers keep the queue of a slow disk full, so that every write waits for them. */
+  private void saturatedDisk() {
+    compete(
+        ControlGroup.withWriteRate(primary.folder(), 16 * MEGABYTE),
+        IntStream.range(0, 8)
+            .mapToObj(it ->
+                List.of("dd", "if=/dev/zero", "of=fill" + it, "bs=1M", "count=2K", "oflag=direct"))
+            .toList());
+  }
+
+  /** Runs the commands under one limit with all processes of the primary's host. */
+  private void compete(ControlGroup limit, List<List<String>> commands) {
+    var loads = new ArrayList<Load>();
+    try (var group = removedAtTheEnd(limit)) {
+      group.add(processes(primary));
+      try {
+        for (var command : commands) {
+          var words = Stream.concat(group.launcher().stream(), command.stream()).toList();
+          loads.add(new Load(words, hosts.folder()));
+        }
+        pause(time);
+        loads.forEach(it -> it.runFor(Duration.ZERO));
+      } finally {
+        loads.forEach(Load::close);
+      }
+    }
+  }
+
+  /** Also removes the cgroup when the program is interrupted. */
+  private ControlGroup removedAtTheEnd(ControlGroup group) {
+    hosts.whenItEnds(() -> {}, group::close);
+    return group;
+  }
+
+  private long[] processes(JvmNode node) {
+    return hosts.network().processes(hosts.number(node));
+  }
+
+  static void pause(Duration time) {
+    var end = System.nanoTime() + time.toNanos();
+    for (var left = time.toNanos(); left > 0; left = end - System.nanoTime()) {
+      LockSupport.parkNanos(left);
+    }
+  }
+
+  @Override
+  public void close() throws SQLException {
+    control.close();
+  }
+}

@@ -12,8 +12,16 @@ import java.time.Duration;
  * {@link #outage}. Where the processors are slower than those, see {@link #now}.
  */
 public final class Bounds {
-  /** The {@code ttl} of the clusters. */
+  /** The {@code ttl} of the clusters. It is short so that most faults outlast it. */
   public static final Duration LEASE = Duration.ofSeconds(5);
+
+  /**
+   * The {@code ttl} in runs with short disturbances: an agent must be able to restart within it.
+   */
+  static final Duration SHIPPED_LEASE = Duration.ofSeconds(15);
+
+  /** A timeout can still expire after a short disturbance, because TCP retransmits late. */
+  static final Duration AFTERMATH = Duration.ofSeconds(2);
 
   /**
    * The first cluster: the data directory is made after a whole lease, each other member copies it.
@@ -22,14 +30,16 @@ public final class Bounds {
 
   /**
    * Until a client's write is acknowledged: an agent that is started needs 3 s until it takes part;
-   * a voter that may have forgotten a promise is silent for a lease, 5 s; a lease may have to run
-   * out, 5 s; recovery after a crash, 2 s.
+   * a voter that may have forgotten a promise is silent for a lease; a lease may have to run out;
+   * recovery after a crash takes 2 s.
    */
-  static final Duration WRITABLE = Duration.ofSeconds(30);
+  static Duration writable(Duration lease) {
+    return lease.multipliedBy(2).plusSeconds(20);
+  }
 
   /**
    * Until all members stream from one leader, each vote counts and commits wait for all that they
-   * should: {@link #WRITABLE}, and then 30 s to rewind or copy 100 MB, to catch up and to be taken
+   * should: {@link #writable}, and then 30 s to rewind or copy 100 MB, to catch up and to be taken
    * into the synchronous set, where several do so at a time.
    */
   public static final Duration WHOLE = Duration.ofSeconds(90);
@@ -48,19 +58,19 @@ public final class Bounds {
   }
 
   /**
-   * How long nobody may be able to write while a fault lasts that leaves a majority: the lease, 5
-   * s, and an election. A server that answers and does not commit is first given {@code
-   * commit_timeout}, 10 s.
+   * How long nobody may be able to write while a fault lasts that leaves a majority: the lease,
+   * which no timeout exceeds even when it is doubled, and an election. A server that answers and
+   * does not commit is first given {@code commit_timeout}, 10 s.
    */
-  static Duration outage(FaultKind kind) {
+  static Duration outage(FaultKind kind, Duration lease) {
+    var usual = lease.plusSeconds(10);
+    var slow = lease.plusSeconds(25);
     return switch (kind.fault()) {
       // Nobody leads before it has replayed what it has.
-      case Fault.Disk _, Fault.PowerLossIn _ -> Duration.ofSeconds(30);
+      case Fault.Disk _, Fault.PowerLossIn _ -> slow;
       case Fault.Signal(var victim, var name) when name == Fault.Name.STOP ->
-          victim == Fault.Victim.POSTMASTER || victim == Fault.Victim.BACKEND
-              ? Duration.ofSeconds(30)
-              : Duration.ofSeconds(15);
-      case Fault.Links(var shape) when shape == Fault.Shape.LOSSY -> Duration.ofSeconds(30);
+          victim == Fault.Victim.POSTMASTER || victim == Fault.Victim.BACKEND ? slow : usual;
+      case Fault.Links(var shape) when shape == Fault.Shape.LOSSY -> slow;
       case Fault.Signal _,
           Fault.PowerLoss _,
           Fault.Everywhere _,
@@ -68,7 +78,7 @@ public final class Bounds {
           Fault.Clock _,
           Fault.Wipe _,
           Fault.Request _ ->
-          Duration.ofSeconds(15);
+          usual;
     };
   }
 }

@@ -116,6 +116,11 @@ final class Chaos extends ClusterProgram {
     require("--first", first, 1, 1_000_000);
     require("--rounds", rounds, 1, Integer.MAX_VALUE);
     require("--print", print, 0, 10_000);
+    for (var key : List.of("ttl", "fence_timeout")) {
+      if (set.containsKey(key) && !set.get(key).matches("[0-9]{1,6}([.][0-9]+)?")) {
+        throw wrong("--set %s: '%s' is not a number of seconds".formatted(key, set.get(key)));
+      }
+    }
     return new Settings(
         seed,
         mode(),

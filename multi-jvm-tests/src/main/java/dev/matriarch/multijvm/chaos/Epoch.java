@@ -2,7 +2,6 @@ package dev.matriarch.multijvm.chaos;
 
 import dev.matriarch.multijvm.check.Checks;
 import dev.matriarch.multijvm.check.Verdict;
-import dev.matriarch.multijvm.check.evidence.Promises;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.fault.Injector;
 import dev.matriarch.multijvm.history.FinalState;
@@ -47,7 +46,7 @@ final class Epoch {
     var number = first;
     try (var workloads = Workloads.start(cluster, settings.seed() + first, history)) {
       while (isWell() && number <= last && System.nanoTime() < until) {
-        var run = new RoundRun(cluster, injector, wholeness, history);
+        var run = new RoundRun(cluster, injector, wholeness, history, settings.lease());
         var report = run.run(schedule.round(number));
         rounds.add(report);
         say.accept(report.text());
@@ -66,7 +65,7 @@ final class Epoch {
 
   /** Whether what clients were told is so. */
   Verdict verdict() {
-    return Checks.judge(history, ends, Promises.of(settings.mode()));
+    return Checks.judge(history, ends, settings.promises());
   }
 
   Episode episode() {

@@ -37,20 +37,29 @@ public final class RoundRun {
   private final Wholeness wholeness;
   private final Copies copies;
   private final History history;
+  private final Duration lease;
   private final List<StrikeReport> struck = new ArrayList<>();
   private String lastMissing = "";
   private int movedAside;
   private Optional<String> problem = Optional.empty();
 
-  RoundRun(TestCluster cluster, Injector injector, Wholeness wholeness, History history) {
+  RoundRun(
+      TestCluster cluster,
+      Injector injector,
+      Wholeness wholeness,
+      History history,
+      Duration lease) {
     this.cluster = cluster;
     this.injector = injector;
     this.wholeness = wholeness;
     this.copies = new Copies(cluster, history);
     this.history = history;
+    this.lease = lease;
   }
 
   RoundReport run(Schedule.Round round) {
+    var isShort = round.strikes().stream().allMatch(it -> it.kind().isShort());
+    var before = isShort ? Optional.of(Leadership.of(cluster)) : Optional.<Leadership>empty();
     var begun = System.nanoTime();
     var strikes = round.strikes().stream().map(it -> inBackground(it, begun)).toList();
     problem = strikes.stream().flatMap(it -> await(it).stream()).findFirst();
@@ -59,7 +68,7 @@ public final class RoundRun {
     var whole = measured(healed, this::awaitWhole);
     var outage = Acknowledged.longestGap(history.snapshot(), begun, System.nanoTime());
     if (problem.isEmpty()) {
-      problem = tooLong(outage);
+      problem = before.flatMap(it -> changeSince(it, healed)).or(() -> tooLong(outage));
     }
     return new RoundReport(
         round.number(), struck(), outage, writable, whole, lastMissing, movedAside, problem);
@@ -166,7 +175,7 @@ public final class RoundRun {
     poll(
         "an acknowledged write",
         healed,
-        Bounds.WRITABLE,
+        Bounds.writable(lease),
         () -> {
           startWhatEnded();
           Acknowledged.firstAfter(history.snapshot(), healed).ifPresent(first::add);
@@ -213,6 +222,11 @@ public final class RoundRun {
     }
   }
 
+  private Optional<String> changeSince(Leadership before, long healed) {
+    sleepUntil(healed + Bounds.AFTERMATH.toNanos());
+    return before.changeTo(Leadership.of(cluster));
+  }
+
   /** While a majority is well it must not be long until somebody can write, healed or not. */
   private Optional<String> tooLong(Duration outage) {
     var done = struck().stream().filter(StrikeReport::isDone).toList();
@@ -221,7 +235,7 @@ public final class RoundRun {
         || !done.getFirst().strike().kind().leavesMajority()) {
       return Optional.empty();
     }
-    var bound = Bounds.outage(done.getFirst().strike().kind());
+    var bound = Bounds.outage(done.getFirst().strike().kind(), lease);
     return outage.compareTo(bound) > 0 && outage.compareTo(Bounds.now(bound)) > 0
         ? Optional.of(
             "nobody could write for %s s though a majority was well; the bound is %s s"

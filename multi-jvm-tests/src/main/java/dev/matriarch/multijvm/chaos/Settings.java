@@ -1,6 +1,7 @@
 package dev.matriarch.multijvm.chaos;
 
 import dev.matriarch.multijvm.check.evidence.Mode;
+import dev.matriarch.multijvm.check.evidence.Promises;
 import dev.matriarch.multijvm.cluster.ClusterSettings;
 import dev.matriarch.multijvm.fault.schedule.FaultKind;
 import dev.matriarch.multijvm.fault.schedule.Schedule;
@@ -8,6 +9,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -51,6 +53,28 @@ public record Settings(
         new TreeMap<>());
   }
 
+  /** The same with only these kinds. */
+  Settings only(List<FaultKind> kinds) {
+    return new Settings(seed, mode, members, time, first, rounds, overlap, kinds, set);
+  }
+
+  /** The cluster's {@code ttl}. */
+  Duration lease() {
+    var withShort = kinds.stream().anyMatch(FaultKind::isShort);
+    return seconds("ttl").orElse(withShort ? Bounds.SHIPPED_LEASE : Bounds.LEASE);
+  }
+
+  Promises promises() {
+    var fence =
+        seconds("fence_timeout").filter(it -> mode.isSynchronous() && it.compareTo(lease()) < 0);
+    return Promises.of(mode, fence.orElseGet(this::lease));
+  }
+
+  private Optional<Duration> seconds(String key) {
+    return Optional.ofNullable(set.get(key))
+        .map(it -> Duration.ofMillis(Math.round(Double.parseDouble(it) * 1000)));
+  }
+
   /** The same without the rounds before {@code first}. */
   Settings from(int first) {
     return new Settings(seed, mode, members, time, first, rounds, overlap, kinds, set);
@@ -62,7 +86,7 @@ public record Settings(
 
   /** Of the cluster: small servers, as many copies as the members can lose, and what is set. */
   ClusterSettings cluster() {
-    var settings = Modes.cluster(mode, members);
+    var settings = Modes.cluster(mode, members).with("ttl", Long.toString(lease().toSeconds()));
     for (var entry : set.entrySet()) {
       settings = settings.with(entry.getKey(), entry.getValue());
     }

@@ -5,9 +5,11 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.matriarch.multijvm.check.evidence.Mode;
 import dev.matriarch.multijvm.cluster.Network;
+import dev.matriarch.multijvm.fault.schedule.FaultKind;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -31,6 +33,7 @@ class ChaosSelectionTest {
     var time = Duration.ofSeconds(Long.getLong("chaos.seconds", SECONDS)).dividedBy(CLUSTERS);
     var settings =
         Settings.of(Long.getLong("chaos.seed", SEED), mode, new Members(3, witnesses), time)
+            .only(Stream.of(FaultKind.values()).filter(it -> !it.isShort()).toList())
             .from(first);
     var result =
         ChaosRun.run(

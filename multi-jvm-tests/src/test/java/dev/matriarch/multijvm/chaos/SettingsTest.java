@@ -36,7 +36,7 @@ class SettingsTest {
   void allFaultsAreNamedSinceOneMoreWouldDealThemAnew() {
     assertThat(Settings.of(1, Mode.QUORUM, new Members(3, 0), Duration.ofMinutes(1)).replay(4))
         .contains("--first 1 --rounds 4 --faults agent-killed,")
-        .endsWith(",pause");
+        .endsWith(",short-network-outage");
   }
 
   @Test
@@ -53,6 +53,28 @@ class SettingsTest {
         .containsEntry("synchronous_mode", "quorum")
         .containsEntry("synchronous_mode_strict", "true")
         .containsEntry("synchronous_node_count", "2");
+  }
+
+  @Test
+  void onlyARunWithShortDisturbancesHasTheShippedLease() {
+    var all = Settings.of(1, Mode.QUORUM, new Members(3, 0), Duration.ofMinutes(1));
+    assertThat(all.cluster().dynamic()).containsEntry("ttl", "15");
+    assertThat(all.only(List.of(FaultKind.MUTE)).cluster().dynamic()).containsEntry("ttl", "5");
+  }
+
+  @Test
+  void anOldPrimaryMayAnswerUntilItsLeaseOrItsFenceTimeoutEnds() {
+    assertThat(staleReads(Mode.QUORUM, Map.of("ttl", "20"))).hasSeconds(22);
+    assertThat(staleReads(Mode.QUORUM, Map.of("ttl", "20", "fence_timeout", "3"))).hasSeconds(5);
+    assertThat(staleReads(Mode.ASYNCHRONOUS, Map.of("fence_timeout", "3"))).hasSeconds(7);
+  }
+
+  private static Duration staleReads(Mode mode, Map<String, String> set) {
+    var kinds = List.of(FaultKind.ISOLATED);
+    return new Settings(
+            1, mode, new Members(3, 0), Duration.ZERO, 1, 1, 1, kinds, new TreeMap<>(set))
+        .promises()
+        .staleReads();
   }
 
   @Test
@@ -75,8 +97,8 @@ class SettingsTest {
   void noBoundForAnOutageIsShorterThanALeaseAndAnElection() {
     assertThat(FaultKind.values())
         .allSatisfy(it ->
-            assertThat(Bounds.outage(it))
+            assertThat(Bounds.outage(it, Bounds.LEASE))
                 .isGreaterThan(Bounds.LEASE.multipliedBy(2))
-                .isLessThanOrEqualTo(Bounds.WRITABLE));
+                .isLessThanOrEqualTo(Bounds.writable(Bounds.LEASE)));
   }
 }

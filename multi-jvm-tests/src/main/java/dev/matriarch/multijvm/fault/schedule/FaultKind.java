@@ -59,7 +59,13 @@ public enum FaultKind {
   REINITIALIZE(new Fault.Request(Fault.Order.REINITIALIZE), Aim.STANDBY, 1, 6),
   RELOAD(new Fault.Request(Fault.Order.RELOAD), Aim.ANY, 1, 2),
   CONFIGURE(new Fault.Request(Fault.Order.CONFIGURE), Aim.ANY, 1, 3),
-  PAUSE(new Fault.Request(Fault.Order.PAUSE), Aim.ANY, 2, 12);
+  PAUSE(new Fault.Request(Fault.Order.PAUSE), Aim.ANY, 2, 12),
+  // New kinds come last: the order decides which rounds a seed draws.
+  SHORT_AGENT_RESTART(
+      signal(Fault.Victim.AGENT, Fault.Name.KILL), Aim.PRIMARY, Duration.ofSeconds(1)),
+  SHORT_HOST_PAUSE(signal(Fault.Victim.HOST, Fault.Name.STOP), Aim.PRIMARY, Duration.ofSeconds(1)),
+  SHORT_ISOLATION(new Fault.Links(Fault.Shape.ISOLATED), Aim.PRIMARY, Duration.ofSeconds(1)),
+  SHORT_NETWORK_OUTAGE(new Fault.Links(Fault.Shape.SHATTERED), Aim.ALL, Duration.ofSeconds(3));
 
   /** Whom a kind may meet. */
   public enum Aim {
@@ -71,14 +77,25 @@ public enum FaultKind {
 
   private final Fault fault;
   private final Aim aim;
-  private final int leastSeconds;
-  private final int mostSeconds;
+  private final Duration shortest;
+  private final Duration longest;
+  private final boolean isShort;
 
   FaultKind(Fault fault, Aim aim, int leastSeconds, int mostSeconds) {
+    this(fault, aim, Duration.ofSeconds(leastSeconds), Duration.ofSeconds(mostSeconds), false);
+  }
+
+  /** A short disturbance. */
+  FaultKind(Fault fault, Aim aim, Duration longest) {
+    this(fault, aim, longest.dividedBy(2), longest, true);
+  }
+
+  FaultKind(Fault fault, Aim aim, Duration shortest, Duration longest, boolean isShort) {
     this.fault = fault;
     this.aim = aim;
-    this.leastSeconds = leastSeconds;
-    this.mostSeconds = mostSeconds;
+    this.shortest = shortest;
+    this.longest = longest;
+    this.isShort = isShort;
   }
 
   private static Fault signal(Fault.Victim victim, Fault.Name name) {
@@ -94,19 +111,25 @@ public enum FaultKind {
   }
 
   Duration shortest() {
-    return Duration.ofSeconds(leastSeconds);
+    return shortest;
   }
 
   Duration longest() {
-    return Duration.ofSeconds(mostSeconds);
+    return longest;
+  }
+
+  /** Whether it ends before the timeout that applies to it, so that the leader must not change. */
+  public boolean isShort() {
+    return isShort;
   }
 
   /**
    * Whether nothing else may happen meanwhile: a member that has lost what it stored is one of
-   * those whose loss a cluster survives, and another that is away might be the one too many.
+   * those whose loss a cluster survives, and another that is away might be the one too many. Two
+   * short disturbances could add up to a long one.
    */
   public boolean isAlone() {
-    return fault instanceof Fault.Wipe || fault instanceof Fault.PowerLossIn;
+    return isShort || fault instanceof Fault.Wipe || fault instanceof Fault.PowerLossIn;
   }
 
   /** Whether the other nodes are a majority that hears each other, and so must go on. */

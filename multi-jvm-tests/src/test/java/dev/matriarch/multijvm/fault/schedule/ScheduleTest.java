@@ -22,6 +22,16 @@ class ScheduleTest {
         .isEqualTo(rounds(new Schedule(42, ALL, 3), 200));
   }
 
+  /** The rounds in {@code multi-jvm-tests/regressions} and in the planted bugs rely on this. */
+  @Test
+  void newKindsDoNotChangeWhatASeedDrawsFromTheOlderOnes() {
+    var older = ALL.subList(0, ALL.indexOf(FaultKind.PAUSE) + 1);
+    assertThat(new Schedule(203, older, 3).round(1))
+        .hasToString(
+            "round 1: guardian-frozen of standby, 0.0 to 8.5 s; shattered of all, 2.4 to 5.8 s;"
+                + " backend-killed of standby, 5.3 to 8.8 s");
+  }
+
   @Test
   void anotherSeedGivesOtherRounds() {
     assertThat(rounds(new Schedule(42, ALL, 3), 20))

@@ -44,7 +44,8 @@ public record GuardianHome(Path program, Path controlDir, Path dataDir) {
 
   /** Runs the guardian without arguments, so that it exits at once; returns what failed. */
   public Optional<String> rehearse() {
-    var argv = List.of("setsid", "--", program.toAbsolutePath().toString());
+    // setsid forks if it already leads a session; --wait passes the exit status on.
+    var argv = List.of("setsid", "--wait", "--", program.toAbsolutePath().toString());
     return unfit()
         .or(() ->
             switch (PgCommand.of(Optional.empty(), argv).run(REHEARSAL_TIMEOUT)) {

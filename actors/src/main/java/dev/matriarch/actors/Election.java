@@ -1,5 +1,6 @@
 package dev.matriarch.actors;
 
+import dev.matriarch.actors.link.LeaderProbe;
 import dev.matriarch.actors.link.Peers;
 import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
@@ -97,6 +98,9 @@ public final class Election {
   /** No store has a say beside this election any more: it hears everybody. */
   record HearAll() implements Command {}
 
+  /** The leader's host has answered a probe. */
+  record Probed(LeaderProbe.Answer answer) implements Command {}
+
   private record Wake() implements Command {}
 
   private record Stored(VoterStore.Reply reply) implements Command {}
@@ -187,7 +191,7 @@ public final class Election {
           case Stored(VoterStore.Loaded(var state)) -> loaded(state);
           case Stored(VoterStore.Broken(var reason)) -> silent(reason);
           case Stored(VoterStore.Saved _), Wake _ -> Behaviors.same();
-          case Deliver _ -> Behaviors.same();
+          case Deliver _, Probed _ -> Behaviors.same();
           case Tell _, Change _, GiveUp _, Resign _, Force _, Found _, HearAll _ -> keep(command);
         });
   }
@@ -213,8 +217,17 @@ public final class Election {
     return Behaviors.receiveMessage(command ->
         switch (command) {
           case Deliver(var message) when isVoid(message) -> Behaviors.same();
-          case Deliver(var message) ->
-              take(state, new ElectionInput.Received(now(), message, jitter()));
+          case Deliver(var message) -> {
+            if (message instanceof ElectionMessage.PreVote it
+                && it.round() != ElectionMessage.PreVote.INQUIRY) {
+              LeaderProbe.once(context.getSystem());
+            }
+            yield take(state, new ElectionInput.Received(now(), message, jitter()));
+          }
+          case Probed(LeaderProbe.Answer(var host, var startedAt, var found)) -> {
+            context.getSelf().tell(new Wake()); // clients may be waiting: not at the next tick
+            yield take(state, new ElectionInput.Probed(now(), host, startedAt, found));
+          }
           case Wake() -> take(state, new ElectionInput.Tick(now(), jitter()));
           case Tell(var local) -> {
             warnOnce(state);
@@ -238,6 +251,7 @@ public final class Election {
           }
           case HearAll() -> {
             attempt = Optional.empty();
+            timedBy = Optional.empty();
             yield Behaviors.same();
           }
           case Force(var reason) -> take(state, new ElectionInput.Force(now(), reason));
@@ -263,7 +277,7 @@ public final class Election {
 
   private Behavior<Command> take(ElectionState before, ElectionInput input) {
     var step = machine.step(before, input);
-    clock = clock.seen(before, input, step.state(), machine.view(step.state(), input.now()));
+    clock = clock.seen(machine, before, input, step.state());
     if (step.save().isEmpty()) {
       return perform(step);
     }
@@ -280,7 +294,15 @@ public final class Election {
           case Stored(VoterStore.Saved _) -> stash.unstashAll(perform(step));
           case Stored(VoterStore.Broken(var reason)) -> silent(reason);
           case Stored(VoterStore.Loaded _), Wake _ -> Behaviors.same();
-          case Deliver _, Tell _, Change _, GiveUp _, Resign _, Force _, Found _, HearAll _ ->
+          case Deliver _,
+              Probed _,
+              Tell _,
+              Change _,
+              GiveUp _,
+              Resign _,
+              Force _,
+              Found _,
+              HearAll _ ->
               keep(command);
         });
   }
@@ -332,21 +354,13 @@ public final class Election {
         .ifPresent(record -> {
           timedBy = Optional.of(record.config());
           var dynamic = DynamicSettingsReader.read(record.config()).settings();
-          var timing = timing(dynamic.heartbeat(), dynamic.suspicion());
+          var configured = ElectionTiming.of(dynamic.detection());
+          // While the cluster leaves etcd, the primary has to run within both leases.
+          var timing =
+              attempt.isPresent() ? configured.withFenceTimeout(Optional.empty()) : configured;
           machine =
               new ElectionMachine(machine.self(), machine.members(), timing, machine.founding());
         });
-  }
-
-  static ElectionTiming timing(Duration heartbeat, Duration suspicion) {
-    var base = ElectionTiming.DEFAULT;
-    return new ElectionTiming(
-        heartbeat,
-        suspicion,
-        base.rankStep(),
-        base.roundTimeout(),
-        base.fenceTimeout(),
-        base.drift());
   }
 
   /** Neither votes nor leads any more: a voter that could forget its promises must not. */

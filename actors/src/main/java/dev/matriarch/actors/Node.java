@@ -1,6 +1,7 @@
 package dev.matriarch.actors;
 
 import dev.matriarch.actors.link.Joiner;
+import dev.matriarch.actors.link.LeaderProbe;
 import dev.matriarch.actors.link.LinkRecovery;
 import dev.matriarch.actors.link.Peers;
 import dev.matriarch.actors.postgres.PostgresHost;
@@ -13,6 +14,7 @@ import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.persistence.VoterStore;
 import dev.matriarch.protocol.election.ElectionMachine;
+import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
@@ -162,6 +164,7 @@ public final class Node {
   private final ActorRef<Joiner.Command> joiner;
   private final ActorRef<Supervisor.Command> supervisor;
   private final ActorRef<Operator.Command> operator;
+  private final Optional<ActorRef<LeaderProbe.Command>> probe;
   private boolean anotherLeads;
 
   private Node(ActorContext<Command> context, Parts parts) {
@@ -193,6 +196,13 @@ public final class Node {
             Joiner.create(self, members, because -> context.getSelf().tell(new Renew(because))),
             "joiner");
     var _ = context.spawn(LinkRecovery.create(members.values()), "lines");
+    probe =
+        leadership.store().isPresent()
+            ? Optional.empty()
+            : Optional.of(
+                context.spawn(
+                    LeaderProbe.create(members, it -> election.tell(new Election.Probed(it))),
+                    "leader-probe"));
     var cluster = Cluster.get(system);
     var scheduled = new Latest<>(Optional.<ScheduledRestart>empty());
     var pictures =
@@ -298,7 +308,7 @@ public final class Node {
     return new ElectionMachine(
         settings.name(),
         new TreeSet<>(settings.cluster().members().keySet()),
-        Election.timing(dynamic.heartbeat(), dynamic.suspicion()),
+        ElectionTiming.of(dynamic.detection()),
         new BootstrapConfig(dynamic.ttl().toMillis(), founding));
   }
 
@@ -328,6 +338,7 @@ public final class Node {
       case Won(var failover) -> pass(new Supervisor.Won(failover));
       case Hears(var heard) -> {
         joiner.tell(new Joiner.Saw(heard.members()));
+        probe.ifPresent(it -> it.tell(new LeaderProbe.Saw(heard.members())));
         yield pass(new Supervisor.Saw(heard));
       }
       case Shutdown() -> stopping();
@@ -351,6 +362,7 @@ public final class Node {
 
   private Behavior<Command> leads(ElectionView outlook) {
     anotherLeads = outlook.lease() instanceof LeaseView.Theirs;
+    probe.ifPresent(it -> it.tell(new LeaderProbe.Leadership(outlook)));
     return pass(new Supervisor.Leadership(outlook));
   }
 
@@ -408,7 +420,7 @@ public final class Node {
 
   private Behavior<Command> whileHandingOver(Command command) {
     return switch (command) {
-      case Leads(ElectionView(LeaseView.Theirs(var leader, _), _, _, _, _, _, _)) -> {
+      case Leads(ElectionView(LeaseView.Theirs(var leader, _), _, _, _, _, _, _, _)) -> {
         context.getLog().info("{} leads; the agent ends", leader);
         yield Behaviors.stopped();
       }

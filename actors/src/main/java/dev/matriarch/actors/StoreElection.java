@@ -160,7 +160,12 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
   /** The clockwork that a dynamic configuration asks for. */
   public static StoreTiming timing(Map<String, Object> config) {
     var dynamic = DynamicSettingsReader.read(config).settings();
-    return new StoreTiming(dynamic.ttl(), dynamic.loopWait(), 0.01, dynamic.synchronous().mode());
+    return new StoreTiming(
+        dynamic.ttl(),
+        dynamic.loopWait(),
+        0.01,
+        dynamic.synchronous().mode(),
+        dynamic.detection().raceBackoff().orElse(Duration.ZERO));
   }
 
   @Override

@@ -172,10 +172,7 @@ class ElectionTest {
   private ActorRef<Election.Command> spawn(Collection<NodeId> members) {
     var machine =
         new ElectionMachine(
-            A,
-            new TreeSet<>(members),
-            ElectionTiming.DEFAULT,
-            new BootstrapConfig(5_000, Map.of()));
+            A, new TreeSet<>(members), ElectionTiming.FAST, new BootstrapConfig(5_000, Map.of()));
     return kit.spawn(
         Election.create(
             machine,

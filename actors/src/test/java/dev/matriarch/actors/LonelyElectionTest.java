@@ -55,7 +55,7 @@ class LonelyElectionTest {
         new ElectionMachine(
             A,
             new TreeSet<>(List.of(A)),
-            ElectionTiming.DEFAULT,
+            ElectionTiming.FAST,
             new BootstrapConfig(2_000, Map.of("ttl", 2)));
     var store = kit.spawn(memory(VoterState.fresh(A, new StoreId("store-of-a"), 1)));
     winnings = kit.createTestProbe();

@@ -1,7 +1,7 @@
 # The file of one member. Every member has its own; 'scope', 'cluster.members' and 'bootstrap' are
 # the same in all of them. Keys and meanings are those of patroni.yml; only 'cluster', 'heartbeat',
-# 'suspicion', 'commit_timeout', 'on_disk_full' and 'disk_full_leads_at_least' are additions. Values in
-# comments are the defaults.
+# 'suspicion', 'fence_timeout', 'commit_timeout', 'on_disk_full' and 'disk_full_leads_at_least' are
+# additions. Values in comments are the defaults.
 #
 #   matriarch --validate-config FILE    tells all that is wrong at once
 #   matriarch run FILE                  runs the agent
@@ -49,10 +49,13 @@ bootstrap:
   # The dynamic configuration. It lives in the cluster from then on, equal for all members; there is
   # no command to change it yet.
   dcs:
-    ttl: 5                           # seconds a lease lasts; at least 2. A dead primary is replaced after it
+    ttl: 15                          # seconds a primary keeps running without a quorum; at least 2. Without
+                                     # synchronous_mode a failover waits for it: use 5 there
     loop_wait: 1                     # /liveness allows this long, and ttl, without a decision; at least 0.1
-    heartbeat: 0.1                   # time between two beats of the leader; ttl is at least 4 of them and 1 s
-    suspicion: 0.5                   # silence of the leader after which others ask; at least 3 beats
+    suspicion: 2                     # an election starts when the leader's host is silent for this long
+    # primary_race_backoff: 10       # the same, when only its agent is silent and its PostgreSQL answers
+    # heartbeat: 0.4                 # interval between the leader's heartbeats; default: a fifth of suspicion
+    # fence_timeout: 2               # in synchronous mode, stop a primary without a quorum before ttl
     synchronous_mode: quorum         # commits wait for any standby; on: for chosen ones; off: for none, the
                                      # default, and then the last commits may be lost with a primary
     synchronous_mode_strict: false   # true: without a standby commits wait for one to come back

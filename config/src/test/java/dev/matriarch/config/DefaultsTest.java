@@ -20,6 +20,7 @@ import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.postgres.WritePath.OnDiskFull;
+import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.nio.file.Path;
@@ -102,8 +103,7 @@ class DefaultsTest {
             new DynamicSettings(
                 Duration.ofSeconds(5),
                 Duration.ofSeconds(1),
-                Duration.ofMillis(100),
-                Duration.ofMillis(500),
+                DetectionSettings.DEFAULT,
                 1_048_576,
                 SyncPolicy.ASYNCHRONOUS,
                 Optional.empty(),

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -49,7 +50,7 @@ class SettingsLoaderTest {
 
       assertThat(written)
           .usingRecursiveComparison()
-          .ignoringFields("parameters", "synchronous")
+          .ignoringFields("parameters", "synchronous", "ttl")
           .isEqualTo(defaults);
       // What is written for Patroni keeps its meaning; what is written for us loses nothing.
       assertThat(written.synchronous())
@@ -58,6 +59,26 @@ class SettingsLoaderTest {
           .isEqualTo(defaults.synchronous());
       assertThat(written.synchronous().mode()).isEqualTo(SyncMode.QUORUM);
     }
+  }
+
+  @Test
+  void aNewSynchronousClusterGetsALongLeaseUnlessItNamesOne() throws IOException {
+    var smallest = Files.readString(Path.of("src/test/resources/good/minimal.yml"));
+    Function<String, Map<String, Object>> dcs =
+        keys ->
+            Loading.loaded(
+                    SettingsLoader.parse(smallest + "bootstrap: {dcs: {%s}}".formatted(keys)))
+                .settings()
+                .bootstrap()
+                .dcs();
+
+    assertThat(dcs.apply("synchronous_mode: quorum")).containsEntry("ttl", 15);
+    assertThat(
+            DynamicSettingsReader.read(dcs.apply("synchronous_mode: true, ttl: 7"))
+                .settings()
+                .ttl())
+        .hasSeconds(7);
+    assertThat(dcs.apply("synchronous_mode: false")).doesNotContainKey("ttl");
   }
 
   @Test

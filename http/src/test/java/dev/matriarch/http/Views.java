@@ -17,6 +17,7 @@ import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.VoterSet;
+import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.Failover;
@@ -246,8 +247,7 @@ public final class Views {
     return new DynamicSettings(
         Duration.ofSeconds(5),
         Duration.ofSeconds(1),
-        Duration.ofMillis(100),
-        Duration.ofMillis(500),
+        DetectionSettings.DEFAULT,
         1_048_576,
         SyncPolicy.ASYNCHRONOUS,
         Optional.empty(),

@@ -138,7 +138,7 @@ public final class ElectionReport {
    * What a leader's PostgreSQL sends after its agent has ended tells it from a host that is gone.
    */
   private static boolean receives(NodeState knowledge) {
-    var recently = knowledge.dynamic().suspicion().dividedBy(4);
+    var recently = knowledge.dynamic().detection().suspicion().dividedBy(4);
     return knowledge.postgres().observed().map(Observation::seen).orElse(new Seen.NoData(false))
             instanceof Seen.Up(var status, _)
         && status.role() instanceof InstanceStatus.Standby standby

@@ -41,6 +41,7 @@ import java.util.SortedMap;
  */
 public final class NodeState {
   private static final int RECOVERIES_MAX = 3;
+  private static final Duration ABSENT_UNTIL_LOST = Duration.ofMillis(500);
 
   private final NodeId self;
   private final boolean witness;
@@ -113,9 +114,9 @@ public final class NodeState {
     }
   }
 
-  /** Whether it has not answered for as long as a leader may be silent. */
+  /** Whether it has left heartbeats unanswered for more than a moment. */
   boolean isLost(NodeId node, Duration now) {
-    return election.present().isLost(node, dynamic().suspicion(), now);
+    return election.present().isLost(node, ABSENT_UNTIL_LOST, now);
   }
 
   public HeardMembers members() {

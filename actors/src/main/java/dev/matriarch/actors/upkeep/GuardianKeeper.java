@@ -61,7 +61,9 @@ public final class GuardianKeeper {
             knowledge.election().lease(),
             knowledge.instance(now),
             knowledge.work().busy(),
-            knowledge.mayOutliveLease(now));
+            knowledge.mayOutliveLease(now),
+            knowledge.dynamic().detection().fenceTimeout(),
+            now);
     if (!knowledge.guardian().obey(order)) {
       LOG.warn("the guardian has ended; PostgreSQL gets a new one");
       knowledge.guardian().letGo();

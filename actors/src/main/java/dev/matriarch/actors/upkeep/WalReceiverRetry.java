@@ -1,5 +1,6 @@
 package dev.matriarch.actors.upkeep;
 
+import dev.matriarch.actors.link.LeaderProbe;
 import dev.matriarch.actors.postgres.Observation;
 import dev.matriarch.actors.postgres.Observation.Seen;
 import dev.matriarch.actors.postgres.os.ProcessId;
@@ -93,7 +94,13 @@ public final class WalReceiverRetry {
     var self = context.getSelf();
     var exit = call.ifMissing(standby);
     if (exit.isPresent()) {
-      var _ = exit.get().thenRun(() -> self.tell(new Look()));
+      var system = context.getSystem();
+      var _ =
+          exit.get()
+              .thenRun(() -> {
+                LeaderProbe.streamEnded(system);
+                self.tell(new Look());
+              });
     } else {
       timers.startSingleTimer(new Look(), EVERY);
     }

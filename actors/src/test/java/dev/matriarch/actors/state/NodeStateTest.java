@@ -348,7 +348,7 @@ public class NodeStateTest {
     run(new Decision.Fence("test"));
     assertThat(tell().replication().receives()).as("it is being shut off").isFalse();
     end();
-    see(streaming(TIMELINE, Duration.ofMillis(200)));
+    see(streaming(TIMELINE, Duration.ofMillis(600)));
     assertThat(tell().replication().receives()).isFalse();
     see(standby());
     assertThat(tell().replication().receives()).isFalse();

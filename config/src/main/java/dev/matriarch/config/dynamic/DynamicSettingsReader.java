@@ -1,7 +1,6 @@
 package dev.matriarch.config.dynamic;
 
 import dev.matriarch.config.yaml.IgnoredKeys;
-import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.protocol.callback.Hook;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.WritePath.OnDiskFull;
@@ -32,8 +31,8 @@ import java.util.stream.Collectors;
  *       in every cluster made here, and copying everything again takes longer.
  * </ul>
  *
- * Our own are {@code heartbeat}, {@code suspicion}, {@code commit_timeout}, {@code on_disk_full}
- * and {@code disk_full_leads_at_least}.
+ * Our own are {@code heartbeat}, {@code suspicion}, {@code fence_timeout}, {@code commit_timeout},
+ * {@code on_disk_full} and {@code disk_full_leads_at_least}.
  */
 public final class DynamicSettingsReader {
   private static final String START_TIMEOUT = "3 s in synchronous mode, else 300 s";
@@ -41,9 +40,6 @@ public final class DynamicSettingsReader {
   private static final Duration TTL_MIN = Duration.ofSeconds(2);
   private static final Duration LOOP_WAIT = Duration.ofSeconds(1);
   private static final Duration LOOP_WAIT_MIN = Duration.ofMillis(100);
-  private static final Duration HEARTBEAT = Duration.ofMillis(100);
-  private static final Duration HEARTBEAT_MIN = Duration.ofMillis(20);
-  private static final Duration SUSPICION = Duration.ofMillis(500);
   private static final Duration COMMIT_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration COMMIT_TIMEOUT_MIN = Duration.ofSeconds(1);
   private static final Duration DISK_FULL_LEADS_AT_LEAST = Duration.ofMinutes(10);
@@ -53,9 +49,6 @@ public final class DynamicSettingsReader {
 
   private static final Duration MEMBER_SLOTS_TTL = Duration.ofMinutes(30);
   private static final long MAXIMUM_LAG_ON_FAILOVER_BYTES = 1_048_576;
-
-  /** What a lease must last beyond four beats: a second for a slow disk or network. */
-  private static final Duration TTL_RESERVE = Duration.ofSeconds(1);
 
   private static final String STOPS = "it is not supported yet; pg_ctl_timeout bounds a stop";
   private static final String WITHOUT_EFFECT = " has no effect: ";
@@ -76,7 +69,6 @@ public final class DynamicSettingsReader {
           Map.entry("failsafe_mode", IgnoredKeys.NEEDLESS),
           Map.entry("primary_stop_timeout", STOPS),
           Map.entry("master_stop_timeout", STOPS),
-          Map.entry("primary_race_backoff", IgnoredKeys.NEEDLESS),
           Map.entry("ignore_slots", IgnoredKeys.NEEDLESS),
           Map.entry("standby_cluster", "standby clusters are not supported yet"));
 
@@ -106,8 +98,7 @@ public final class DynamicSettingsReader {
     var unused = new LinkedHashMap<String, String>();
     var ttl = root.duration("ttl", TTL, TTL_MIN);
     var loopWait = root.duration("loop_wait", LOOP_WAIT, LOOP_WAIT_MIN);
-    var heartbeat = heartbeat(root, ttl, warnings);
-    var suspicion = suspicion(root, heartbeat);
+    var detection = DetectionKeys.read(root, ttl, warnings);
     // The old name first, so that it is a known key even beside the new one.
     var startTimeout = root.duration("master_start_timeout", START_TIMEOUT, Duration.ZERO);
     var postgresql = root.object("postgresql");
@@ -128,8 +119,7 @@ public final class DynamicSettingsReader {
         new DynamicSettings(
             ttl,
             loopWait,
-            heartbeat,
-            suspicion,
+            detection,
             root.bytes("maximum_lag_on_failover", MAXIMUM_LAG_ON_FAILOVER_BYTES),
             SynchronousKeys.read(root, warnings),
             root.duration("primary_start_timeout", START_TIMEOUT, Duration.ZERO)
@@ -205,25 +195,6 @@ public final class DynamicSettingsReader {
       }
     });
     return kept;
-  }
-
-  private static Duration heartbeat(DynamicValues root, Duration ttl, List<String> warnings) {
-    var heartbeat = root.duration("heartbeat", HEARTBEAT, HEARTBEAT_MIN);
-    var max = ttl.minus(TTL_RESERVE).dividedBy(4);
-    if (heartbeat.compareTo(max) <= 0) {
-      return heartbeat;
-    }
-    warnings.add(
-        "heartbeat is %s, too long for ttl %s, which must last four beats and a second: %s is used instead"
-            .formatted(Quantity.shown(heartbeat), Quantity.shown(ttl), Quantity.shown(max)));
-    return max;
-  }
-
-  /** Without a value of its own it follows the heartbeat, silently. */
-  private static Duration suspicion(DynamicValues root, Duration heartbeat) {
-    var min = heartbeat.multipliedBy(3);
-    var otherwise = SUSPICION.compareTo(min) >= 0 ? SUSPICION : min;
-    return root.duration("suspicion", otherwise, min);
   }
 
   /** Zero switches it off; a shorter one than a second would be reached by a busy disk. */

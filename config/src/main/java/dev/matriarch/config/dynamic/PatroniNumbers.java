@@ -24,6 +24,7 @@ public final class PatroniNumbers {
           "master_start_timeout",
           "primary_stop_timeout",
           "master_stop_timeout",
+          "primary_race_backoff",
           "member_slots_ttl");
 
   private static final List<String> SIZES =

@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,6 +29,8 @@ public final class BootstrapSection {
   /** As files for an external store have it. */
   private static final Duration LONG_TTL = Duration.ofSeconds(10);
 
+  private static final int SYNCHRONOUS_TTL_SECONDS = 15;
+
   private final BootstrapSettings settings;
   private final DynamicSettings dynamic;
 
@@ -39,7 +42,7 @@ public final class BootstrapSection {
       Section root, Optional<Path> dataDir, boolean withPatroni, Findings findings) {
     var section = root.sectionOrEmpty("bootstrap");
     var dcs = section.sectionOrEmpty("dcs");
-    var written = withPatroni ? PatroniNumbers.plain(dcs.object()) : dcs.object();
+    var written = withPatroni ? PatroniNumbers.plain(dcs.object()) : withLease(dcs.object());
     var reading = DynamicSettingsReader.read(written);
     var path = section.pathOf("dcs") + ".";
     reading.warnings().forEach(warning -> findings.warn(path + warning));
@@ -77,6 +80,19 @@ public final class BootstrapSection {
     // Of ScriptKeys.
     List.of("post_bootstrap", "post_init").forEach(section::mentions);
     section.finish(IgnoredKeys.BOOTSTRAP);
+  }
+
+  /**
+   * A failover in synchronous mode does not wait for the lease, so a long one costs nothing and
+   * carries the primary through a network outage. It is written into the configuration, where
+   * agents of every version read it, and clusters that exist keep their {@code ttl}.
+   */
+  private static Map<String, Object> withLease(Map<String, Object> dcs) {
+    var result = new LinkedHashMap<>(dcs);
+    if (DynamicSettingsReader.read(dcs).settings().synchronous().mode() != SyncMode.OFF) {
+      result.putIfAbsent("ttl", SYNCHRONOUS_TTL_SECONDS);
+    }
+    return result;
   }
 
   public BootstrapSettings settings() {

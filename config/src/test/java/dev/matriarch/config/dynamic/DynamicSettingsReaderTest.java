@@ -110,7 +110,7 @@ class DynamicSettingsReaderTest {
   void theHeartbeatFitsIntoTheLease() {
     var reading = DynamicSettingsReader.read(Map.of("ttl", 3, "heartbeat", 1));
 
-    assertThat(reading.settings().heartbeat()).isEqualTo(Duration.ofMillis(500));
+    assertThat(reading.settings().detection().heartbeat()).isEqualTo(Duration.ofMillis(500));
     assertThat(reading.warnings()).singleElement().asString().startsWith("heartbeat is 1 s");
   }
 
@@ -118,8 +118,25 @@ class DynamicSettingsReaderTest {
   void suspicionFollowsALongHeartbeat() {
     var reading = DynamicSettingsReader.read(Map.of("ttl", 30, "heartbeat", 1));
 
-    assertThat(reading.settings().suspicion()).isEqualTo(Duration.ofSeconds(3));
+    assertThat(reading.settings().detection().suspicion()).isEqualTo(Duration.ofSeconds(3));
     assertThat(reading.warnings()).isEmpty();
+  }
+
+  @Test
+  void theHeartbeatIsAFifthOfSuspicionAsFarAsTheLeaseAllows() {
+    Map.<Map<String, Object>, Integer>of(
+            Map.of(), 400,
+            Map.of("suspicion", 0.5), 100,
+            Map.of("suspicion", 5, "ttl", 15), 1000,
+            Map.of("ttl", 2), 250,
+            Map.of("ttl", 15, "fence_timeout", 2), 250)
+        .forEach((written, heartbeatMs) -> {
+          var reading = DynamicSettingsReader.read(written);
+          assertThat(reading.settings().detection().heartbeat())
+              .as("%s", written)
+              .isEqualTo(Duration.ofMillis(heartbeatMs));
+          assertThat(reading.warnings()).isEmpty();
+        });
   }
 
   @Test
@@ -153,6 +170,8 @@ class DynamicSettingsReaderTest {
             "loop_wait",
             "heartbeat",
             "suspicion",
+            "fence_timeout",
+            "primary_race_backoff",
             "maximum_lag_on_failover",
             "pause",
             "maintenance",
@@ -177,10 +196,12 @@ class DynamicSettingsReaderTest {
 
           assertThat(settings.ttl())
               .isGreaterThanOrEqualTo(Duration.ofSeconds(2))
-              .isGreaterThanOrEqualTo(settings.heartbeat().multipliedBy(4).plusSeconds(1));
-          assertThat(settings.heartbeat()).isGreaterThanOrEqualTo(Duration.ofMillis(20));
-          assertThat(settings.suspicion())
-              .isGreaterThanOrEqualTo(settings.heartbeat().multipliedBy(3));
+              .isGreaterThanOrEqualTo(
+                  settings.detection().heartbeat().multipliedBy(4).plusSeconds(1));
+          assertThat(settings.detection().heartbeat())
+              .isGreaterThanOrEqualTo(Duration.ofMillis(20));
+          assertThat(settings.detection().suspicion())
+              .isGreaterThanOrEqualTo(settings.detection().heartbeat().multipliedBy(3));
           assertThat(settings.loopWait()).isGreaterThanOrEqualTo(Duration.ofMillis(100));
           assertThat(settings.diskFullLeadsAtLeast())
               .isGreaterThanOrEqualTo(Duration.ofSeconds(10));

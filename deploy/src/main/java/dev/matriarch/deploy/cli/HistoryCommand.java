@@ -33,8 +33,8 @@ public final class HistoryCommand implements Callable<Integer> {
   @Option(
       names = {"-e", "--extended"},
       description =
-          "Show how each went too: its kind, and in milliseconds how long it took until writes were"
-              + " taken, and each phase.")
+          "Also show the kind of each failover, the milliseconds until writes were accepted and in"
+              + " each phase, and the evidence that the old leader was lost.")
   private boolean extended;
 
   @Option(

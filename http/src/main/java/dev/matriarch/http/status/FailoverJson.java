@@ -48,7 +48,8 @@ final class FailoverJson {
     entry.at().ifPresent(at -> row.put("at", at));
     course.ifPresent(it -> {
       row.put("kind", FailoverSummary.kind(it.released()));
-      row.put("state", it.state());
+      row.put("state", it.outcome());
+      it.evidence().ifPresent(evidence -> row.put("evidence", evidence));
       row.put("ballots", it.ballots());
       row.put("phases_ms", inOrder(it.phasesMs()));
       untilWritableMs(it).ifPresent(took -> row.put("until_writable_ms", took));

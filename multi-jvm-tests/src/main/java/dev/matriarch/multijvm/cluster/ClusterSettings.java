@@ -27,7 +27,7 @@ public record ClusterSettings(
   }
 
   /**
-   * Asynchronous replication, and servers that need little memory and disk.
+   * Asynchronous replication, fast failure detection, and servers that need little memory and disk.
    *
    * @param lease the {@code ttl}, in whole seconds
    */
@@ -35,9 +35,14 @@ public record ClusterSettings(
     return new ClusterSettings(
         new TreeMap<>(
             Map.of(
-                "ttl", Long.toString(lease.toSeconds()),
-                "loop_wait", "1",
-                "synchronous_mode", "false")),
+                "ttl",
+                Long.toString(lease.toSeconds()),
+                "loop_wait",
+                "1",
+                "suspicion",
+                "0.5",
+                "synchronous_mode",
+                "false")),
         new TreeMap<>(
             Map.of(
                 "max_connections", "30",

@@ -8,10 +8,12 @@ import dev.matriarch.protocol.election.state.ElectionState;
 import dev.matriarch.protocol.election.state.ElectionStep;
 import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.ElectionView;
+import dev.matriarch.protocol.election.state.Evidence;
 import dev.matriarch.protocol.election.state.Grant;
 import dev.matriarch.protocol.election.state.LeaderContact;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.election.state.LocalPostgres;
+import dev.matriarch.protocol.election.state.Suspicion;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.BootstrapConfig;
 import dev.matriarch.protocol.record.Voter;
@@ -59,6 +61,7 @@ public record ElectionMachine(
         now.plusMillis(stored.longestTtlMs()),
         LocalPostgres.NOTHING,
         LeaderContact.since(now),
+        Suspicion.since(now),
         Optional.empty(),
         0,
         stored.promised().term(),
@@ -72,11 +75,18 @@ public record ElectionMachine(
         var turn = new Transition(this, state, now, jitter);
         LeaderRules.tick(turn);
         CandidateRules.tick(turn);
+        DetectionRules.tick(turn);
         yield turn.end();
       }
       case ElectionInput.Received(var now, var message, var jitter) -> {
         var turn = new Transition(this, state, now, jitter);
+        DetectionRules.onMessage(turn, message);
         deliver(turn, message);
+        yield turn.end();
+      }
+      case ElectionInput.Probed(var now, var host, var startedAt, var found) -> {
+        var turn = new Transition(this, state, now, Duration.ZERO);
+        DetectionRules.onProbe(turn, host, startedAt, found);
         yield turn.end();
       }
       case ElectionInput.LocalChanged(var now, var local) -> {
@@ -119,9 +129,11 @@ public record ElectionMachine(
       case ElectionMessage.PreVote preVote -> {
         turn.saw(preVote.knownTerm());
         VoterRules.onPreVote(turn, preVote);
+        PreVoteRules.onPreVote(turn, preVote);
       }
       case ElectionMessage.Opinion opinion -> {
         turn.saw(opinion.highestTerm());
+        DetectionRules.onOpinion(turn, opinion);
         PreVoteRules.onOpinion(turn, opinion);
       }
       case ElectionMessage.Prepare prepare -> {
@@ -153,9 +165,10 @@ public record ElectionMachine(
 
   /** All that the node's other parts have to know of {@code state}. */
   public ElectionView outlook(ElectionState state, Duration now) {
+    var turn = new Transition(this, state, now, Duration.ZERO);
     var present =
         state.standing() instanceof ElectionRole.Leading leading
-            ? LeaderRules.present(new Transition(this, state, now, Duration.ZERO), leading)
+            ? LeaderRules.present(turn, leading)
             : Set.<Voter>of();
     var lease = view(state, now);
     return new ElectionView(
@@ -164,8 +177,18 @@ public record ElectionMachine(
         state.local().replication().incarnation(),
         present.stream().map(Voter::node).collect(Collectors.toSet()),
         isQuiet(state, now),
-        HandOverRules.awaitsWal(new Transition(this, state, now, Duration.ZERO)),
-        state.hearing().leaderPosition().filter(_ -> lease instanceof LeaseView.Vacant));
+        HandOverRules.awaitsWal(turn),
+        state.hearing().leaderPosition().filter(_ -> lease instanceof LeaseView.Vacant),
+        DetectionRules.overdueSince(turn));
+  }
+
+  /** What this member knows about the host of another leader apart from heartbeats. */
+  public Optional<Evidence> evidence(ElectionState state, Duration now) {
+    return state
+        .voter()
+        .leader()
+        .filter(it -> !it.equals(self) && !state.hearing().released())
+        .map(_ -> DetectionRules.evidence(new Transition(this, state, now, Duration.ZERO)));
   }
 
   private boolean isQuiet(ElectionState state, Duration now) {
@@ -226,8 +249,8 @@ public record ElectionMachine(
 
   private LeaseView follower(ElectionState state, Duration now) {
     var record = state.voter().record();
-    var leader = state.voter().leader().filter(it -> !it.equals(self));
-    return leader.isPresent() && !state.hearing().lostAt(now, timing.suspicion())
+    var leader = DetectionRules.followed(new Transition(this, state, now, Duration.ZERO));
+    return leader.isPresent()
         ? new LeaseView.Theirs(leader.get(), record.orElseThrow())
         : new LeaseView.Vacant(record);
   }

@@ -4,6 +4,7 @@ import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionInput;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionRole;
+import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.model.OrderedCopy;
 import dev.matriarch.protocol.model.Position;
@@ -131,7 +132,9 @@ final class LeaderRules {
       return;
     }
     var voter = new Voter(granted.from(), granted.store());
-    var answered = answered(turn, leading, granted.number(), voter);
+    var answered =
+        answered(
+            turn, granted.patient() ? leading : hurried(turn, leading), granted.number(), voter);
     // Who has counted it as silent for a while shall not lose it now.
     var isHeardAgain = isUnheard(leading) && !isUnheard(answered);
     turn.standing = isHeardAgain ? beat(turn, answered) : answered;
@@ -141,6 +144,20 @@ final class LeaderRules {
           .ifPresent(it -> turn.send(granted.from(), new ElectionMessage.Accept(it)));
     }
     enfranchise(turn, voter, granted.number());
+  }
+
+  /** An agent of release 0.2.0 gets heartbeats as often as it expects them. */
+  private static ElectionRole.Leading hurried(Transition turn, ElectionRole.Leading leading) {
+    var due = turn.now.plus(ElectionTiming.FAST.heartbeat());
+    return new ElectionRole.Leading(
+        leading.chosen(),
+        leading.lease(),
+        leading.beats(),
+        leading.nextNumber(),
+        due.compareTo(leading.nextBeatAt()) < 0 ? due : leading.nextBeatAt(),
+        leading.inVain(),
+        leading.proposal(),
+        leading.queue());
   }
 
   private static ElectionRole.Leading answered(
@@ -354,7 +371,7 @@ final class LeaderRules {
   }
 
   private static boolean isRecent(Transition turn, ElectionRole.SentBeat beat) {
-    return beat.sentAt().compareTo(turn.now.minus(turn.timing().suspicion())) >= 0;
+    return beat.sentAt().compareTo(turn.now.minus(turn.timing().standbyTimeout())) >= 0;
   }
 
   /**
@@ -399,6 +416,15 @@ final class LeaderRules {
       case ElectionRole.Leading leading -> {
         var rest = Duration.ofMillis(leading.chosen().record().ttlMs());
         turn.idle(turn.now.plus(rest), "the lease is left to end");
+        // The port of a PostgreSQL that hangs stays open; the others must not wait because of it.
+        turn.sendToAll(
+            new ElectionMessage.Beat(
+                turn.self(),
+                turn.voter.version(),
+                leading.nextNumber(),
+                ElectionMessage.Beat.NOTHING,
+                Optional.empty(),
+                false));
       }
       case ElectionRole.Idle _,
           ElectionRole.PreVoting _,

@@ -10,6 +10,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /** Whether others have lost the leader too, and who of them goes first. */
@@ -37,6 +38,18 @@ final class PreVoteRules {
           new ElectionRole.PreVoting(round, startedAt, OrderedCopy.map(more), askAgainAt);
       turn.standing = preVoting;
       whenPreVoting(turn, preVoting);
+    }
+  }
+
+  /** A member that still heard the leader a moment ago has lost it now: it is asked again. */
+  static void onPreVote(Transition turn, ElectionMessage.PreVote theirs) {
+    if (theirs.round() != ElectionMessage.PreVote.INQUIRY
+        && turn.standing instanceof ElectionRole.PreVoting own
+        && Optional.ofNullable(own.opinions().get(theirs.from()))
+            .filter(it -> !it.lost())
+            .isPresent()) {
+      turn.send(
+          theirs.from(), new ElectionMessage.PreVote(turn.self(), own.round(), turn.highestTerm));
     }
   }
 

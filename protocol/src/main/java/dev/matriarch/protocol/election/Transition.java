@@ -10,6 +10,7 @@ import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.Grant;
 import dev.matriarch.protocol.election.state.LeaderContact;
 import dev.matriarch.protocol.election.state.LocalPostgres;
+import dev.matriarch.protocol.election.state.Suspicion;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -33,6 +34,7 @@ final class Transition {
   Grant grant;
   LocalPostgres local;
   LeaderContact hearing;
+  Suspicion suspicion;
   Optional<ElectionState.Fencing> fencing;
   long unfencedTerm;
   long highestTerm;
@@ -52,6 +54,7 @@ final class Transition {
     grant = before.grant();
     local = before.local();
     hearing = before.hearing();
+    suspicion = before.suspicion();
     fencing = before.fencing();
     unfencedTerm = before.unfencedTerm();
     highestTerm = before.highestTerm();
@@ -141,9 +144,10 @@ final class Transition {
   /** The right to lead lasts so long from the send time of a beat that a majority answered. */
   Duration lease(long ttlMs) {
     var lease = timing().lease(ttlMs);
-    return isSynchronous() && lease.compareTo(timing().fenceTimeout()) > 0
-        ? timing().fenceTimeout()
-        : lease;
+    return timing()
+        .fenceTimeout()
+        .filter(it -> isSynchronous() && it.compareTo(lease) < 0)
+        .orElse(lease);
   }
 
   /** Whether this node leads, or hears the leader of its record. */
@@ -155,8 +159,7 @@ final class Transition {
           ElectionRole.Waiting _,
           ElectionRole.Preparing _,
           ElectionRole.Accepting _ ->
-          voter.leader().filter(it -> !it.equals(self())).isPresent()
-              && !hearing.lostAt(now, timing().suspicion());
+          DetectionRules.followed(this).isPresent();
     };
   }
 
@@ -204,6 +207,7 @@ final class Transition {
             silentUntil(),
             local,
             hearing,
+            suspicion,
             fencing,
             unfencedTerm,
             highestTerm,

@@ -3,6 +3,7 @@ package dev.matriarch.protocol.election;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.election.state.ElectionState;
+import dev.matriarch.protocol.election.state.Evidence;
 import dev.matriarch.protocol.election.state.Grant;
 import dev.matriarch.protocol.election.state.HandOver;
 import dev.matriarch.protocol.election.state.LeaderContact;
@@ -53,7 +54,7 @@ final class VoterRules {
     var ballot = prepare.ballot();
     var leads = ballot.candidate().equals(turn.self()) || isStoredLeader(turn, ballot.candidate());
     if (!leads && turn.hasLeader()) {
-      refuse(turn, ballot, turn.timing().suspicion());
+      refuse(turn, ballot, turn.timing().resend());
     } else if (turn.local.hasNothing()) {
       promiseFenced(turn, ballot); // nor may it begin to get data from a leader of old
     } else if (!FenceRules.mustFence(turn, prepare)) {
@@ -136,6 +137,9 @@ final class VoterRules {
     if (order < 0) {
       return; // an older state from the same leader, overtaken on the way
     }
+    if (begins) {
+      DetectionRules.onNewTerm(turn, value.record());
+    }
     if (order > 0) {
       turn.voter = turn.voter.accepting(value);
       turn.fencing = turn.fencing.filter(it -> it.ballot().isAbove(ballot));
@@ -143,6 +147,8 @@ final class VoterRules {
     if (!candidate.equals(turn.self())) {
       stepAside(turn);
       turn.hearing = begins ? turn.hearing.begun(turn.now) : heard(turn, Optional.empty());
+      var primary = !begins && turn.suspicion.evidence() != Evidence.NO_PRIMARY;
+      turn.suspicion = turn.suspicion.cleared(turn.now, primary);
     }
     if (value.record().leader().equals(Optional.of(candidate))) {
       grant(turn, candidate, value.record().ttlMs());
@@ -166,10 +172,13 @@ final class VoterRules {
         // Who rests gives others the time to win, and one has: its loss would be another matter.
         turn.idle(turn.now, "another node leads");
         turn.hearing = heard(turn, beat.position());
+        turn.suspicion = turn.suspicion.cleared(turn.now, beat.primary());
         if (isPrimaryAsRecorded(turn, beat)) {
           FenceRules.released(turn);
         }
       }
+    } else if (knows && !beat.primary()) {
+      DetectionRules.onProbe(turn, beat.from(), turn.now, Evidence.NO_PRIMARY);
     }
     turn.send(
         beat.from(),

@@ -84,7 +84,7 @@ public final class WarmUp {
     for (var node : nodes) {
       var machine =
           new ElectionMachine(
-              node, nodes, ElectionTiming.DEFAULT, new BootstrapConfig(TTL_MS, Map.of("ttl", 2)));
+              node, nodes, ElectionTiming.FAST, new BootstrapConfig(TTL_MS, Map.of("ttl", 2)));
       var voter = VoterState.fresh(node, new StoreId("store-" + node), 1);
       var jitter = TICK.multipliedBy(actors.size());
       actors.put(node, new Actor(machine, jitter, machine.booted(voter, now)));

@@ -21,8 +21,8 @@ public final class GuardianRules {
      * Stop PostgreSQL before {@code until}, on the host's clock.
      *
      * @param ttl of the lease
-     * @param spare how much later the lease itself ends: in synchronous mode the guardian stops
-     *     PostgreSQL before that, for the sake of its clients
+     * @param spare how much later the lease itself ends: with {@code fence_timeout} the guardian
+     *     stops PostgreSQL before that, for the sake of its clients
      */
     record StopBefore(Duration until, Duration ttl, Duration spare) implements Order {}
 
@@ -40,7 +40,12 @@ public final class GuardianRules {
    *     outlive the lease then
    */
   public static Order order(
-      LeaseView lease, Instance instance, Optional<Operation> busy, boolean paused) {
+      LeaseView lease,
+      Instance instance,
+      Optional<Operation> busy,
+      boolean paused,
+      Optional<Duration> fenceTimeout,
+      Duration now) {
     return switch (lease) {
       case LeaseView.Mine(_, _, var record)
           when paused
@@ -50,7 +55,9 @@ public final class GuardianRules {
           new Order.LetRun();
       case LeaseView.Mine mine ->
           new Order.StopBefore(
-              mine.until(), Duration.ofMillis(mine.record().ttlMs()), mine.spare());
+              mine.until(),
+              Duration.ofMillis(mine.record().ttlMs()),
+              mine.spare(fenceTimeout, now));
       case LeaseView.Theirs _, LeaseView.Vacant _, LeaseView.Loading _, LeaseView.Mute _ ->
           instance instanceof Instance.Standby && busy.filter(Operation::makesPrimary).isEmpty()
               ? new Order.LetRun()

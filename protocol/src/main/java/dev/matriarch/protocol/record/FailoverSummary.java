@@ -2,19 +2,39 @@ package dev.matriarch.protocol.record;
 
 import dev.matriarch.protocol.model.OrderedCopy;
 import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * How a fail-over went, as its winner measured it. For people only: nothing is decided by it.
  *
  * @param released the old leader gave its lease up, after its PostgreSQL had stopped: a hand-over
  * @param ballots how many ballots the winner stood with
- * @param state how it ended, in words
+ * @param state the {@link #outcome} and the {@link #evidence}. They share a field because release
+ *     0.2.0 refuses a voter file with an unknown key, which would prevent a downgrade
  * @param phasesMs how long each phase lasted, milliseconds, by its name in lower case
  */
 public record FailoverSummary(
     boolean released, int ballots, String state, Map<String, Long> phasesMs) {
+  private static final String EVIDENCE = "; evidence: ";
+
   public FailoverSummary {
     phasesMs = OrderedCopy.map(phasesMs);
+  }
+
+  public FailoverSummary withEvidence(Optional<String> evidence) {
+    var both = outcome() + evidence.map(EVIDENCE::concat).orElse("");
+    return new FailoverSummary(released, ballots, both, phasesMs);
+  }
+
+  /** How the failover ended, in words. */
+  public String outcome() {
+    return state.split(EVIDENCE, 2)[0];
+  }
+
+  /** Why the old leader counted as lost. */
+  public Optional<String> evidence() {
+    return Stream.of(state.split(EVIDENCE, 2)).skip(1).findFirst();
   }
 
   /** {@code fail-over}, or {@code hand-over} where the old leader had given its lease up. */

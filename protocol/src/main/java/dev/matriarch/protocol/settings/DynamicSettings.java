@@ -15,8 +15,6 @@ import java.util.SortedSet;
  *
  * @param ttl length of the lease
  * @param loopWait part of how long the liveness check allows without a decision
- * @param heartbeat time between two beats of the leader
- * @param suspicion silence of the leader after which a member asks the others
  * @param maximumLagOnFailoverBytes how far behind the last known position of the leader a candidate
  *     may be
  * @param synchronous for whom commits wait; a change of the record's set follows it step by step
@@ -38,8 +36,7 @@ import java.util.SortedSet;
 public record DynamicSettings(
     Duration ttl,
     Duration loopWait,
-    Duration heartbeat,
-    Duration suspicion,
+    DetectionSettings detection,
     long maximumLagOnFailoverBytes,
     SyncPolicy synchronous,
     Optional<Duration> primaryStartTimeout,

@@ -28,6 +28,7 @@ final class Agent extends Program {
   private final Host host;
   private final World world;
   private final Rules rules;
+  private final Probes probes;
   ElectionState state;
   Supervisor supervisor;
   Optional<CrashPoint> crashAt = Optional.empty();
@@ -44,6 +45,7 @@ final class Agent extends Program {
     this.host = host;
     world = host.world;
     rules = world.rulesOf(host.id);
+    probes = new Probes(host);
     state = rules.booted(host.disk, host.now());
     supervisor = new Supervisor(host, this);
   }
@@ -116,6 +118,7 @@ final class Agent extends Program {
   private void tick() {
     if (!paused()) {
       handle(now -> new ElectionInput.Tick(now, jitter()));
+      probes.tick();
     }
     if (isUp()) {
       inThisLife(TICK_US, this::tick);

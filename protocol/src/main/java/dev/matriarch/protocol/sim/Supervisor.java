@@ -122,6 +122,9 @@ final class Supervisor {
 
   /** A leader of old may wait for its candidacy to go on; its guardian does not wait. */
   private void stepDown(LeaseView view) {
+    if (view instanceof LeaseView.Vacant && world.setup.isOnlyDisturbed()) {
+      return; // as the agent does: the primary runs until its guardian's deadline
+    }
     if (view instanceof LeaseView.Vacant && patienceUntilUs < 0) {
       var patience = world.dice.hits(0.3) ? 0 : world.dice.between(0, 1_500_000);
       patienceUntilUs = world.time.nowUs() + patience;

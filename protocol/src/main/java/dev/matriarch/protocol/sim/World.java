@@ -21,6 +21,7 @@ import dev.matriarch.protocol.sim.stage.Setup;
 import dev.matriarch.protocol.sim.stage.Stage;
 import dev.matriarch.protocol.sim.stage.Surroundings;
 import dev.matriarch.protocol.sim.text.StateText;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -93,6 +94,10 @@ final class World {
 
   /** Faults for a while; then the world is well, and must become well to its users too. */
   void run() {
+    if (setup.isOnlyDisturbed()) {
+      new Disturbances(this).run();
+      return;
+    }
     faults.begin();
     wish.begin();
     new HandPromotions(this).begin();
@@ -122,7 +127,15 @@ final class World {
     var drift = mutation == Mutation.DRIFT_NOT_SUBTRACTED ? 0 : t.drift();
     var timing =
         new ElectionTiming(
-            t.heartbeat(), t.suspicion(), t.rankStep(), t.roundTimeout(), t.fenceTimeout(), drift);
+            t.heartbeat(),
+            t.suspicion(),
+            mutation == Mutation.EVIDENCE_IGNORED ? Duration.ZERO : t.raceBackoff(),
+            t.rankStep(),
+            t.roundTimeout(),
+            mutation == Mutation.LEASE_CUT_SHORT
+                ? ElectionTiming.FAST.fenceTimeout()
+                : t.fenceTimeout(),
+            drift);
     var founding = new BootstrapConfig(setup.ttlMs(), Map.of("n", 0));
     var machine = new ElectionMachine(id, members, timing, founding);
     return mutation == Mutation.NONE ? Rules.of(machine) : new MutantRules(machine, mutation);

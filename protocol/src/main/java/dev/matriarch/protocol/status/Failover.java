@@ -23,6 +23,7 @@ import java.util.stream.Collectors;
  * @param phases how long each lasted; those not reached yet are missing
  * @param reachedAt when the last of them ended, on the host's clock since boot
  * @param state how far it is
+ * @param evidence why the old leader counted as lost; absent: it stepped down, or etcd decided
  */
 public record Failover(
     long term,
@@ -34,7 +35,8 @@ public record Failover(
     int ballots,
     SortedMap<FailoverPhase, Duration> phases,
     Duration reachedAt,
-    State state) {
+    State state,
+    Optional<String> evidence) {
 
   /** How far it is. */
   public enum State {
@@ -66,6 +68,32 @@ public record Failover(
     phases = Collections.unmodifiableSortedMap(new TreeMap<>(phases));
   }
 
+  /** Without evidence. */
+  public Failover(
+      long term,
+      int timeline,
+      Optional<NodeId> from,
+      NodeId to,
+      boolean released,
+      String cause,
+      int ballots,
+      SortedMap<FailoverPhase, Duration> phases,
+      Duration reachedAt,
+      State state) {
+    this(
+        term,
+        timeline,
+        from,
+        to,
+        released,
+        cause,
+        ballots,
+        phases,
+        reachedAt,
+        state,
+        Optional.empty());
+  }
+
   /** The next phase has ended now. */
   public Failover reached(FailoverPhase phase, State newState, Duration now) {
     var more = new EnumMap<FailoverPhase, Duration>(FailoverPhase.class);
@@ -80,7 +108,7 @@ public record Failover(
 
   private Failover with(SortedMap<FailoverPhase, Duration> newPhases, Duration at, State newState) {
     return new Failover(
-        term, timeline, from, to, released, cause, ballots, newPhases, at, newState);
+        term, timeline, from, to, released, cause, ballots, newPhases, at, newState, evidence);
   }
 
   public String kind() {
@@ -99,13 +127,13 @@ public record Failover(
   public FailoverSummary course() {
     var phasesMs = new LinkedHashMap<String, Long>();
     phases.forEach((phase, took) -> phasesMs.put(phase.text(), took.toMillis()));
-    return new FailoverSummary(released, ballots, state.text(), phasesMs);
+    return new FailoverSummary(released, ballots, state.text(), phasesMs).withEvidence(evidence);
   }
 
   /** One line for the log. */
   public String line() {
     var parts = phases.entrySet().stream().map(Failover::part).collect(Collectors.joining(", "));
-    return "%s to %s in term %d: %s%s; cause: %s%s%s"
+    return "%s to %s in term %d: %s%s; cause: %s%s%s%s"
         .formatted(
             kind(),
             to,
@@ -114,7 +142,8 @@ public record Failover(
             state == State.COMPLETE ? "" : ", " + state.text(),
             cause,
             from.map(it -> "; was " + it).orElse(""),
-            ballots > 1 ? "; %d ballots".formatted(ballots) : "");
+            ballots > 1 ? "; %d ballots".formatted(ballots) : "",
+            evidence.map(it -> "; evidence: " + it).orElse(""));
   }
 
   private static String part(Map.Entry<FailoverPhase, Duration> it) {

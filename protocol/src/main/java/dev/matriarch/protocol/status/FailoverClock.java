@@ -1,9 +1,11 @@
 package dev.matriarch.protocol.status;
 
+import dev.matriarch.protocol.election.ElectionMachine;
 import dev.matriarch.protocol.election.state.ElectionInput;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.election.state.ElectionState;
+import dev.matriarch.protocol.election.state.Evidence;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.Ballot;
@@ -33,6 +35,7 @@ public record FailoverClock(Duration lastSign, Optional<Attempt> attempt, Option
   public record Attempt(
       Duration since,
       boolean released,
+      Optional<Evidence> evidence,
       Optional<Duration> stopTook,
       Duration suspectedAt,
       Optional<Duration> canvassingSince,
@@ -50,11 +53,11 @@ public record FailoverClock(Duration lastSign, Optional<Attempt> attempt, Option
    * The machine has made a step.
    *
    * @param input what it was made for
-   * @param view leadership after it
    */
   public FailoverClock seen(
-      ElectionState before, ElectionInput input, ElectionState after, LeaseView view) {
+      ElectionMachine machine, ElectionState before, ElectionInput input, ElectionState after) {
     var now = input.now();
+    var view = machine.view(after, now);
     var heard = after.hearing().lastAt().compareTo(before.hearing().lastAt()) > 0;
     var ledBefore = before.standing() instanceof ElectionRole.Leading;
     var leads = after.standing() instanceof ElectionRole.Leading;
@@ -63,7 +66,8 @@ public record FailoverClock(Duration lastSign, Optional<Attempt> attempt, Option
     if (ledBefore && leads) {
       return new FailoverClock(sign, Optional.empty(), Optional.empty());
     }
-    var soFar = attempt.filter(_ -> !heard && !ledBefore);
+    // Evidence can end a suspicion without a heartbeat.
+    var soFar = attempt.filter(_ -> !heard && !ledBefore && !(view instanceof LeaseView.Theirs));
     if (soFar.isEmpty() && !isSuspecting(view) && ballot(after.standing()).isEmpty()) {
       return new FailoverClock(sign, Optional.empty(), Optional.empty());
     }
@@ -72,6 +76,7 @@ public record FailoverClock(Duration lastSign, Optional<Attempt> attempt, Option
             new Attempt(
                 sign,
                 after.hearing().released(),
+                machine.evidence(after, now),
                 stopTook(input).filter(_ -> released),
                 now,
                 Optional.empty(),
@@ -93,6 +98,7 @@ public record FailoverClock(Duration lastSign, Optional<Attempt> attempt, Option
       case ElectionInput.GiveUp giveUp -> giveUp.stopTook();
       case ElectionInput.Received _,
           ElectionInput.Tick _,
+          ElectionInput.Probed _,
           ElectionInput.LocalChanged _,
           ElectionInput.Propose _,
           ElectionInput.Force _,
@@ -119,6 +125,7 @@ public record FailoverClock(Duration lastSign, Optional<Attempt> attempt, Option
     return new Attempt(
         it.since(),
         it.released(),
+        it.evidence(),
         it.stopTook(),
         it.suspectedAt(),
         ended ? Optional.empty() : since,
@@ -138,6 +145,7 @@ public record FailoverClock(Duration lastSign, Optional<Attempt> attempt, Option
     return new Attempt(
         it.since(),
         it.released(),
+        it.evidence(),
         it.stopTook(),
         it.suspectedAt(),
         it.canvassingSince(),
@@ -203,6 +211,7 @@ public record FailoverClock(Duration lastSign, Optional<Attempt> attempt, Option
         it.ballots(),
         phases,
         now,
-        Failover.State.PROMOTING);
+        Failover.State.PROMOTING,
+        it.evidence().map(Evidence::text));
   }
 }

@@ -10,6 +10,7 @@ import dev.matriarch.protocol.store.key.StoreKeys;
 import dev.matriarch.protocol.store.state.StoreMemory;
 import dev.matriarch.protocol.store.state.StoreState;
 import dev.matriarch.protocol.sync.SyncMode;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 
@@ -21,7 +22,8 @@ import java.util.Optional;
 final class OrderRules {
   private OrderRules() {}
 
-  static ElectionOrders orders(StoreMachine machine, StoreState state, LeaseView lease) {
+  static ElectionOrders orders(
+      StoreMachine machine, StoreState state, LeaseView lease, Duration now) {
     if (state.memory().isEmpty()) {
       return ElectionOrders.NONE;
     }
@@ -29,7 +31,8 @@ final class OrderRules {
     var isSynchronous =
         machine.timing().mode() != SyncMode.OFF || SyncKeys.set(memory.keys().sync()).isPresent();
     return isSynchronous
-        ? new ElectionOrders(fence(machine, state, lease, memory), Optional.empty(), number(state))
+        ? new ElectionOrders(
+            fence(machine, state, lease, memory, now), Optional.empty(), number(state))
         : ElectionOrders.NONE;
   }
 
@@ -44,7 +47,7 @@ final class OrderRules {
   }
 
   private static Optional<Ballot> fence(
-      StoreMachine machine, StoreState state, LeaseView lease, StoreMemory memory) {
+      StoreMachine machine, StoreState state, LeaseView lease, StoreMemory memory, Duration now) {
     var keys = memory.keys();
     var isCutOff =
         lease instanceof LeaseView.Vacant
@@ -52,7 +55,8 @@ final class OrderRules {
             && SyncKeys.set(keys.sync()).isPresent()
             && !isPaused(keys)
             && state.local().primaryOn().isEmpty()
-            && !state.local().hasNothing();
+            && !state.local().hasNothing()
+            && !Race.backsOff(memory, state.local(), machine.timing(), now);
     return isCutOff
         ? Optional.of(
             StoreRecord.ballot(memory.led().map(LeaderKey::created).orElse(0L), machine.self()))

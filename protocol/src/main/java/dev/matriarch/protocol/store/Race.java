@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.store;
 
+import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
@@ -9,6 +10,7 @@ import dev.matriarch.protocol.store.key.StatusKey;
 import dev.matriarch.protocol.store.key.StoreKeys;
 import dev.matriarch.protocol.store.state.PeerAnswer;
 import dev.matriarch.protocol.store.state.RaceVerdict;
+import dev.matriarch.protocol.store.state.StoreMemory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -56,6 +58,18 @@ final class Race {
     return new Race(view).unfitness();
   }
 
+  /** As in Patroni: a primary that has lost the leader key but sends WAL may take it back. */
+  static boolean backsOff(
+      StoreMemory memory, LocalPostgres local, StoreTiming timing, Duration now) {
+    return timing.raceBackoff().isPositive()
+        && local.replication().receives()
+        && local.replication().fencedFor().isEmpty()
+        && !memory.released()
+        && !PauseRules.isPaused(memory.keys())
+        && memory.keys().failover().value().flatMap(FailoverKey::member).isEmpty()
+        && now.compareTo(memory.free(timing.ttl()).plus(timing.raceBackoff())) < 0;
+  }
+
   private RaceVerdict judge() {
     var obstacle = obstacle();
     if (obstacle.isPresent()) {
@@ -75,6 +89,10 @@ final class Race {
     var isOwn = isRunning() && PauseRules.unbound(keys).equals(Optional.of(view.self()));
     if (mustWait() && !isOwn && view.now().compareTo(free) < 0) {
       return new RaceVerdict.Wait(free, "the last leader's lease may not have ended");
+    }
+    if (backsOff(view.memory(), view.local(), view.timing(), view.now())) {
+      return new RaceVerdict.Wait(
+          view.now().plus(FENCING), "the primary still sends WAL (primary_race_backoff)");
     }
     if (acknowledged.isPresent()) {
       return synchronous(acknowledged.get());

@@ -141,7 +141,7 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
     var members = state.memory().map(it -> it.keys().members().keySet()).orElse(Set.of());
     return new ElectionView(
         lease,
-        PauseRules.guarding(OrderRules.orders(this, state, lease), self, state),
+        PauseRules.guarding(OrderRules.orders(this, state, lease, now), self, state),
         state.local().replication().incarnation(),
         lease instanceof LeaseView.Mine ? members : Set.of(),
         lease instanceof LeaseView.Vacant && state.memory().isPresent(),

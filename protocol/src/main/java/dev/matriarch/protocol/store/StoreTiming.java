@@ -9,9 +9,16 @@ import java.time.Duration;
  * @param ttl the length of a lease, whole seconds
  * @param loopWait how often the keys are read although nobody rings
  * @param drift how much the rates of two clocks may differ, as a fraction
+ * @param raceBackoff how long a standby that still receives WAL waits after the lease has ended
  */
-public record StoreTiming(Duration ttl, Duration loopWait, double drift, SyncMode mode) {
+public record StoreTiming(
+    Duration ttl, Duration loopWait, double drift, SyncMode mode, Duration raceBackoff) {
   private static final int RENEWALS = 5;
+
+  /** Without a backoff, which is Patroni's default. */
+  public StoreTiming(Duration ttl, Duration loopWait, double drift, SyncMode mode) {
+    this(ttl, loopWait, drift, mode, Duration.ZERO);
+  }
 
   /** How often a lease is renewed. */
   public Duration renewal() {

@@ -45,12 +45,7 @@ public final class Bench {
   static final long TTL_MS = 10_000;
   static final String SYSTEM = "7001";
 
-  final ElectionMachine machine =
-      new ElectionMachine(
-          A,
-          new TreeSet<>(List.of(A, B, C)),
-          ElectionTiming.DEFAULT,
-          new BootstrapConfig(TTL_MS, Map.of()));
+  final ElectionMachine machine;
   ElectionState state;
   ElectionStep last;
   Duration now = Duration.ofHours(1);
@@ -60,6 +55,13 @@ public final class Bench {
   Optional<Failover> won = Optional.empty();
 
   Bench(VoterState stored) {
+    this(stored, ElectionTiming.FAST);
+  }
+
+  Bench(VoterState stored, ElectionTiming timing) {
+    machine =
+        new ElectionMachine(
+            A, new TreeSet<>(List.of(A, B, C)), timing, new BootstrapConfig(TTL_MS, Map.of()));
     state = machine.booted(stored, now);
     last = new ElectionStep(state, Optional.empty(), List.of());
   }
@@ -102,7 +104,7 @@ public final class Bench {
     var before = state;
     last = machine.step(state, input);
     state = last.state();
-    clock = clock.seen(before, input, state, view());
+    clock = clock.seen(machine, before, input, state);
     won = clock.won().or(() -> won);
     return this;
   }
@@ -111,6 +113,10 @@ public final class Bench {
   Bench stands() {
     for (var i = 0; i < 100 && !(state.standing() instanceof ElectionRole.Preparing); i++) {
       ticksAfter(100);
+      if (state.standing() instanceof ElectionRole.Idle
+          && !sent(C, ElectionMessage.PreVote.class).isEmpty()) {
+        hears(opinion(C, ElectionMessage.PreVote.INQUIRY, false, nothing(C)));
+      }
       if (state.standing() instanceof ElectionRole.PreVoting it) {
         hears(opinion(B, it.round(), true, nothing(B)));
         if (state.standing() instanceof ElectionRole.PreVoting) {

@@ -58,19 +58,19 @@ class CandidateRulesTest {
 
   @Test
   void whoHasLessWalWaitsOneStepForEachBetterOne() {
-    assertThat(waitsFor(able(C, 101, 1))).isEqualTo(ElectionTiming.DEFAULT.rankStep());
+    assertThat(waitsFor(able(C, 101, 1))).isEqualTo(ElectionTiming.FAST.rankStep());
     assertThat(waitsFor(able(C, 99, 9))).isZero();
   }
 
   @Test
   void amongLevelNodesTheHigherPriorityGoesFirst() {
-    assertThat(waitsFor(able(C, 100, 2))).isEqualTo(ElectionTiming.DEFAULT.rankStep());
+    assertThat(waitsFor(able(C, 100, 2))).isEqualTo(ElectionTiming.FAST.rankStep());
     assertThat(waitsFor(able(C, 100, 1))).as("the name decides").isZero();
   }
 
   @Test
   void positionsThatGrowAreNotCompared() {
-    var step = ElectionTiming.DEFAULT.rankStep();
+    var step = ElectionTiming.FAST.rankStep();
     var ahead = receiving(able(C, 500, 1));
     assertThat(waitsFor(ahead)).as("here nothing comes in any more").isEqualTo(step);
     assertThat(waitsFor(ahead, receiving(standby(100)))).as("the name decides").isZero();

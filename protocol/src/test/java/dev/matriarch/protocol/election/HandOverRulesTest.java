@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 
 /** Who stands when after a leader has handed over. */
 class HandOverRulesTest {
-  private static final ElectionTiming TIMING = ElectionTiming.DEFAULT;
+  private static final ElectionTiming TIMING = ElectionTiming.FAST;
   private static final long OLD_LEADERS_TURN_MS = TIMING.rankStep().multipliedBy(4).toMillis();
   private static final long OTHERS_TURN_MS = TIMING.roundTimeout().multipliedBy(2).toMillis();
 

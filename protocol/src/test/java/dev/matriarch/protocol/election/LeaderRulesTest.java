@@ -241,7 +241,7 @@ class LeaderRulesTest {
       }
       leader.hears(granted(C, store(C), beat.version(), beat.number()));
     }
-    leader.ticksAfter(ElectionTiming.DEFAULT.suspicion().toMillis() + 1);
+    leader.ticksAfter(ElectionTiming.FAST.suspicion().toMillis() + 1);
     assertThat(present()).containsExactly(A);
   }
 
@@ -349,12 +349,14 @@ class LeaderRulesTest {
     beats();
     leader.takes(new ElectionInput.Resign(leader.now));
     assertThat(leader.view()).isInstanceOf(LeaseView.Vacant.class);
-    var beatsBefore = leader.sent(B, ElectionMessage.Beat.class).size();
+    assertThat(leader.sent(B, ElectionMessage.Beat.class))
+        .singleElement()
+        .matches(it -> it.ttlMs() == ElectionMessage.Beat.NOTHING && !it.primary());
     for (var tick = 0; tick < 10; tick++) {
       leader.ticksAfter(TTL_MS / 11);
     }
     assertThat(leader.sent(B, ElectionMessage.Release.class)).isEmpty();
-    assertThat(leader.sent(B, ElectionMessage.Beat.class)).hasSize(beatsBefore);
+    assertThat(leader.sent(B, ElectionMessage.Beat.class)).isEmpty();
     assertThat(leader.sent(B, ElectionMessage.Prepare.class)).isEmpty();
   }
 

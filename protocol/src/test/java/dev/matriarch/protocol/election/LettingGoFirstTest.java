@@ -90,7 +90,7 @@ class LettingGoFirstTest {
   void whoIsFencedForAnotherDoesNotStandMeanwhile() {
     var voter = Bench.synchronous(set(2, A, B, C)).reports(held(100, Optional.empty()));
     voter.hears(new ElectionMessage.Prepare(ballot(6, C), Optional.empty(), true));
-    var step = ElectionTiming.DEFAULT.rankStep();
+    var step = ElectionTiming.FAST.rankStep();
     voter.ticksAfter(step.multipliedBy(3).toMillis() - 1);
     assertThat(voter.state.standing()).isInstanceOf(ElectionRole.Idle.class);
     voter.ticksAfter(1);
@@ -103,7 +103,7 @@ class LettingGoFirstTest {
     assertThat(node.state.standing()).isInstanceOf(ElectionRole.PreVoting.class);
     node.hears(new ElectionMessage.Prepare(ballot(6, C), Optional.empty(), false));
     assertThat(node.state.standing())
-        .isEqualTo(new ElectionRole.Idle(node.now.plus(ElectionTiming.DEFAULT.rankStep())));
+        .isEqualTo(new ElectionRole.Idle(node.now.plus(ElectionTiming.FAST.rankStep())));
   }
 
   @Test
@@ -111,7 +111,7 @@ class LettingGoFirstTest {
     node.ticksAfter(100);
     var round = ((ElectionRole.PreVoting) node.state.standing()).round();
     node.hears(opinion(C, round, false, Bench.nothing(C)));
-    node.ticksAfter(ElectionTiming.DEFAULT.resend().toMillis());
+    node.ticksAfter(ElectionTiming.FAST.resend().toMillis());
     assertThat(node.sent(B, ElectionMessage.PreVote.class)).hasSize(1);
     assertThat(node.sent(C, ElectionMessage.PreVote.class)).hasSize(1);
     node.hears(opinion(C, round, true, Bench.nothing(C)));

@@ -14,6 +14,7 @@ import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.Voter;
 import dev.matriarch.protocol.record.VoterSet;
+import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.FailoverLog;
@@ -44,8 +45,7 @@ final class Members {
     return new DynamicSettings(
         Duration.ofSeconds(5),
         Duration.ofSeconds(1),
-        Duration.ofMillis(100),
-        Duration.ofMillis(500),
+        DetectionSettings.DEFAULT,
         1_048_576,
         SyncPolicy.ASYNCHRONOUS,
         Optional.empty(),

@@ -14,6 +14,7 @@ import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.VoterSet;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -21,6 +22,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class GuardianRulesTest {
+  private static final Optional<Duration> FENCE = Optional.of(Duration.ofSeconds(2));
+  private static final Duration NOW = Duration.ofSeconds(99);
   private static final LeaseView VACANT = new LeaseView.Vacant(Optional.empty());
   private static final Instance STANDBY =
       HaPolicySpace.standby("7", new Position(1, new Lsn(1)), Optional.empty(), Duration.ZERO);
@@ -50,13 +53,13 @@ class GuardianRulesTest {
 
   @Test
   void aStandbyRunsWithoutADeadline() {
-    assertThat(GuardianRules.order(VACANT, STANDBY, Optional.empty(), false))
+    assertThat(GuardianRules.order(VACANT, STANDBY, Optional.empty(), false, FENCE, NOW))
         .isEqualTo(new GuardianRules.Order.LetRun());
   }
 
   @Test
   void theDeadlineOfAPrimaryIsNeverLifted() {
-    assertThat(GuardianRules.order(VACANT, PRIMARY, Optional.empty(), false))
+    assertThat(GuardianRules.order(VACANT, PRIMARY, Optional.empty(), false, FENCE, NOW))
         .isEqualTo(new GuardianRules.Order.Nothing());
   }
 
@@ -64,14 +67,30 @@ class GuardianRulesTest {
   void theLeaseMayOutlastTheDeadlineInSynchronousModeOnly() {
     var until = Duration.ofSeconds(100);
 
-    assertThat(GuardianRules.order(mine(until, Optional.empty()), PRIMARY, Optional.empty(), false))
+    assertThat(
+            GuardianRules.order(
+                mine(until, Optional.empty()), PRIMARY, Optional.empty(), false, FENCE, NOW))
         .isEqualTo(new GuardianRules.Order.StopBefore(until, Duration.ofSeconds(5), Duration.ZERO));
     var alone = new SyncSet(Set.of(new Incarnation(HaPolicySpace.ME, 1)), 1);
     assertThat(
-            GuardianRules.order(mine(until, Optional.of(alone)), PRIMARY, Optional.empty(), false))
+            GuardianRules.order(
+                mine(until, Optional.of(alone)), PRIMARY, Optional.empty(), false, FENCE, NOW))
         .isEqualTo(
             new GuardianRules.Order.StopBefore(
                 until, Duration.ofSeconds(5), Duration.ofMillis(2950)));
+  }
+
+  @Test
+  void aLeaseThatNoFenceTimeoutHasShortenedNeverOutlastsTheDeadline() {
+    var alone = Optional.of(new SyncSet(Set.of(new Incarnation(HaPolicySpace.ME, 1)), 1));
+    var until = NOW.plusSeconds(4);
+    var exact = new GuardianRules.Order.StopBefore(until, Duration.ofSeconds(5), Duration.ZERO);
+
+    for (var fence : List.of(Optional.<Duration>empty(), FENCE)) {
+      assertThat(
+              GuardianRules.order(mine(until, alone), PRIMARY, Optional.empty(), false, fence, NOW))
+          .isEqualTo(exact);
+    }
   }
 
   /** There the deadline is the end of the lease: a watchdog must not fire later. */
@@ -81,14 +100,14 @@ class GuardianRulesTest {
     var alone = Optional.of(new SyncSet(Set.of(Incarnation.ofMember(HaPolicySpace.ME)), 1));
     var byStore = mine(until, alone, VoterSet.ofUnheard(Set.of()));
 
-    assertThat(GuardianRules.order(byStore, PRIMARY, Optional.empty(), false))
+    assertThat(GuardianRules.order(byStore, PRIMARY, Optional.empty(), false, FENCE, NOW))
         .isEqualTo(new GuardianRules.Order.StopBefore(until, Duration.ofSeconds(5), Duration.ZERO));
   }
 
   @ParameterizedTest
   @EnumSource(names = {"INITIALISE", "START_PRIMARY", "PROMOTE"})
   void aStandbyThatMayBeBecomingPrimaryKeepsItsDeadline(Operation operation) {
-    assertThat(GuardianRules.order(VACANT, STANDBY, Optional.of(operation), false))
+    assertThat(GuardianRules.order(VACANT, STANDBY, Optional.of(operation), false, FENCE, NOW))
         .isEqualTo(new GuardianRules.Order.Nothing());
   }
 }

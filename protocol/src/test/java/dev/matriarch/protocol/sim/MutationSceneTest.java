@@ -73,7 +73,7 @@ class MutationSceneTest {
       this.record = record;
       var members = new TreeSet<>(List.of(A, B, C));
       var founding = new BootstrapConfig(TTL_MS, Map.of());
-      var machine = new ElectionMachine(A, members, ElectionTiming.DEFAULT, founding);
+      var machine = new ElectionMachine(A, members, ElectionTiming.FAST, founding);
       rules = mutation == Mutation.NONE ? Rules.of(machine) : new MutantRules(machine, mutation);
       var stored = VoterState.fresh(A, store(A), 1);
       state = rules.booted(stored.accepting(record), now);

@@ -113,7 +113,7 @@ final class Scenario {
     var lagMax = text.setting("maximum_lag").map(Long::parseLong).orElse(LAG_MAX_BYTES);
     return new Setup(
         size,
-        ElectionTiming.DEFAULT,
+        ElectionTiming.FAST,
         ttlMs,
         2 * ttlMs,
         STOP_MAX_US,

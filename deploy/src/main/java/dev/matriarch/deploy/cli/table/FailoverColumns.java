@@ -27,6 +27,7 @@ public final class FailoverColumns {
       pointers.put(
           name.substring(0, 1).toUpperCase(Locale.ROOT) + name.substring(1), "/phases_ms/" + name);
     }
+    pointers.put("Evidence", "/evidence");
     return pointers;
   }
 

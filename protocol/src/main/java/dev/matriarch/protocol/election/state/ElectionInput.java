@@ -18,6 +18,10 @@ public sealed interface ElectionInput {
 
   record LocalChanged(Duration now, LocalPostgres local) implements ElectionInput {}
 
+  /** A probe of the leader's host, which was started at {@code startedAt}, has an answer. */
+  record Probed(Duration now, NodeId host, Duration startedAt, Evidence found)
+      implements ElectionInput {}
+
   /** Somebody wants the record changed; the outcome is an {@link ElectionEffect.Decided}. */
   record Propose(Duration now, long id, RecordChange change) implements ElectionInput {}
 

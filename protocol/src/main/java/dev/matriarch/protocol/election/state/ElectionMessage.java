@@ -60,15 +60,27 @@ public sealed interface ElectionMessage {
   /**
    * The voter has granted the lease from the receipt of the beat {@code number}, and has {@code
    * version} of the record.
+   *
+   * @param patient absent: the voter is an agent of release 0.2.0, whose default {@code suspicion}
+   *     is too short for today's default {@code heartbeat}
    */
-  record Granted(NodeId from, StoreId store, Ballot ballot, long number, Version version)
+  record Granted(
+      NodeId from, StoreId store, Ballot ballot, long number, Version version, boolean patient)
       implements ElectionMessage {
     /** The number of no beat: nothing is granted, since the record is missing here. */
     public static final long NOTHING = 0;
+
+    /** From an agent of this version. */
+    public Granted(NodeId from, StoreId store, Ballot ballot, long number, Version version) {
+      this(from, store, ballot, number, version, true);
+    }
   }
 
   /** Have you lost the leader too? Changes nothing. */
-  record PreVote(NodeId from, long round, long knownTerm) implements ElectionMessage {}
+  record PreVote(NodeId from, long round, long knownTerm) implements ElectionMessage {
+    /** The round of no candidacy: the sender only wants to know who is reachable. */
+    public static final long INQUIRY = 0;
+  }
 
   /**
    * The answer to a pre-vote.

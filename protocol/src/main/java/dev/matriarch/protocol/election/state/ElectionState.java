@@ -21,6 +21,7 @@ public record ElectionState(
     Duration silentUntil,
     LocalPostgres local,
     LeaderContact hearing,
+    Suspicion suspicion,
     Optional<Fencing> fencing,
     long unfencedTerm,
     long highestTerm,

@@ -3,6 +3,7 @@ package dev.matriarch.protocol.election.state;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.OrderedCopy;
 import dev.matriarch.protocol.model.Position;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 
@@ -11,13 +12,13 @@ import java.util.Set;
  *
  * @param incarnation the number of the data directory that it was told of last; unless that is the
  *     directory's own, what the orders say of it is out of date
- * @param present on a leader, the voters that have answered it within the time of suspicion; it is
- *     one of them
+ * @param present on a leader, the voters that have answered a recent heartbeat; it is one of them
  * @param quiet how much WAL there is here may be asked for soon: the leader was not heard for half
  *     of the time after which it counts as lost, or this node leads and stands again
  * @param heir this node is to lead next, and waits a moment to be seen to hold all WAL of the old
  *     leader
  * @param lost while nobody leads, the last position that was heard of a leader
+ * @param overdueSince when the leader's last heartbeat arrived, if the next one is overdue
  */
 public record ElectionView(
     LeaseView lease,
@@ -26,8 +27,21 @@ public record ElectionView(
     Set<NodeId> present,
     boolean quiet,
     boolean heir,
-    Optional<Position> lost) {
+    Optional<Position> lost,
+    Optional<Duration> overdueSince) {
   public ElectionView {
     present = OrderedCopy.set(present);
+  }
+
+  /** No heartbeat is overdue. */
+  public ElectionView(
+      LeaseView lease,
+      ElectionOrders orders,
+      Optional<Long> incarnation,
+      Set<NodeId> present,
+      boolean quiet,
+      boolean heir,
+      Optional<Position> lost) {
+    this(lease, orders, incarnation, present, quiet, heir, lost, Optional.empty());
   }
 }

@@ -78,10 +78,6 @@ public record LeaderContact(
     return new LeaderContact(lastAt, widestGap, released, handOver, because, leaderPosition, true);
   }
 
-  public boolean lostAt(Duration now, Duration suspicion) {
-    return released || now.minus(lastAt).compareTo(patience(suspicion)) >= 0;
-  }
-
   /**
    * A link that is known to be rough earns more, up to four times as much.
    *
@@ -90,7 +86,7 @@ public record LeaderContact(
    * this, which is half as much patience again: a host that has too little to do its work gets to
    * any patience in a few gaps, and one cut that was healed is forgotten within seconds.
    */
-  private Duration patience(Duration suspicion) {
+  public Duration patience(Duration suspicion) {
     var earned = widestGap.plus(widestGap.dividedBy(2));
     return shorter(longer(earned, suspicion), suspicion.multipliedBy(4));
   }

@@ -24,15 +24,17 @@ public sealed interface LeaseView {
     }
 
     /**
-     * How much later others may lead who wait for the end of the lease. Where commits wait for
-     * standbys a leader that the members have elected ends before, for the sake of its clients; one
-     * with a store's lease goes on for as long as it may.
+     * How much later than {@code until} the voters' grants end, where {@code fence_timeout} has
+     * shortened the lease. Zero for a lease that was renewed before it applied.
      */
-    public Duration spare() {
-      var timing = ElectionTiming.DEFAULT;
-      var spare = timing.lease(record.ttlMs()).minus(timing.fenceTimeout());
+    public Duration spare(Optional<Duration> fenceTimeout, Duration now) {
       var isByStore = record.voters().stores().isEmpty();
-      return isByStore || record.sync().isEmpty() || spare.isNegative() ? Duration.ZERO : spare;
+      return fenceTimeout
+          .filter(it -> !isByStore && record.sync().isPresent())
+          .filter(it -> until.minus(now).compareTo(it) <= 0)
+          .map(ElectionTiming.DEFAULT.lease(record.ttlMs())::minus)
+          .filter(Duration::isPositive)
+          .orElse(Duration.ZERO);
     }
   }
 

@@ -77,6 +77,7 @@ public final class MutantRules implements Rules {
         yield after(state, other, machine.step(before(state, other), other));
       }
       case ElectionInput.Tick _,
+          ElectionInput.Probed _,
           ElectionInput.LocalChanged _,
           ElectionInput.Propose _,
           ElectionInput.Force _,
@@ -164,6 +165,8 @@ public final class MutantRules implements Rules {
           MutantCandidate.before(mutation, state);
       case INHERITS_FROM_ONE_THAT_WROTE_NOTHING -> MutantHeir.asIfItHadFollowed(state, input);
       case INHERITS_WITH_LESS_WAL -> MutantHeir.asIfItHadAll(state, input);
+      case SUSPECTS_WHILE_CUT_OFF ->
+          MutantState.with(state, state.suspicion().withQuorum(input.now(), false));
       default -> state;
     };
   }

@@ -7,6 +7,7 @@ import dev.matriarch.protocol.election.state.ElectionState;
 import dev.matriarch.protocol.election.state.ElectionStep;
 import dev.matriarch.protocol.election.state.Grant;
 import dev.matriarch.protocol.election.state.LocalPostgres;
+import dev.matriarch.protocol.election.state.Suspicion;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.VersionedRecord;
 import dev.matriarch.protocol.record.VoterState;
@@ -25,6 +26,7 @@ final class MutantState {
         silentUntil,
         state.local(),
         state.hearing(),
+        state.suspicion(),
         state.fencing(),
         state.unfencedTerm(),
         state.highestTerm(),
@@ -39,6 +41,7 @@ final class MutantState {
         state.silentUntil(),
         state.local(),
         state.hearing(),
+        state.suspicion(),
         state.fencing(),
         state.unfencedTerm(),
         state.highestTerm(),
@@ -53,8 +56,24 @@ final class MutantState {
         state.silentUntil(),
         local,
         state.hearing(),
+        state.suspicion(),
         state.fencing(),
         unfencedTerm,
+        state.highestTerm(),
+        state.rounds(),
+        state.standing());
+  }
+
+  static ElectionState with(ElectionState state, Suspicion suspicion) {
+    return new ElectionState(
+        state.voter(),
+        state.grant(),
+        state.silentUntil(),
+        state.local(),
+        state.hearing(),
+        suspicion,
+        state.fencing(),
+        state.unfencedTerm(),
         state.highestTerm(),
         state.rounds(),
         state.standing());

@@ -34,6 +34,22 @@ public enum Mutation {
       "new-store-id",
       "a store that was lost comes back under another id"),
 
+  // Failure detection.
+  EVIDENCE_IGNORED(
+      Needs.DISTURBANCES,
+      Shows.VIOLATION,
+      "race-backoff",
+      "a member waits for a slow agent while the primary answers"),
+  LEASE_CUT_SHORT(
+      Needs.DISTURBANCES,
+      Shows.VIOLATION,
+      "whole-lease",
+      "a primary that is cut off keeps running until its lease ends"),
+  SUSPECTS_WHILE_CUT_OFF(
+      Needs.DISTURBANCES,
+      Shows.VIOLATION,
+      "no-opinion",
+      "the suspicion of a member that was cut off starts again when it reconnects"),
   // The lease.
   DRIFT_NOT_SUBTRACTED(
       Needs.ASYNCHRONOUS,
@@ -307,7 +323,8 @@ public enum Mutation {
   private enum Needs {
     EITHER,
     ASYNCHRONOUS,
-    SYNCHRONOUS
+    SYNCHRONOUS,
+    DISTURBANCES
   }
 
   /**
@@ -345,7 +362,12 @@ public enum Mutation {
 
   /** Which mode shows that the rule is off; empty: there is no mutation. */
   public Optional<Boolean> needsSynchronousMode() {
-    return needs == Needs.EITHER ? Optional.empty() : Optional.of(needs == Needs.SYNCHRONOUS);
+    return needs == Needs.EITHER ? Optional.empty() : Optional.of(needs != Needs.ASYNCHRONOUS);
+  }
+
+  /** Whether its absence shows as a failover in a cluster where nothing has failed. */
+  public boolean causesNeedlessFailovers() {
+    return needs == Needs.DISTURBANCES;
   }
 
   /** Whether a walk that ended so has noticed that the rule is off; with all rules on, any has. */

@@ -4,6 +4,7 @@ import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.sim.basis.Dice;
 import dev.matriarch.protocol.sim.basis.Guardian;
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * What kind of world a seed draws. Larger than life, so that a walk meets what is rare: clocks a
@@ -14,7 +15,7 @@ import java.time.Duration;
  * @param lost probability that a message is lost
  * @param late probability that it comes seconds later
  * @param doubled probability that it comes twice
- * @param faultEveryUs mean time between two faults
+ * @param faultEveryUs mean time between two faults; 0: there are none
  * @param synchronous whether leaders make and change a synchronous set
  * @param modeChanges whether they also switch it off
  * @param stubborn the probability that nothing stops a primary that was superseded
@@ -38,15 +39,44 @@ public record Setup(
     double stubborn,
     boolean ownLinks) {
 
+  /**
+   * A cluster with the default settings in which nothing fails: it is only disturbed, for less time
+   * than its timeouts.
+   */
+  public static Setup onlyDisturbed(Dice dice) {
+    var size = dice.hits(0.65) ? 3 : 5;
+    return new Setup(
+        size,
+        ElectionTiming.DEFAULT,
+        15_000,
+        15_000,
+        200_000,
+        0,
+        0,
+        0,
+        0,
+        0,
+        1_000_000,
+        true,
+        false,
+        0,
+        false);
+  }
+
+  public boolean isOnlyDisturbed() {
+    return faultEveryUs == 0;
+  }
+
   public static Setup drawn(Dice dice, boolean synchronous) {
     var drift = dice.of(0.1, 0.2);
     var timing =
         new ElectionTiming(
             Duration.ofMillis(100),
             Duration.ofMillis(300),
+            Duration.ofMillis((long) dice.of(0, 0, 600, 10_000)),
             Duration.ofMillis(60),
             Duration.ofMillis(500),
-            Duration.ofMillis((long) dice.of(600, 1200)),
+            Optional.of(Duration.ofMillis((long) dice.of(600, 1200))).filter(_ -> dice.hits(0.5)),
             drift);
     var modeChanges = dice.hits(0.3);
     return new Setup(

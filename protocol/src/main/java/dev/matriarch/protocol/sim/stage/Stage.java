@@ -24,8 +24,10 @@ public record Stage(
 
   public static Stage drawn(long seed, Mutation mutation) {
     var dice = new Dice(seed);
+    var onlyDisturbed =
+        mutation == Mutation.NONE ? dice.hits(0.05) : mutation.causesNeedlessFailovers();
     var synchronous = mutation.needsSynchronousMode().orElseGet(() -> dice.hits(0.5));
-    var setup = Setup.drawn(dice, synchronous);
+    var setup = onlyDisturbed ? Setup.onlyDisturbed(dice) : Setup.drawn(dice, synchronous);
     var members =
         IntStream.range(0, setup.size()).mapToObj(number -> new NodeId("n" + number)).toList();
     var witness = dice.hits(0.2) ? Optional.of(members.getLast()) : Optional.<NodeId>empty();

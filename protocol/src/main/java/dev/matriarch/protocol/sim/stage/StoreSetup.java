@@ -35,7 +35,7 @@ public record StoreSetup(
    *
    * @param mode where no member is Patroni's
    */
-  public static StoreSetup drawn(Dice dice, boolean pure, SyncMode mode) {
+  public static StoreSetup drawn(Dice dice, boolean pure, SyncMode mode, Duration raceBackoff) {
     var patroni = !pure && dice.hits(0.2) ? (int) dice.between(1, 2) : 0;
     return new StoreSetup(
         3,
@@ -44,7 +44,8 @@ public record StoreSetup(
             Duration.ofSeconds((long) dice.of(3, 5)),
             Duration.ofSeconds(1),
             dice.of(0.01, 0.2),
-            patroni == 0 ? mode : SyncMode.OFF),
+            patroni == 0 ? mode : SyncMode.OFF,
+            raceBackoff),
         dice.of(0, 0.02, 0.1),
         dice.of(0, 0.02, 0.1),
         dice.of(0, 0.02, 0.1),

@@ -47,6 +47,12 @@ public record Surroundings(
 
   /** A rule that is off shows soonest where little else goes on. */
   public static Surroundings drawn(Dice dice, Setup setup, Mutation mutation) {
+    if (setup.isOnlyDisturbed()) {
+      var mode = dice.of(List.of(SyncMode.PRIORITY, SyncMode.QUORUM));
+      var policy =
+          new SyncPolicy(mode, dice.hits(0.3), 1, OptionalLong.empty(), Duration.ofMillis(500));
+      return new Surroundings(Optional.of(policy), 0, Feeding.NOBODY, false, false, false, false);
+    }
     if (mutation == Mutation.FULL_REPLAY_NOT_AWAITED) {
       return new Surroundings(
           Optional.empty(), REPLAY_MAX_US, Feeding.NOBODY, false, false, false, false);

@@ -305,7 +305,8 @@ final class StoreAgent extends StoreMember {
     if (!ttl.equals(machine.timing().ttl())) {
       world.marks.reached(StoreMark.TTL_CHANGED);
       var old = machine.timing();
-      machine = machine(new StoreTiming(ttl, old.loopWait(), old.drift(), old.mode()));
+      machine =
+          machine(new StoreTiming(ttl, old.loopWait(), old.drift(), old.mode(), old.raceBackoff()));
     }
   }
 

@@ -72,7 +72,9 @@ final class StoreSupervisor {
             lease,
             server.instance(),
             works.busy(),
-            HandsOffRules.mayOutliveLease(lease, orders(), fence(), host.id, List.of())));
+            HandsOffRules.mayOutliveLease(lease, orders(), fence(), host.id, List.of()),
+            Optional.empty(),
+            host.now()));
     if (lease instanceof LeaseView.Mine mine) {
       hearWish();
       tellFork(mine.record());

@@ -49,7 +49,8 @@ final class StoreWorld {
     this.off = off;
     failsafe = Math.floorMod(seed, 3) == 0;
     dice = new Dice(seed);
-    setup = StoreSetup.drawn(dice, off.isPresent(), mode(seed));
+    var raceBackoff = Duration.ofSeconds(off.isEmpty() && seed % 7 == 3 ? 2 : 0);
+    setup = StoreSetup.drawn(dice, off.isPresent(), mode(seed), raceBackoff);
     leaves = seed % 3 == 0 && setup.patroni() == 0;
     trace = new Trace(time, listener);
     service = new StoreService(this);

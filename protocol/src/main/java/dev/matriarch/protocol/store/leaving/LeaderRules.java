@@ -75,7 +75,7 @@ final class LeaderRules {
         instanceof LeaseView.Mine members)) {
       return Optional.of("the members have not elected this leader yet");
     }
-    var until = members.until().plus(members.spare());
+    var until = members.until();
     var record = members.record();
     var silent = new TreeSet<>(note.members().keySet());
     silent.removeAll(state.byMembers().orElseThrow().present());

@@ -35,7 +35,7 @@ public record LeavingMachine(NodeId self) {
       case LeavingInput.MembersSay(_, var view) -> {
         turn.byMembers = Optional.of(view);
         if (view.lease() instanceof LeaseView.Mine mine) {
-          turn.ownUntil = later(turn.ownUntil, mine.until().plus(mine.spare()));
+          turn.ownUntil = later(turn.ownUntil, mine.until());
         }
       }
       case LeavingInput.LocalChanged(_, var local) -> turn.local = local;

@@ -53,7 +53,7 @@ final class Machines {
           new ElectionMachine(
               node,
               new TreeSet<>(Scene.NODES),
-              ElectionTiming.DEFAULT,
+              ElectionTiming.FAST,
               new BootstrapConfig(TTL_MS, Map.of())));
     }
   }

@@ -4,6 +4,7 @@ import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.election.state.ElectionState;
 import dev.matriarch.protocol.election.state.Grant;
 import dev.matriarch.protocol.election.state.LeaderContact;
+import dev.matriarch.protocol.election.state.Suspicion;
 import dev.matriarch.protocol.record.VoterState;
 import java.time.Duration;
 import java.util.Map;
@@ -40,6 +41,7 @@ final class Normal {
         LONG_AGO,
         state.local(),
         HEARD,
+        Suspicion.since(NOW),
         state.fencing(),
         state.unfencedTerm(),
         state.highestTerm(),
@@ -54,6 +56,7 @@ final class Normal {
         state.silentUntil(),
         state.local(),
         state.hearing(),
+        state.suspicion(),
         state.fencing(),
         state.unfencedTerm(),
         state.highestTerm(),

@@ -64,10 +64,7 @@ class AttemptTest {
             Map.of());
     var machine =
         new ElectionMachine(
-            node,
-            new TreeSet<>(Set.of(A, B, C)),
-            ElectionTiming.DEFAULT,
-            BootstrapConfig.of(record));
+            node, new TreeSet<>(Set.of(A, B, C)), ElectionTiming.FAST, BootstrapConfig.of(record));
     var store = new StoreId(attempt.prefix() + node);
     var state = machine.booted(VoterState.fresh(node, store, 1), now);
     agents.put(node, new Agent(machine, state, hearsAll ? Optional.empty() : Optional.of(attempt)));

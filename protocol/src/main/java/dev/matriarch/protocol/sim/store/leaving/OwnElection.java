@@ -71,14 +71,15 @@ public final class OwnElection {
   public OwnElection(NodeId self, double drift, Surroundings with) {
     this.self = self;
     this.with = with;
-    var base = ElectionTiming.DEFAULT;
+    var base = ElectionTiming.FAST;
     timing =
         new ElectionTiming(
             base.heartbeat(),
             base.suspicion(),
+            base.raceBackoff(),
             base.rankStep(),
             base.roundTimeout(),
-            base.fenceTimeout(),
+            Optional.empty(),
             drift);
     machine = new LeavingMachine(self);
     state = LeavingState.started(note, Duration.ZERO);

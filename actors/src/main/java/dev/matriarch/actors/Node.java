@@ -81,6 +81,9 @@ public final class Node {
   /** The source of the settings has others. */
   public record Reloaded() implements Command {}
 
+  /** Asks whether PostgreSQL can be left alone right now, while the agent restarts. */
+  public record IsIdle(ActorRef<Boolean> replyTo) implements Command {}
+
   private record Renew(String because) implements Command {}
 
   private record Leads(ElectionView outlook) implements Command {}
@@ -356,6 +359,7 @@ public final class Node {
         yield Behaviors.same();
       }
       case Reloaded() -> pass(new Supervisor.Task(NodeTask.CONFIGURE));
+      case IsIdle(var replyTo) -> pass(new Supervisor.IsIdle(replyTo));
       case PostgresLeft _, TookTooLong(), NobodyLeads() -> Behaviors.same();
     };
   }
@@ -404,7 +408,7 @@ public final class Node {
         context.getLog().error("PostgreSQL does not stop; the agent ends without it");
         yield Behaviors.stopped();
       }
-      case Won _, Shutdown(), Renew _, NobodyLeads(), Ask _, Rehearse(), Reloaded() ->
+      case Won _, Shutdown(), Renew _, NobodyLeads(), Ask _, IsIdle _, Rehearse(), Reloaded() ->
           Behaviors.same();
     };
   }
@@ -436,6 +440,7 @@ public final class Node {
           PostgresLeft _,
           TookTooLong(),
           Ask _,
+          IsIdle _,
           Rehearse(),
           Reloaded() ->
           Behaviors.same();

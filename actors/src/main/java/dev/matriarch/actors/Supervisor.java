@@ -82,6 +82,9 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
    */
   public record Stopped(boolean runsOn) {}
 
+  /** See {@link Node.IsIdle}. */
+  record IsIdle(ActorRef<Boolean> replyTo) implements Command {}
+
   private record Looked(Observation observation) implements Command {}
 
   /** See {@link PreElectionProbe}. */
@@ -258,6 +261,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
         stopped = Optional.of(replyTo);
         cancelForStop();
       }
+      case IsIdle(var replyTo) -> replyTo.tell(HandsOffRules.isIdle(knowledge.view(now())));
       case HandOver(var order) -> knowledge.handsOver(order);
       case Task(var task) -> {
         if (knowledge.asked(task)) {

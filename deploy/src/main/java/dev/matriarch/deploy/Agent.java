@@ -24,6 +24,8 @@ import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Identity;
 import dev.matriarch.persistence.VoterStoreConfig;
 import dev.matriarch.persistence.file.StateFile;
+import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.operator.request.OperatorRequest;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.Progress;
@@ -34,6 +36,7 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.security.CodeSource;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
@@ -42,9 +45,11 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.BootstrapSetup;
 import org.apache.pekko.actor.setup.ActorSystemSetup;
+import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.slf4j.Logger;
@@ -58,6 +63,7 @@ final class Agent {
   /** The cluster answers long before, if only that it does not know. */
   private static final Duration ANSWER_TIMEOUT = Duration.ofMinutes(10);
 
+  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration LOOK_AGAIN = Duration.ofMillis(10);
 
   private final MemberFile file;
@@ -71,6 +77,8 @@ final class Agent {
   private final AtomicBoolean reloadIsDue = new AtomicBoolean();
 
   private final Callbacks callbacks;
+  private final AgentRestart restart;
+  private final Instant started = Instant.now();
 
   /** The exit status. */
   private final CompletableFuture<Integer> over = new CompletableFuture<>();
@@ -80,11 +88,14 @@ final class Agent {
   /** Until the settings of the cluster are known. */
   private final DynamicSettings founding;
 
-  Agent(MemberFile file, Optional<AgentTls> tls) {
+  Agent(MemberFile file, Optional<AgentTls> tls, Optional<Launcher> launcher) {
     this.file = file;
     var settings = file.get();
     this.tls = tls;
     callbacks = new Callbacks(file, view::get);
+    restart =
+        new AgentRestart(
+            launcher, settings.cluster().dataDir(), view::get, this::ask, this::isIdle);
     founding = DynamicSettingsReader.read(settings.bootstrap().dcs()).settings();
     var query =
         settings
@@ -103,7 +114,8 @@ final class Agent {
    *
    * @return the exit status of the process: 0 after an orderly stop, 1 when it could not run
    */
-  static int run(ConfigurationSource source) {
+  static int run(ConfigurationSource source, Optional<Launcher> launcher) {
+    Launcher.reapInheritedChildren();
     return switch (AgentFile.read(source)) {
       case AgentFile.Refused(var problems, var warnings) -> {
         warnings.forEach(it -> System.err.println("warning: " + it));
@@ -133,7 +145,7 @@ final class Agent {
           case Takeover.Begin(var inForce, var notes) -> {
             // With a store they count only if that has lost the cluster's settings.
             notes.stream().filter(_ -> settings.store().isEmpty()).forEach(LOG::warn);
-            yield new Agent(new MemberFile(source, inForce, rest), tls).live();
+            yield new Agent(new MemberFile(source, inForce, rest), tls, launcher).live();
           }
           case Takeover.Unreadable(var reason) -> cannotStart(reason);
           case Takeover.Unusable(var reason) -> cannotStart(reason);
@@ -204,7 +216,7 @@ final class Agent {
     }
     var listening = true;
     try {
-      RestServer.start(system, file::restPort, sources(system)).toCompletableFuture().join();
+      RestServer.start(system, file::restPort, sources()).toCompletableFuture().join();
       Thread.ofVirtual().name("ready").start(this::tellReady);
     } catch (CompletionException e) {
       LOG.error("{}", Optional.ofNullable(e.getCause()).orElse(e).getMessage());
@@ -221,6 +233,7 @@ final class Agent {
     awaitFirstLook();
     Priority.raise();
     tell(ServiceNotice.READY);
+    restart.resumeAfterStart();
   }
 
   private void awaitFirstLook() {
@@ -279,22 +292,36 @@ final class Agent {
     return failure.toString();
   }
 
-  private AgentAccess sources(ActorSystem<Node.Command> system) {
+  private AgentAccess sources() {
     var settings = file.get();
     return new AgentAccess(
-        new Identity(Version.current(), settings.scope(), settings.name()),
+        new Identity(Version.current(), settings.scope(), settings.name(), Optional.of(started)),
         view::get,
         () -> Duration.ofNanos(HostClock.bootNanos()),
         progress,
         this::dynamic,
-        request ->
-            AskPattern.ask(
-                system,
-                replyTo -> new Node.Ask(request, replyTo),
-                ANSWER_TIMEOUT,
-                system.scheduler()),
+        this::ask,
         this::reload,
+        restart::request,
         settings.store().map(_ -> desk));
+  }
+
+  private CompletionStage<OperatorAnswer> ask(OperatorRequest request) {
+    return ask(replyTo -> new Node.Ask(request, replyTo), ANSWER_TIMEOUT);
+  }
+
+  private <T> CompletionStage<T> ask(
+      Function<ActorRef<T>, Node.Command> message, Duration timeout) {
+    return running
+        .get()
+        .map(system -> AskPattern.ask(system, message::apply, timeout, system.scheduler()))
+        .orElseGet(
+            () -> CompletableFuture.failedStage(new IllegalStateException("no actor system")));
+  }
+
+  private boolean isIdle() {
+    var idle = this.<Boolean>ask(Node.IsIdle::new, IDLE_TIMEOUT).exceptionally(_ -> false);
+    return idle.toCompletableFuture().join() && !stopping.get();
   }
 
   /** At SIGTERM or SIGINT: PostgreSQL first, then the agent; the exit status is that of success. */

@@ -9,6 +9,7 @@ import dev.matriarch.deploy.cli.QueryCommand;
 import dev.matriarch.deploy.cli.ReinitCommand;
 import dev.matriarch.deploy.cli.ReloadCommand;
 import dev.matriarch.deploy.cli.RemoveCommand;
+import dev.matriarch.deploy.cli.RestartAgentCommand;
 import dev.matriarch.deploy.cli.RestartCommand;
 import dev.matriarch.deploy.cli.TopologyCommand;
 import dev.matriarch.deploy.cli.Version;
@@ -54,6 +55,7 @@ import picocli.CommandLine.Spec;
       SwitchoverCommand.class,
       FailoverCommand.class,
       RestartCommand.class,
+      RestartAgentCommand.class,
       ReinitCommand.class,
       RemoveCommand.class,
       LeaveStoreCommand.class,

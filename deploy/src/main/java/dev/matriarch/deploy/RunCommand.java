@@ -23,6 +23,6 @@ final class RunCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    return Agent.run(ConfigurationSource.of(file));
+    return Agent.run(ConfigurationSource.of(file), Launcher.of(file));
   }
 }

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
  * The lease is long, so that also a busy machine starts an agent within it.
  */
 class AgentRestartTest {
+  private static final Duration ANSWER = Duration.ofSeconds(60);
   private static final TestCluster CLUSTER =
       TestCluster.onLoopback("agent-restart", 3, Duration.ofSeconds(25));
 
@@ -41,6 +42,40 @@ class AgentRestartTest {
     goesOnAfterTheDeathOf(CLUSTER.nodes());
   }
 
+  @Test
+  void restartAgentKeepsThePrimaryAlsoIfTheLeaseIsTooShort() {
+    var leader = CLUSTER.awaitWhole();
+    var pid = leader.agentPid();
+    try {
+      assertThat(leader.rest().patch("/config", "{\"ttl\": 5}", ANSWER).status()).isEqualTo(200);
+      goesOnAfter(() ->
+          assertThat(leader.operate("restart-agent", leader.name(), "--force"))
+              .contains("The cluster is paused until the agent is back", "Success"));
+      assertThat(leader.operate("show-config")).doesNotContain("pause");
+      assertThat(leader.agentPid()).isEqualTo(pid);
+    } finally {
+      var _ = CLUSTER.awaitWhole().rest().patch("/config", "{\"ttl\": 25}", ANSWER);
+    }
+    var standby = CLUSTER.others(leader).getFirst();
+    assertThat(leader.operate("restart-agent", standby.name(), "--force"))
+        .contains("Success: the agent of " + standby.name())
+        .doesNotContain("paused");
+  }
+
+  @Test
+  void restartAgentRefusesAnInvalidFile() {
+    var leader = CLUSTER.awaitWhole();
+    leader.edit("restapi:", "restapi: [");
+    try {
+      var answer = leader.rest().post("/restart-agent", "", ANSWER);
+
+      assertThat(answer.status()).isEqualTo(412);
+      assertThat(answer.body()).contains("--validate-config failed");
+    } finally {
+      leader.edit("restapi: [", "restapi:");
+    }
+  }
+
   @Tag("long")
   @Test
   void aStopInTheFirstMomentOfAnAgentStopsThePostgresThatItFinds() {
@@ -61,6 +96,13 @@ class AgentRestartTest {
   }
 
   private static void goesOnAfterTheDeathOf(List<JvmNode> victims) {
+    goesOnAfter(() -> {
+      victims.forEach(JvmNode::killAgent);
+      CLUSTER.startAll();
+    });
+  }
+
+  private static void goesOnAfter(Runnable restart) {
     try (var trial = Trial.on(CLUSTER)) {
       var leader = CLUSTER.leader();
       var timeline = CLUSTER.timeline();
@@ -68,8 +110,7 @@ class AgentRestartTest {
       var session = trial.writes().lastOf(leader).orElseThrow().session();
       var mark = leader.logMark();
       var killed = System.nanoTime();
-      victims.forEach(JvmNode::killAgent);
-      CLUSTER.startAll();
+      restart.run();
       trial.judge();
       assertThat(CLUSTER.leader()).isEqualTo(leader);
       assertThat(CLUSTER.timeline()).isEqualTo(timeline);

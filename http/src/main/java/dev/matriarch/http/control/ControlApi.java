@@ -40,6 +40,7 @@ public final class ControlApi {
   private static final String FAILOVER = "/failover";
   static final String CONFIG = "/config";
   private static final String RESTART = "/restart";
+  private static final String RESTART_AGENT = "/restart-agent";
   private static final String REINITIALIZE = "/reinitialize";
   private static final String REMOVE = "/remove";
   private static final String RELOAD = "/reload";
@@ -56,7 +57,8 @@ public final class ControlApi {
   public boolean takes(String method, String path) {
     return switch (path) {
       case SWITCHOVER, RESTART -> method.equals("POST") || method.equals("DELETE");
-      case FAILOVER, REINITIALIZE, RELOAD, REMOVE, LEAVE_STORE -> method.equals("POST");
+      case FAILOVER, REINITIALIZE, RELOAD, REMOVE, RESTART_AGENT, LEAVE_STORE ->
+          method.equals("POST");
       case FAILSAFE -> method.equals("POST") && sources.store().isPresent();
       case CONFIG -> method.equals("PATCH") || method.equals("PUT");
       default -> false;
@@ -79,6 +81,9 @@ public final class ControlApi {
     if (path.equals(RELOAD)) {
       sources.reload().run();
       return now(Answer.text(202, "reload scheduled"));
+    }
+    if (path.equals(RESTART_AGENT)) {
+      return sources.restart().get().thenApply(ControlApi::scheduled);
     }
     JsonNode json;
     try {

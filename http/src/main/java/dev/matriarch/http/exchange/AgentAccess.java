@@ -9,6 +9,7 @@ import dev.matriarch.protocol.status.Progress;
 import dev.matriarch.protocol.store.state.StoreFacts;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -24,6 +25,7 @@ import java.util.function.Supplier;
  * @param dynamic the dynamic configuration in force
  * @param operator carries a request out; its answer comes within minutes
  * @param reload has the member's file read again
+ * @param restart restarts the agent; answers just before that, or with the reason why not
  * @param store what speaks to the store that keeps the lease; empty: the members elect their leader
  */
 public record AgentAccess(
@@ -34,8 +36,9 @@ public record AgentAccess(
     Supplier<DynamicSettings> dynamic,
     Function<OperatorRequest, CompletionStage<OperatorAnswer>> operator,
     Runnable reload,
+    Supplier<CompletionStage<OperatorAnswer>> restart,
     Optional<StoreDesk> store) {
-  /** Of a member of a cluster that elects its leader. */
+  /** Of a member that cannot restart itself, in a cluster that elects its leader. */
   public AgentAccess(
       Identity identity,
       Supplier<Optional<NodeView>> views,
@@ -44,7 +47,18 @@ public record AgentAccess(
       Supplier<DynamicSettings> dynamic,
       Function<OperatorRequest, CompletionStage<OperatorAnswer>> operator,
       Runnable reload) {
-    this(identity, views, clock, progress, dynamic, operator, reload, Optional.empty());
+    this(
+        identity,
+        views,
+        clock,
+        progress,
+        dynamic,
+        operator,
+        reload,
+        () ->
+            CompletableFuture.completedStage(
+                OperatorAnswer.notPossible("this agent cannot restart itself")),
+        Optional.empty());
   }
 
   /** What others may ask of a node whose lease a store keeps. */

@@ -29,6 +29,7 @@ final class StatusJson {
           status.put("state", UNKNOWN);
           status.put("cluster_unlocked", true);
         });
+    identity.started().ifPresent(it -> status.put("agent_start_time", it.toString()));
     var agent = new LinkedHashMap<String, Object>();
     agent.put("version", identity.version());
     agent.put("scope", identity.scope());

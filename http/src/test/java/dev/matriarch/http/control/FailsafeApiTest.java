@@ -32,6 +32,7 @@ class FailsafeApiTest {
         it.dynamic(),
         it.operator(),
         it.reload(),
+        it.restart(),
         Optional.of(desk));
   }
 

@@ -65,6 +65,20 @@ class EtcdLeaseTest {
   }
 
   @Test
+  void restartAgentKeepsTheLeaderAndItsSessions() {
+    try (var trial = Trial.on(cluster)) {
+      var leader = cluster.leader();
+      var guarded = leader.guarded();
+      var session = trial.writes().lastOf(leader).orElseThrow().session();
+      System.out.println(leader.operate("restart-agent", leader.name(), "--force"));
+      trial.judge();
+      assertThat(cluster.leader()).isEqualTo(leader);
+      assertThat(leader.guarded()).isEqualTo(guarded);
+      assertThat(trial.writes().firstOfLaterSession(session)).isEmpty();
+    }
+  }
+
+  @Test
   void anOperatorAsksAnyMemberToSwitchOverAndNothingIsLost() {
     try (var trial = Trial.on(cluster)) {
       var old = cluster.leader();

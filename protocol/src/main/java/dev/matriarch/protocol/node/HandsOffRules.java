@@ -115,6 +115,16 @@ public final class HandsOffRules {
         || record.get().isMajority(keepers);
   }
 
+  /**
+   * Whether the agent may restart right now: it would interrupt no work on PostgreSQL, and in a
+   * pause the guardian has no deadline.
+   */
+  public static boolean isIdle(HaView view) {
+    return view.busy().isEmpty()
+        && view.handover().isEmpty()
+        && (view.pause().isEmpty() || leavesRunning(view));
+  }
+
   /** Whether the agent may end, and PostgreSQL run on without it. */
   public static boolean leavesRunning(HaView view) {
     var isBound =

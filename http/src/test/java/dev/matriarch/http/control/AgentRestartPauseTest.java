@@ -1,0 +1,37 @@
+package dev.matriarch.http.control;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.http.Views;
+import dev.matriarch.protocol.operator.AgentRestartRules;
+import java.time.Duration;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** When {@code POST /restart-agent} pauses the cluster. */
+class AgentRestartPauseTest {
+  private static Optional<String> reason(Views views, int leaseSeconds) {
+    return AgentRestartRules.reasonToPause(
+        views.view(), Views.LEASE_END.minusSeconds(leaseSeconds), Duration.ofSeconds(8));
+  }
+
+  @Test
+  void theLeaderPausesOnlyIfItsLeaseIsTooShort() {
+    assertThat(reason(Views.leader(), 14)).isEmpty();
+    assertThat(reason(Views.leader(), 4))
+        .contains("a failover would start after 4 s, and the restart may take 8 s");
+  }
+
+  @Test
+  void aStandbyPausesOnlyIfTheQuorumNeedsIt() {
+    assertThat(reason(Views.replica(), 4)).isEmpty();
+    assertThat(reason(Views.replica().silent(Views.DB3), 4))
+        .contains("the other members have no quorum without this agent");
+  }
+
+  /** The new agent would end it. */
+  @Test
+  void anOperatorsPauseIsLeftAlone() {
+    assertThat(reason(Views.leader().pause(), 4)).isEmpty();
+  }
+}

@@ -368,6 +368,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
 
   private void ended(OperationResult result) {
     current.ended();
+    care.operationEnded();
     journal.ended(result, knowledge);
     rehearsals.ifPresent(it -> it.ended(result, now()));
     if (result.operation() == Operation.START_PRIMARY && result.outcome() instanceof Outcome.Done) {

@@ -30,6 +30,7 @@ public final class GuardianKeeper {
   private final Consumer<Guardian> gone;
   private boolean adopting;
   private boolean stoppingUnguarded;
+  private boolean endedDuringOperation;
 
   /**
    * @param notAdopted gets the reason, on any thread, and is to call {@link #notAdopted}
@@ -98,6 +99,7 @@ public final class GuardianKeeper {
 
   private void watch(Guardian guardian, Optional<Duration> deadline) {
     adopting = false;
+    endedDuringOperation = false;
     knowledge.guardian().watch(guardian, deadline);
     var _ = guardian.postmasterExit().thenRun(() -> gone.accept(guardian));
   }
@@ -107,6 +109,11 @@ public final class GuardianKeeper {
     var now = Duration.ofNanos(HostClock.bootNanos());
     watch(guardian, Optional.of(now.plus(knowledge.dynamic().ttl())));
     LOG.info("took over the guardian of process {}", guardian.postmaster().pid());
+  }
+
+  /** The result of a stop may arrive before the notice that the postmaster has exited. */
+  public void operationEnded() {
+    endedDuringOperation = !knowledge.guardian().postmasterRuns();
   }
 
   /** Whether the PostgreSQL that has ended is the one that was watched. */
@@ -119,7 +126,7 @@ public final class GuardianKeeper {
             && !left.isPositive();
     knowledge.guardian().letGo();
     var how = "";
-    if (knowledge.work().busy().isEmpty()) {
+    if (knowledge.work().busy().isEmpty() && !endedDuringOperation) {
       how = byGuardian ? ": its guardian stopped it at the end of the lease" : ", unexpectedly";
     }
     knowledge.postmasterGone(byGuardian, now);

@@ -15,7 +15,6 @@ import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.ClusterSettings;
 import dev.matriarch.config.source.ConfigurationSource;
 import dev.matriarch.config.takeover.Takeover;
-import dev.matriarch.config.yaml.Problem;
 import dev.matriarch.deploy.callback.Callbacks;
 import dev.matriarch.deploy.cli.Version;
 import dev.matriarch.deploy.tls.AgentTls;
@@ -118,9 +117,11 @@ final class Agent {
     Launcher.reapInheritedChildren();
     return switch (AgentFile.read(source)) {
       case AgentFile.Refused(var problems, var warnings) -> {
-        warnings.forEach(it -> System.err.println("warning: " + it));
-        problems.stream().map(Problem::format).forEach(System.err::println);
-        System.err.println("Error: %s has %d problems".formatted(source, problems.size()));
+        var toJournal = JournalEncoder.isStandardErrorTheJournal();
+        var error = toJournal ? "<3>" : "";
+        warnings.forEach(it -> System.err.println((toJournal ? "<4>" : "") + "warning: " + it));
+        problems.forEach(it -> System.err.println(error + it.format()));
+        System.err.println(error + "Error: %s has %d problems".formatted(source, problems.size()));
         yield 1;
       }
       case AgentFile.Usable(var settings, var tls, var rest, var warnings) -> {

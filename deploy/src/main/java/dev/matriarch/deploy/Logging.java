@@ -43,11 +43,11 @@ final class Logging {
 
   static void apply(LogSettings settings) {
     if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
-      apply(settings, context);
+      apply(settings, context, JournalEncoder.isStandardErrorTheJournal());
     }
   }
 
-  static void apply(LogSettings settings, LoggerContext context) {
+  static void apply(LogSettings settings, LoggerContext context, boolean toJournal) {
     var root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
     setLevels(settings, context);
     if (root.getAppender(STANDARD_ERROR) instanceof OutputStreamAppender<ILoggingEvent> console) {
@@ -55,6 +55,9 @@ final class Logging {
         console.setEncoder(json(context));
       }
       settings.dir().ifPresent(dir -> toFile(settings, dir.resolve(FILE), root, console));
+      if (toJournal) {
+        console.setEncoder(new JournalEncoder(console.getEncoder()));
+      }
     }
   }
 

@@ -54,7 +54,8 @@ final class LoggingTest {
   }
 
   private void apply(boolean json, Optional<Path> dir, int fileNum, long fileSizeBytes) {
-    Logging.apply(new LogSettings("INFO", json, dir, fileNum, fileSizeBytes, Map.of()), context);
+    Logging.apply(
+        new LogSettings("INFO", json, dir, fileNum, fileSizeBytes, Map.of()), context, false);
   }
 
   private void warn() {
@@ -63,6 +64,33 @@ final class LoggingTest {
 
   private String errors() {
     return standardError.toString(StandardCharsets.UTF_8);
+  }
+
+  @Test
+  void inTheJournalEachLineHasItsPriority() {
+    Logging.apply(
+        new LogSettings("INFO", false, Optional.empty(), 0, LARGE, Map.of()), context, true);
+
+    warn();
+    root().info("Å");
+    root().error("failed", new IllegalStateException("broken"));
+
+    var lines = errors().lines().toList();
+    assertThat(lines.getFirst()).matches("<4>" + PLAIN_LINE);
+    assertThat(lines.get(1)).startsWith("<6>").containsOnlyOnce("<");
+    assertThat(lines.subList(2, lines.size()))
+        .hasSizeGreaterThan(2)
+        .allMatch(it -> it.startsWith("<3>"));
+  }
+
+  @Test
+  void theLogFileHasNoPrioritiesForTheJournal() throws IOException {
+    Logging.apply(
+        new LogSettings("INFO", false, Optional.of(folder), 0, LARGE, Map.of()), context, true);
+
+    warn();
+
+    assertThat(Files.readString(folder.resolve("matriarch.log")).strip()).matches(PLAIN_LINE);
   }
 
   @Test

@@ -11,7 +11,9 @@ final class Format {
     var formatter = new Formatter();
     var bad = 0;
     try (var files = Files.walk(root)) {
-      for (var file : files.filter(it -> it.toString().matches(".*/src/.*[.]java")).toList()) {
+      // Relative, since the repository itself may be below a directory named src.
+      var sources = files.filter(it -> root.relativize(it).toString().matches(".*/src/.*[.]java"));
+      for (var file : sources.toList()) {
         var text = Files.readString(file);
         var formatted = formatter.formatSourceAndFixImports(text);
         if (formatted.equals(text)) {

@@ -238,7 +238,8 @@ final class StatusPublisher {
         standby.flatMap(it -> leaderEnd(knowledge, it)),
         up.map(InstanceStatus::pendingRestart).filter(it -> !it.isEmpty()),
         scheduled.get().map(ScheduledRestart::json),
-        rehearsal);
+        rehearsal,
+        knowledge.failovers().log().heartbeats().replacedAlive());
   }
 
   /**

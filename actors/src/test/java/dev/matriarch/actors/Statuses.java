@@ -98,7 +98,8 @@ public final class Statuses {
         status.leaderEnd(),
         status.pendingParameters(),
         status.scheduledRestart(),
-        status.rehearsal());
+        status.rehearsal(),
+        Optional.empty());
   }
 
   private static MemberStatus status(
@@ -142,6 +143,7 @@ public final class Statuses {
         Set.of(),
         incarnation,
         incarnation.map(_ -> Ability.FREE),
+        Optional.empty(),
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),

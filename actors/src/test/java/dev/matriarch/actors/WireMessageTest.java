@@ -360,7 +360,8 @@ class WireMessageTest {
                 true,
                 Optional.of("no login"),
                 Optional.of("no privilege"),
-                Optional.of("refused"))));
+                Optional.of("refused"))),
+        Optional.empty());
   }
 
   private static MemberStatus emptyStatus() {

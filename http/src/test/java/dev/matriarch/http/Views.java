@@ -428,6 +428,7 @@ public final class Views {
         Optional.of(List.of(new PendingParameter("max_connections", "100", "200")))
             .filter(_ -> pendingRestart && node.equals(self)),
         scheduledRestart.filter(_ -> node.equals(self)),
-        Optional.of(node.equals(self) ? rehearsal : Rehearsal.PASSED));
+        Optional.of(node.equals(self) ? rehearsal : Rehearsal.PASSED),
+        Optional.empty());
   }
 }

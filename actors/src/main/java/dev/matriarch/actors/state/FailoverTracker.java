@@ -2,15 +2,18 @@ package dev.matriarch.actors.state;
 
 import dev.matriarch.actors.postgres.Observation;
 import dev.matriarch.actors.postgres.Observation.Seen;
+import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.status.Failover;
 import dev.matriarch.protocol.status.Failover.State;
 import dev.matriarch.protocol.status.FailoverLog;
 import dev.matriarch.protocol.status.FailoverPhase;
+import dev.matriarch.protocol.status.Heartbeats;
 import dev.matriarch.protocol.sync.IncarnationName;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,6 +34,7 @@ public final class FailoverTracker {
   private FailoverLog log = FailoverLog.EMPTY;
   private Optional<Failover> open = Optional.empty();
   private boolean led;
+  private Heartbeats heartbeats = Heartbeats.NONE;
 
   /** The agent has begun a new life; what was open then is not followed any more. */
   public void ofEarlierLife(FailoverLog earlier) {
@@ -48,7 +52,18 @@ public final class FailoverTracker {
   }
 
   public FailoverLog log() {
-    return open.map(this::with).orElse(log);
+    var all = open.map(this::with).orElse(log);
+    return new FailoverLog(all.count(), all.last(), heartbeats);
+  }
+
+  /** The election has said something new. */
+  void heard(ElectionView outlook, DetectionSettings settings, Duration now) {
+    var before = heartbeats.replacedAlive();
+    heartbeats = heartbeats.seen(outlook, settings, now);
+    heartbeats
+        .replacedAlive()
+        .filter(_ -> before.isEmpty())
+        .ifPresent(it -> LOG.warn("this member {}", it));
   }
 
   /** The election was won; the lease is told after this. */

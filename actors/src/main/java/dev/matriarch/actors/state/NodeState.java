@@ -100,6 +100,7 @@ public final class NodeState {
   public void heard(ElectionView outlook, Duration now) {
     var before = leader();
     election = election.heard(outlook, now);
+    failovers.heard(outlook, dynamic.detection(), now);
     if (!(outlook.lease() instanceof LeaseView.Mine)) {
       tasks.handOver(Optional.empty());
     }

@@ -228,6 +228,15 @@ final class Metrics {
         "Fail-overs and hand-overs that this node won since its agent began",
         "counter");
     sample("matriarch_failovers_total", labels, Long.toString(log.count()));
+    value(
+        "matriarch_heartbeat_gap_max_seconds",
+        "Longest gap between the leader's heartbeats in the last 5 to 10 minutes",
+        it -> Optional.of(seconds(log.heartbeats().gaps().longest(it.now()))));
+    head(
+        "matriarch_suspicions_cleared_total",
+        "Suspicions of the leader that ended without a failover",
+        "counter");
+    sample("matriarch_suspicions_cleared_total", labels, Long.toString(log.heartbeats().cleared()));
     if (log.last().isEmpty()) {
       return;
     }

@@ -25,6 +25,7 @@ class MetricsTest {
           "patroni_xlog_location",
           "patroni_xlog_received_location",
           "patroni_xlog_replayed_location",
+          "matriarch_suspicions_cleared_total",
           "matriarch_failovers_total");
 
   @Test
@@ -67,6 +68,8 @@ class MetricsTest {
             "matriarch_successor",
             "matriarch_wal_at_risk_bytes",
             "matriarch_rehearsal_failed",
+            "matriarch_heartbeat_gap_max_seconds",
+            "matriarch_suspicions_cleared_total",
             "matriarch_failovers_total");
     for (var name : names) {
       var type = COUNTERS.contains(name) ? " counter\n" : " gauge\n";

@@ -56,6 +56,7 @@ final class LeaderReasons {
             ? "; its PostgreSQL still runs as primary, and is being stopped"
             : "";
     var why = scene.leader().isEmpty() ? scene.tooFew().map(it -> "; " + it).orElse("") : "";
-    return who + why + lost + last + primary;
+    var replaced = scene.status(node).flatMap(MemberStatus::replacedAlive).map(it -> "; it " + it);
+    return who + why + lost + last + primary + replaced.orElse("");
   }
 }

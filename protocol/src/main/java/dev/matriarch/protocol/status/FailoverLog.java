@@ -13,14 +13,19 @@ import java.util.Optional;
  *
  * @param count all of them
  * @param last the last {@link #KEPT_MAX}, oldest first
+ * @param heartbeats how close the cluster came to another one
  */
-public record FailoverLog(long count, List<Failover> last) {
+public record FailoverLog(long count, List<Failover> last, Heartbeats heartbeats) {
   public static final int KEPT_MAX = 50;
 
   public static final FailoverLog EMPTY = new FailoverLog(0, List.of());
 
   public FailoverLog {
     last = List.copyOf(last.subList(Math.max(0, last.size() - KEPT_MAX), last.size()));
+  }
+
+  public FailoverLog(long count, List<Failover> last) {
+    this(count, last, Heartbeats.NONE);
   }
 
   /** The course of one that has ended, and of which the history of {@code record} has none yet. */

@@ -50,6 +50,8 @@ import java.util.Set;
  *     none
  * @param scheduledRestart of its PostgreSQL at a later time, as it is shown; absent: as above
  * @param rehearsal absent: a witness, or an agent of an earlier version or of Patroni
+ * @param replacedAlive for people: this member was still running when a failover replaced it as the
+ *     leader, and which timeout would have been enough; absent: it was not
  */
 public record MemberStatus(
     NodeId node,
@@ -81,7 +83,8 @@ public record MemberStatus(
     Optional<Lsn> leaderEnd,
     Optional<List<PendingParameter>> pendingParameters,
     Optional<Map<String, Object>> scheduledRestart,
-    Optional<Rehearsal> rehearsal) {
+    Optional<Rehearsal> rehearsal,
+    Optional<String> replacedAlive) {
 
   public MemberStatus {
     transportPeers = OrderedCopy.set(transportPeers);

@@ -304,7 +304,8 @@ final class Members {
           Optional.empty(),
           Optional.empty(),
           Optional.empty(),
-          rehearsal);
+          rehearsal,
+          Optional.empty());
     }
   }
 }

@@ -79,6 +79,7 @@ public final class StandbyStatus {
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),
+        Optional.empty(),
         Optional.empty());
   }
 }

@@ -163,6 +163,7 @@ final class MemberText {
         Optional.empty(),
         pendingParameters(fields.path("pending_restart_reason")),
         scheduledRestart(fields.path("scheduled_restart")),
+        Optional.empty(),
         Optional.empty());
   }
 

@@ -117,7 +117,8 @@ class LeavingMachineTest {
         it.leaderEnd(),
         it.pendingParameters(),
         it.scheduledRestart(),
-        it.rehearsal());
+        it.rehearsal(),
+        Optional.empty());
   }
 
   /** It reads the store, whose lease it has just renewed if it leads. */

@@ -23,6 +23,14 @@ class AgentRestartPauseTest {
   }
 
   @Test
+  void theLeaderPausesIfTheStandbysWouldNotWaitForItsLease() {
+    var now = Views.LEASE_END.minusSeconds(14);
+
+    assertThat(AgentRestartRules.reasonToPause(Views.leader().view(), now, Duration.ofSeconds(12)))
+        .contains("a failover would start after 10 s, and the restart may take 12 s");
+  }
+
+  @Test
   void aStandbyPausesOnlyIfTheQuorumNeedsIt() {
     assertThat(reason(Views.replica(), 4)).isEmpty();
     assertThat(reason(Views.replica().silent(Views.DB3), 4))

@@ -1,9 +1,12 @@
 package dev.matriarch.protocol.operator;
 
+import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
@@ -22,7 +25,7 @@ public final class AgentRestartRules {
       return Optional.empty();
     }
     if (view.holdsLease()) {
-      var available = view.leaseUntil().minus(now);
+      var available = timeUntilFailover(view, now);
       return available.compareTo(needed) < 0
           ? Optional.of(
               "a failover would start after %d s, and the restart may take %d s"
@@ -33,6 +36,17 @@ public final class AgentRestartRules {
         .filter(ClusterRecord::isElected)
         .filter(record -> !hasQuorumWithout(view.self().node(), view, record))
         .map(_ -> "the other members have no quorum without this agent");
+  }
+
+  /** With etcd the backoff only starts when the lease has ended. */
+  private static Duration timeUntilFailover(NodeView view, Duration now) {
+    var lease = view.leaseUntil().minus(now);
+    if (view.record().filter(ClusterRecord::isElected).isEmpty()) {
+      return lease;
+    }
+    var timing = ElectionTiming.of(view.settings().detection());
+    var patience = Collections.max(List.of(timing.suspicion(), timing.raceBackoff()));
+    return Collections.min(List.of(lease, patience));
   }
 
   private static boolean hasQuorumWithout(NodeId self, NodeView view, ClusterRecord record) {

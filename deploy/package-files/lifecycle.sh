@@ -1,0 +1,143 @@
+# shellcheck shell=bash
+# Sourced by trial: the package and its systemd unit, from installation to removal.
+# shellcheck disable=SC2154
+
+agent() { on "$1" systemctl show --property MainPID --value matriarch; }
+for_all() { local node; for node in "${nodes[@]}"; do "$1" "$node"; done; }
+logged() { journal "$1" -u matriarch "${@:3}" | grep -c -- "$2" >/dev/null; }
+is_shut_down() { [[ ! -e $(pid_file "$1") ]] && ! on "$1" pgrep -x postgres; }
+nice_of() { on "$1" ps -o ni= -p "$2" | tr -d ' '; }
+
+check_package() {
+  expect 'the host has no Java' not on node1 bash -c 'command -v java'
+  expect 'matriarch is on the PATH' on node1 matriarch --version
+  expect 'nothing was started' not on node1 pgrep -x java
+  expect 'the units are valid' on node1 systemd-analyze verify /usr/lib/systemd/system/matriarch{,@}.service
+  expect 'the manual page can be read' grep -q switchover <(on node1 man matriarch)
+  expect 'the completion can be loaded' on node1 bash -c '. /usr/share/bash-completion/completions/matriarch && complete -p matriarch'
+  expect 'the example is a valid configuration' on node1 matriarch --validate-config "$examples/matriarch.yml"
+  expect 'systemctl start fails without a configuration file' not on node1 systemctl start matriarch
+}
+
+check_processes() {
+  local server
+  server=$(postmaster "$1")
+  expect 'PostgreSQL does not notify systemd' not on "$1" grep -qa NOTIFY_SOCKET "/proc/$server/environ"
+  expect 'the agent has CPU priority' same "$(nice_of "$1" "$(agent "$1")")" -20
+  expect 'the agent has all the privileges that it needs' not logged "$1" 'CAP_[A-Z]'
+  expect 'the guardian logs its priority' on "$1" grep 'CPU priority: \(real-time\|nice\)' /var/lib/matriarch/control/guardian.log
+  expect 'PostgreSQL has normal priority' same "$(nice_of "$1" "$server")" 0
+  expect 'PostgreSQL has no capability' not on "$1" grep '^Cap\(Inh\|Prm\|Amb\).*[1-9a-f]0*$' "/proc/$server/status"
+}
+
+reboot_and_check() {
+  local from
+  from=$(now_ms)
+  reboot_hosts "$@"
+  await_healthy
+  expect_no_lost_row
+  say "  $(leader) is the leader; the longest gap between two rows was $(longest_gap "$from") ms"
+  expect "Debian's own PostgreSQL service stays off" not on "$1" systemctl is-active postgresql
+}
+
+upgrade() {
+  local agents servers leader from
+  step "upgrading to ${1##*/}"
+  agents=$(for_all agent_start) servers=$(for_all postmaster)
+  install_package "$1"
+  expect 'the package restarts no agent' same "$agents" "$(for_all agent_start)"
+  expect 'the package restarts no PostgreSQL' same "$servers" "$(for_all postmaster)"
+  expect 'the old agents can still switch over' on node1 matriarch switchover --force
+  await_healthy
+  await_row
+  servers=$(for_all postmaster) leader=$(leader) from=$(now_ms)
+  on node1 matriarch restart-agent --force | indent
+  await_healthy
+  expect 'restart-agent has replaced each agent' not grep -Fx "$agents" <(for_all agent_start)
+  expect 'restart-agent restarts no PostgreSQL' same "$servers" "$(for_all postmaster)"
+  expect 'restart-agent keeps the leader' same "$leader" "$(leader)"
+  expect_no_lost_row
+  say "  the longest gap between two rows during restart-agent was $(longest_gap "$from") ms"
+  on node1 patronictl -c "$file" version main | indent
+}
+
+crash_and_invalid_file() {
+  local node=$1 server before
+  step "killing the agent of $node, then the same with an invalid file"
+  server=$(postmaster "$node") before=$(agent_start "$node")
+  on "$node" systemctl kill --kill-who=main --signal=KILL matriarch
+  await 120 has_other_agent "$node" "$before"
+  await_healthy
+  expect 'systemd restarts the agent, and PostgreSQL keeps running' same "$server" "$(postmaster "$node")"
+  expect 'systemctl reload succeeds' on "$node" systemctl reload matriarch
+  on "$node" sed -i "1i typo: [" "$file"
+  expect 'systemctl reload fails with an invalid file' not on "$node" systemctl reload matriarch
+  on "$node" systemctl kill --kill-who=main --signal=KILL matriarch
+  await 120 logged "$node" 'Error: .* problem' -p err
+  expect 'PostgreSQL keeps running while the agent fails to start' not is_shut_down "$node"
+  on "$node" systemctl stop matriarch
+  expect 'systemctl stop then stops PostgreSQL' is_shut_down "$node"
+  on "$node" sed -i 1d "$file"
+  on "$node" systemctl start matriarch
+  await_healthy
+}
+
+reboot_while_paused() {
+  step "rebooting $1 while the cluster is paused"
+  on "$1" matriarch pause --wait | indent
+  reboot_hosts "$1"
+  expect 'the unit has stopped PostgreSQL' logged "$1" 'stopping PostgreSQL .* the host is shutting down'
+  expect 'PostgreSQL was shut down cleanly' is_shut_down "$1"
+  on "$(leader)" matriarch resume | indent
+  await_healthy
+}
+
+check_journals() {
+  local node
+  for node in "${nodes[@]}"; do journal "$node" -u matriarch -p warning; done >"$logs/warnings"
+  expect 'journalctl -p warning shows warnings' grep ' WARNING: ' "$logs/warnings"
+  expect 'journalctl -p warning shows no INFO lines' not grep ' INFO: ' "$logs/warnings"
+  for node in "${nodes[@]}"; do expect "$node calls no orderly stop unexpected" not logged "$node" 'ended, unexpectedly'; done
+}
+
+remove() {
+  local node path
+  node=$(leader)
+  step "removing the package from the leader, $node"
+  on "$node" apt-get -q -y -o Dpkg::Use-Pty=0 remove matriarch | grep '^matriarch: ' | indent
+  expect 'PostgreSQL is stopped' is_shut_down "$node"
+  expect_no_lost_row
+  expect 'the configuration stays after remove' on "$node" test -e "$file"
+  expect 'purge succeeds' on "$node" apt-get -q -y -o Dpkg::Use-Pty=0 purge matriarch
+  for path in /usr/bin/patronictl /etc/matriarch /etc/needrestart/conf.d/matriarch.conf /var/cache/matriarch /usr/lib/matriarch; do
+    expect "purge removes $path" not on "$node" test -e "$path"
+  done
+  expect 'the data stays' on "$node" test -e "$data/PG_VERSION" -a -e /var/lib/matriarch/voter.json
+  for path in "${nodes[@]}"; do [[ $path == "$node" ]] || stop_unit "$path"; done
+}
+
+stop_unit() {
+  on "$1" systemctl stop matriarch
+  expect "the agent of $1 stops with status 0" same "$(on "$1" systemctl show --property ExecMainStatus --value matriarch)" 0
+  expect 'PostgreSQL stops with it' is_shut_down "$1"
+}
+
+check_lifecycle() {
+  local node
+  check_package
+  start_cluster
+  on node1 matriarch list | indent
+  check_processes "$(leader)"
+  start_writer
+  fail_over
+  node=$(leader)
+  step "rebooting the leader, $node"
+  reboot_and_check "$node"
+  step 'rebooting all hosts'
+  reboot_and_check "${nodes[@]}"
+  upgrade "$1"
+  crash_and_invalid_file "$(standby)"
+  reboot_while_paused "$(standby)"
+  check_journals
+  remove
+}

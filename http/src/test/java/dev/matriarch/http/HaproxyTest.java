@@ -132,6 +132,40 @@ class HaproxyTest {
     }
   }
 
+  @Test
+  void aPrimaryThatMayBeReplacedKeepsItsSessionsButGetsNoNewOnes() throws Exception {
+    var leader = Views.leader().sync("quorum").view();
+    var renewed = leader.withLeaseUntil(Views.NOW.plusMillis(4900));
+    var cutOff = leader.withLeaseUntil(Views.NOW.plusSeconds(2));
+    try (var first = LiveServer.start(renewed);
+        var second = LiveServer.start(Views.replica().view());
+        var old = new GreetingServer();
+        var promoted = new GreetingServer()) {
+      var door = LiveServer.freePort();
+      var process =
+          startShipped(
+              door,
+              List.of(old, promoted, old),
+              List.of(first.port(), second.port(), LiveServer.freePort()));
+      try {
+        awaitPrimaries(process, "node1=UP node2=DOWN node3=DOWN");
+        try (var session = session(door)) {
+          first.show(cutOff);
+          second.show(renewed);
+          awaitPrimaries(process, "node1=NOLB node2=UP node3=DOWN");
+          assertThat(greeted(door, 10)).isEqualTo(10);
+          assertThat(old.clients).hasSize(1);
+          assertThat(endsWithin(session, Duration.ofSeconds(1))).isFalse();
+
+          first.show(Views.replica().view());
+          assertThat(endsWithin(session, Duration.ofSeconds(5))).isTrue();
+        }
+      } finally {
+        process.destroyForcibly().waitFor();
+      }
+    }
+  }
+
   /** The shipped configuration, with these servers and REST ports for its three members. */
   private Process startShipped(int door, List<GreetingServer> servers, List<Integer> agents)
       throws IOException {

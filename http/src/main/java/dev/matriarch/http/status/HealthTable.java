@@ -1,5 +1,6 @@
 package dev.matriarch.http.status;
 
+import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.http.exchange.Query;
 import dev.matriarch.http.status.NodeSnapshot.SyncPart;
 import dev.matriarch.protocol.model.Lsn;
@@ -17,9 +18,21 @@ import java.util.Optional;
 final class HealthTable {
   private static final String TAG_PREFIX = "tag_";
 
+  /** With {@code http-check disable-on-404}, HAProxy keeps a server's sessions but adds none. */
+  private static final int DRAIN = 404;
+
   private HealthTable() {}
 
-  /** Whether a health check answers 200; any path, known or not. */
+  /** The HTTP status of a health check. */
+  static int status(String path, Query query, Optional<NodeSnapshot> picture) {
+    var healthy = isHealthy(path, query, picture);
+    var drains = query.first("drain").filter("true"::equals).isPresent();
+    return healthy && drains && picture.filter(NodeSnapshot::mayBeReplaced).isPresent()
+        ? DRAIN
+        : Answer.code(healthy);
+  }
+
+  /** Whether a health check passes; any path, known or not. */
   static boolean isHealthy(String path, Query query, Optional<NodeSnapshot> picture) {
     return HealthCheck.of(path)
         .flatMap(check -> picture.map(now -> passes(check, query, now)))

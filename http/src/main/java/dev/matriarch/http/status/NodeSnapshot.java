@@ -1,6 +1,7 @@
 package dev.matriarch.http.status;
 
 import dev.matriarch.config.dynamic.SynchronousKeys;
+import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.explain.Explanation;
 import dev.matriarch.protocol.explain.LeaderLoss;
 import dev.matriarch.protocol.model.Lsn;
@@ -54,6 +55,21 @@ public record NodeSnapshot(NodeView view, Duration now, Progress own) {
 
   Duration leaseLeft() {
     return holdsLock() ? view.leaseUntil().minus(now) : Duration.ZERO;
+  }
+
+  /**
+   * Whether this node holds the lease although the others may already have elected a successor. In
+   * synchronous mode they do not wait for the lease, only for {@code suspicion}.
+   */
+  boolean mayBeReplaced() {
+    var timing = ElectionTiming.of(view.settings().detection());
+    return view.record()
+        .filter(it -> holdsLock() && it.isElected() && it.sync().isPresent())
+        .map(it -> timing.lease(it.ttlMs()))
+        .map(lease -> timing.fenceTimeout().filter(it -> it.compareTo(lease) < 0).orElse(lease))
+        .map(lease -> lease.minus(leaseLeft()))
+        .filter(sinceRenewal -> sinceRenewal.compareTo(timing.suspicion()) > 0)
+        .isPresent();
   }
 
   /** Never this node by a lease that has run out. */

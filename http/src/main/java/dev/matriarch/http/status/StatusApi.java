@@ -74,7 +74,8 @@ public final class StatusApi {
       String method, String path, Query query, Optional<NodeSnapshot> picture, Duration now) {
     return switch (method) {
       case "GET" -> get(path, query, picture, now);
-      case "HEAD", "OPTIONS" -> Answer.statusOnly(HealthTable.isHealthy(path, query, picture));
+      case "HEAD", "OPTIONS" ->
+          new Answer(HealthTable.status(path, query, picture), Optional.empty());
       default -> Answer.text(NOT_IMPLEMENTED, "Unsupported method ('%s')".formatted(method));
     };
   }
@@ -114,8 +115,7 @@ public final class StatusApi {
       case "liveness" ->
           Answer.statusOnly(HealthTable.isLive(picture, started, now, settings.get().ttl()));
       case "readiness" -> Answer.statusOnly(isReady(query, picture));
-      default ->
-          Answer.json(Answer.code(HealthTable.isHealthy(path, query, picture)), status(picture));
+      default -> Answer.json(HealthTable.status(path, query, picture), status(picture));
     };
   }
 

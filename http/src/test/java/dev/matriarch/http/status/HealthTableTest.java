@@ -337,4 +337,21 @@ class HealthTableTest {
   private static boolean ready(Optional<NodeSnapshot> picture) {
     return HealthTable.isReady(NO_QUERY, picture, 1_048_576);
   }
+
+  /** The lease of these views lasts 4.95 s. */
+  @ParameterizedTest
+  @CsvSource({
+    "true,  /primary, drain=true, 4900, 200",
+    "true,  /primary, drain=true, 2000, 404",
+    "true,  /primary, drain=true,    0, 503",
+    "true,  /primary, '',         2000, 200",
+    "true,  /replica, drain=true, 2000, 503",
+    "false, /primary, drain=true, 2000, 200",
+  })
+  void onlyASynchronousLeaderWithoutRecentQuorumAsksToBeDrained(
+      boolean synchronous, String path, String query, long leaseLeftMs, int status) {
+    var leader = synchronous ? Views.leader().sync("quorum") : Views.leader();
+    var picture = leader.pictureAt(Views.LEASE_END.minusMillis(leaseLeftMs));
+    assertThat(HealthTable.status(path, Query.parse(query), picture)).isEqualTo(status);
+  }
 }

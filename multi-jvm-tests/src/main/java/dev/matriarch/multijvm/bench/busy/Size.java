@@ -18,6 +18,11 @@ public record Size(
   /** For trying the benchmark itself. */
   public static final Size SMALL = new Size(1, "32MB", 4, 2, 3, 20_000);
 
+  @Override
+  public String toString() {
+    return "pgbench scale %d, shared_buffers %s".formatted(scale, sharedBuffers);
+  }
+
   /** The settings that both systems share. */
   ClusterSettings cluster() {
     return ClusterSettings.defaults()

@@ -2,6 +2,7 @@ package dev.matriarch.actors;
 
 import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.os.BlockingWork;
+import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.operator.OperatorAnswer;
@@ -9,6 +10,7 @@ import dev.matriarch.protocol.operator.OperatorAnswer.Result;
 import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
 import dev.matriarch.protocol.operator.request.SettingsRequest;
 import dev.matriarch.protocol.record.RecordChange;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -48,7 +50,7 @@ record SettingsWork(Optional<PostgresHost> host, ActorRef<Election.Command> elec
         var change = new RecordChange.Configure(proposed.config(), ttlMs, Optional.of(current));
         BlockingWork.start(
             "settings",
-            () -> host.map(it -> it.refused(proposed.settings())).orElseGet(List::of),
+            () -> host.map(it -> refused(it, current, proposed)).orElseGet(List::of),
             refused -> {
               if (refused.isEmpty()) {
                 election.tell(new Election.Change(change, end.narrow()));
@@ -59,6 +61,14 @@ record SettingsWork(Optional<PostgresHost> host, ActorRef<Election.Command> elec
             failure -> end.tell(new OperatorAnswer(Result.FAILED, failure.toString())));
       }
     }
+  }
+
+  private static List<String> refused(
+      PostgresHost host, Map<String, Object> current, SettingsChange.Proposed proposed) {
+    var before = DynamicSettingsReader.read(current).settings();
+    var all = new ArrayList<>(host.refused(proposed.settings()));
+    all.addAll(host.lockouts(before, proposed.settings()));
+    return all;
   }
 
   /** Gets an answer, or the election's verdict. */

@@ -24,6 +24,7 @@ import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.SourceRules;
 import dev.matriarch.protocol.node.state.Decision;
+import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.node.state.WritePathVerdict;
 import dev.matriarch.protocol.postgres.Instance;
@@ -33,7 +34,9 @@ import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.timeline.Rejoin;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -208,6 +211,18 @@ public final class Operations implements Unguarded {
     firstWalFile.look(knowledge, now);
     keepReadyToFence(knowledge, now);
     tryParameters(knowledge.dynamic());
+    admitMembers(knowledge, now);
+  }
+
+  /** A member that has joined or moved may need lines in {@code pg_hba.conf}. */
+  private void admitMembers(NodeState knowledge, Duration now) {
+    var hosts = new HashMap<>(host.agent().otherHosts());
+    knowledge.members().addresses().forEach((node, at) -> hosts.put(node, at.host()));
+    hosts.keySet().removeAll(knowledge.members().witnesses());
+    hosts.remove(knowledge.self());
+    if (host.site().members().update(Set.copyOf(hosts.values()), now)) {
+      var _ = knowledge.asked(NodeTask.CONFIGURE);
+    }
   }
 
   /** Whenever they are new: clients may wait when the server has to start or to follow another. */

@@ -160,6 +160,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
       case ReplicaMethod.Copy() ->
           new BaseBackup(
                   tools.binaries().directory(),
+                  tools.binaries().version().traits(),
                   tools.user().switchTo(),
                   host.dataDir(),
                   host.agentDir(),

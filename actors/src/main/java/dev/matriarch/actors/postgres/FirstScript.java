@@ -22,8 +22,9 @@ import org.slf4j.LoggerFactory;
 record FirstScript(List<String> words, PostgresSettings settings, Optional<String> osUser) {
   private static final Logger LOG = LoggerFactory.getLogger(FirstScript.class);
 
-  /** Nobody confirms a commit yet. */
-  private static final String OPTIONS = "-c synchronous_commit=local -c statement_timeout=0";
+  /** No standby confirms a commit yet, and the script is there to write. */
+  private static final String OPTIONS =
+      "-c synchronous_commit=local -c statement_timeout=0 -c default_transaction_read_only=off";
 
   void run() {
     var argv = new ArrayList<>(words);

@@ -69,7 +69,8 @@ public record PostgresHost(Supplier<AgentSettings> source, Site site) {
 
   ServerFiles files() {
     var agent = agent(); // once: it may be replaced meanwhile
-    return new ServerFiles(agent, agent.postgresql().orElseThrow(), site.synchrony());
+    return new ServerFiles(
+        agent, agent.postgresql().orElseThrow(), site.synchrony(), site.members());
   }
 
   public Path dataDir() {
@@ -155,6 +156,16 @@ public record PostgresHost(Supplier<AgentSettings> source, Site site) {
     return site.tools().find() instanceof PostgresInstallation.Search.Found(var tools)
         ? files().refused(tools, dynamic)
         : List.of();
+  }
+
+  /** How a change of the settings would lock agents out, a sentence each. */
+  public List<String> lockouts(DynamicSettings before, DynamicSettings after) {
+    if (!(site.tools().find() instanceof PostgresInstallation.Search.Found(var tools))) {
+      return List.of();
+    }
+    // What was wrong before does not block a change of something else.
+    var known = files().lockouts(tools, before);
+    return files().lockouts(tools, after).stream().filter(it -> !known.contains(it)).toList();
   }
 
   /** See {@link PgStart#rehearse}. */

@@ -1,12 +1,15 @@
 package dev.matriarch.actors.postgres;
 
+import dev.matriarch.actors.postgres.conf.AgentAccess;
 import dev.matriarch.actors.postgres.conf.AskedSetting;
 import dev.matriarch.actors.postgres.conf.ConfPlace;
 import dev.matriarch.actors.postgres.conf.CrashSyncMethod;
 import dev.matriarch.actors.postgres.conf.HbaDefaults;
+import dev.matriarch.actors.postgres.conf.MemberAddresses;
 import dev.matriarch.actors.postgres.conf.PgConf;
 import dev.matriarch.actors.postgres.conf.RestoreCommand;
 import dev.matriarch.actors.postgres.conf.StandbyLimits;
+import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.file.PgPass;
 import dev.matriarch.actors.postgres.file.SyncSettingFile;
 import dev.matriarch.actors.postgres.process.ControlData;
@@ -18,6 +21,7 @@ import dev.matriarch.actors.postgres.sync.SyncVersions;
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
+import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.timeline.RestoreLimit;
@@ -28,12 +32,18 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** What the agent writes for PostgreSQL: configuration, access rules and passwords. */
 public record ServerFiles(
-    AgentSettings agent, PostgresSettings settings, SyncSettingWriter synchrony) {
+    AgentSettings agent,
+    PostgresSettings settings,
+    SyncSettingWriter synchrony,
+    MemberAddresses members) {
   /** Off while a standby makes the first file of a new timeline. */
   public static final String WAL_INIT_ZERO = "wal_init_zero";
 
@@ -84,7 +94,7 @@ public record ServerFiles(
     var results =
         List.of(
             conf.write(parameters, role),
-            writeHba(conf, dynamic, isNew),
+            writeHba(tools, conf, dynamic, isNew),
             conf.writeIdent(settings.pgIdent()),
             conf.keepCopies());
     for (var result : results) {
@@ -112,7 +122,7 @@ public record ServerFiles(
     var results =
         List.of(
             conf.configure(parameters(tools, dynamic, role)),
-            writeHba(conf, dynamic, false),
+            writeHba(tools, conf, dynamic, false),
             conf.writeIdent(settings.pgIdent()),
             conf.keepCopies());
     var changed = false;
@@ -222,18 +232,73 @@ public record ServerFiles(
   }
 
   /** What is configured is the whole file, but for {@code bootstrap.pg_hba}, as with Patroni. */
-  private PgConf.Result writeHba(PgConf conf, DynamicSettings dynamic, boolean isNew) {
-    var configured = settings.pgHba().isEmpty() ? dynamic.pgHba() : settings.pgHba();
-    if (!configured.isEmpty() || !isNew) {
-      return conf.writeHba(configured);
+  private PgConf.Result writeHba(Tools tools, PgConf conf, DynamicSettings dynamic, boolean isNew) {
+    var configured = configuredHba(dynamic);
+    if (isNew
+        && configured.isEmpty()
+        && conf.extendHba(firstHba()) instanceof PgConf.Result.NotWritten failed) {
+      return failed;
     }
+    return conf.writeHba(configured, needs(tools, conf, dynamic));
+  }
+
+  private List<String> configuredHba(DynamicSettings dynamic) {
+    return settings.pgHba().isEmpty() ? dynamic.pgHba() : settings.pgHba();
+  }
+
+  private List<String> firstHba() {
     if (!agent.bootstrap().pgHba().isEmpty()) {
-      return conf.extendHba(agent.bootstrap().pgHba());
+      return agent.bootstrap().pgHba();
     }
     var hosts = new TreeSet<String>();
     agent.cluster().members().values().forEach(it -> hosts.add(it.host()));
     hosts.add(settings.connectAddress().host());
-    return conf.extendHba(HbaDefaults.lines(settings, hosts));
+    return HbaDefaults.lines(settings, hosts);
+  }
+
+  /**
+   * How these settings would lock agents out, a sentence each. The dynamic {@code pg_hba} is
+   * checked also if this member's file overrides it, because another member's may not.
+   */
+  List<String> lockouts(Tools tools, DynamicSettings dynamic) {
+    var conf = new PgConf(ConfPlace.of(settings), tools.binaries().version());
+    var needs = needs(tools, conf, dynamic);
+    return Stream.of(dynamic.pgHba(), settings.pgHba())
+        .filter(it -> !it.isEmpty())
+        .flatMap(it -> AgentAccess.of(it, needs).problems().stream())
+        .distinct()
+        .map("postgresql.pg_hba: "::concat)
+        .toList();
+  }
+
+  private AgentAccess.Needs needs(Tools tools, PgConf conf, DynamicSettings dynamic) {
+    var parameters = EffectiveParameters.of(dynamic, settings, agent.scope());
+    var logins = new ArrayList<>(List.of(AgentAccess.Login.replication(settings.replication())));
+    var rewinds = settings.rewind().orElse(settings.superuser());
+    if (settings.rewinds(dynamic) && (rewinds.password().isPresent() || !rewinds.tls().isEmpty())) {
+      logins.add(AgentAccess.Login.sql(rewinds));
+    }
+    if (conf.version().traits().copiesSlots()
+        && Quantity.truth(parameters.getOrDefault("sync_replication_slots", "")).orElse(false)) {
+      logins.add(AgentAccess.Login.sql(settings.replication()));
+    }
+    var sockets = new AskedSetting(tools.binaries(), tools.user(), conf, "unix_socket_directories");
+    var tls = new AskedSetting(tools.binaries(), tools.user(), conf, "ssl");
+    return new AgentAccess.Needs(
+        settings.superuser(),
+        System.getProperty("user.name"),
+        PgConnection.local(settings).clientAddresses(),
+        logins,
+        members.get(),
+        // An abstract socket, whose name begins with @, is out of the agent's reach.
+        once(() -> sockets.with(parameters).filter(it -> it.matches("\\s*(@.*)?")).isEmpty()),
+        once(() -> tls.with(parameters).flatMap(Quantity::truth).orElse(false)));
+  }
+
+  private static BooleanSupplier once(BooleanSupplier slow) {
+    var answer = new AtomicReference<Optional<Boolean>>(Optional.empty());
+    return () ->
+        answer.updateAndGet(it -> it.or(() -> Optional.of(slow.getAsBoolean()))).orElseThrow();
   }
 
   private List<PgPass.Entry> passEntries() {

@@ -1,5 +1,6 @@
 package dev.matriarch.actors.postgres;
 
+import dev.matriarch.actors.postgres.conf.MemberAddresses;
 import dev.matriarch.actors.postgres.file.AgentDirectory;
 import dev.matriarch.actors.postgres.file.RebuildMark;
 import dev.matriarch.actors.postgres.file.TimelineNumbers;
@@ -11,15 +12,16 @@ import java.nio.file.Path;
 import java.util.function.Supplier;
 
 /**
- * Where the guardian, the mark of a rebuild, the reserved timelines and the programs are, and who
- * sets for whom commits wait.
+ * Where the guardian, the mark of a rebuild, the reserved timelines and the programs are, who sets
+ * for whom commits wait, and where the other members connect from.
  */
 public record Site(
     GuardianHome guardian,
     RebuildMark mark,
     TimelineNumbers numbers,
     PostgresInstallation tools,
-    SyncSettingWriter synchrony) {
+    SyncSettingWriter synchrony,
+    MemberAddresses members) {
   /**
    * That of an agent.
    *
@@ -34,6 +36,7 @@ public record Site(
         new RebuildMark(control),
         new TimelineNumbers(settings.dataDir(), control),
         tools,
-        new SyncSettingWriter(() -> source.get().postgresql().orElseThrow(), tools, control));
+        new SyncSettingWriter(() -> source.get().postgresql().orElseThrow(), tools, control),
+        new MemberAddresses(source.get().otherHosts().values()));
   }
 }

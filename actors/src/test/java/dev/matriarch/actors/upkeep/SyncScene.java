@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.actors.TestHost;
 import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.Site;
+import dev.matriarch.actors.postgres.TestPrograms;
 import dev.matriarch.actors.postgres.Upstream;
 import dev.matriarch.actors.postgres.data.BaseBackup;
 import dev.matriarch.actors.postgres.data.SourceWatch;
@@ -59,6 +60,7 @@ public final class SyncScene implements AutoCloseable {
         standby.postgres.withTools(tools ->
             new BaseBackup(
                     tools.binaries().directory(),
+                    TestPrograms.TRAITS,
                     tools.user().switchTo(),
                     standby.dataDir(),
                     standby.postgres.agentDir(),
@@ -89,7 +91,7 @@ public final class SyncScene implements AutoCloseable {
     var hand = new SyncSettingWriter(host::settings, site.tools(), site.guardian().controlDir());
     return new PostgresHost(
         () -> host.agent,
-        new Site(site.guardian(), site.mark(), site.numbers(), site.tools(), hand));
+        new Site(site.guardian(), site.mark(), site.numbers(), site.tools(), hand, site.members()));
   }
 
   /** The primary waits for nobody, its standby streams, and an agent has noted that. */

@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
  * Everything that one agent's file says.
@@ -72,5 +73,12 @@ public record AgentSettings(
         watchdog,
         log,
         unused);
+  }
+
+  /** The hosts of the other members in {@code cluster.members}. */
+  public Map<NodeId, String> otherHosts() {
+    return cluster.members().entrySet().stream()
+        .filter(it -> !it.getKey().equals(name))
+        .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, it -> it.getValue().host()));
   }
 }

@@ -6,6 +6,8 @@ import dev.matriarch.actors.postgres.process.PgBinaries;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 
 /** What PostgreSQL makes of the configuration files; empty as well if they cannot be read. */
 public record AskedSetting(PgBinaries binaries, OsUser user, PgConf conf, String name) {
@@ -27,6 +29,18 @@ public record AskedSetting(PgBinaries binaries, OsUser user, PgConf conf, String
   /** Whether the operator's own file sets it, or includes others, which may. */
   public boolean mayBeOperators() {
     return conf.isOperators(name) || conf.isOperators("include\\w*");
+  }
+
+  /**
+   * The value that a server would have with these managed parameters; empty: the built-in default.
+   * PostgreSQL is asked only if a file may set it.
+   */
+  public Optional<String> with(Map<String, String> managed) {
+    if (conf.isAltered(name)) {
+      return Optional.of(inForce());
+    }
+    return Optional.ofNullable(managed.get(name))
+        .or(() -> mayBeOperators() ? Optional.of(operators()) : Optional.empty());
   }
 
   private String ask(List<String> options) {

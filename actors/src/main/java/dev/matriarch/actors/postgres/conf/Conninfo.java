@@ -1,5 +1,6 @@
 package dev.matriarch.actors.postgres.conf;
 
+import dev.matriarch.actors.postgres.connection.SessionSettings;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.protocol.model.Endpoint;
 import java.nio.file.Path;
@@ -83,6 +84,13 @@ public record Conninfo(
     var all = new TreeMap<>(options);
     all.putAll(role.tls());
     return new Conninfo(host, role.username(), applicationName, passfile, all);
+  }
+
+  /** With these parameters set for its session. */
+  public Conninfo with(SortedMap<String, String> parameters) {
+    var all = new TreeMap<>(options);
+    all.merge("options", SessionSettings.options(parameters), (old, more) -> old + " " + more);
+    return new Conninfo(host, user, applicationName, passfile, all);
   }
 
   /** The text form that {@code primary_conninfo} and PostgreSQL's programs take. */

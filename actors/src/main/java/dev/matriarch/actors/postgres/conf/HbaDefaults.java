@@ -63,7 +63,7 @@ public final class HbaDefaults {
     return text.toString();
   }
 
-  private static String name(Credentials role) {
+  static String name(Credentials role) {
     return '"' + role.username().replace("\"", "\"\"") + '"';
   }
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.matriarch.actors.postgres.connection.PgConnection;
+import dev.matriarch.actors.postgres.connection.SessionSettings;
 import dev.matriarch.actors.postgres.file.OwnedFile;
 import dev.matriarch.actors.postgres.file.ParameterText;
 import dev.matriarch.actors.postgres.process.PgStart;
@@ -23,6 +24,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Writes the server's configuration files.
@@ -34,8 +37,10 @@ import java.util.regex.Pattern;
 public record PgConf(ConfPlace place, PgVersion version) {
   public static final String RESTORE_COMMAND = "restore_command";
 
+  private static final Logger LOG = LoggerFactory.getLogger(PgConf.class);
   private static final String MAIN = ConfPlace.MAIN;
   private static final String BASE = ConfPlace.BASE;
+  private static final String AUTO = "postgresql.auto.conf";
   private static final String HEADER =
       """
       # Do not edit: Matriarch writes this file.
@@ -62,6 +67,9 @@ public record PgConf(ConfPlace place, PgVersion version) {
   private static final Pattern SOURCE =
       Pattern.compile(
           "(?imd)^[ \\t]*(primary_conninfo|primary_slot_name|restore_command)[ \\t=].*(\\n|\\z)");
+
+  private static final List<String> NO_SOURCE =
+      List.of("primary_conninfo = ''", "restore_command = ''");
 
   /** Whoever decides these writes them, and they change while the rest stays. */
   private static final Set<String> OF_ITS_PLACE =
@@ -143,8 +151,9 @@ public record PgConf(ConfPlace place, PgVersion version) {
 
   /**
    * Writes the settings of a server that runs anew, and leaves what follows from its place in the
-   * cluster: where its log comes from, and for whom commits wait. The file of a server that was
-   * adopted while it ran stays until its next start.
+   * cluster: where its log comes from, and for whom commits wait. A fenced standby stays fenced: it
+   * gets no {@code restore_command} either. The file of a server that was adopted while it ran
+   * stays until its next start.
    */
   public Result configure(SortedMap<String, String> parameters) {
     WRITING.lock();
@@ -154,7 +163,9 @@ public record PgConf(ConfPlace place, PgVersion version) {
       if (!old.startsWith(HEADER)) {
         return new Result.Written(false);
       }
-      var settings = settings(parameters, new ServerRole.Primary());
+      var isFenced = isStandby() && old.lines().toList().containsAll(NO_SOURCE);
+      var settings =
+          settings(parameters, isFenced ? new ServerRole.Fenced() : new ServerRole.Primary());
       settings.keySet().removeAll(OF_ITS_PLACE);
       var text =
           new String(utf8(HEADER + place.include() + ParameterText.of(settings)), ISO_8859_1);
@@ -162,8 +173,13 @@ public record PgConf(ConfPlace place, PgVersion version) {
         var name = line.substring(0, Math.max(0, line.indexOf(" = ")));
         text = OF_ITS_PLACE.contains(name) ? withLine(text, name, line) : text;
       }
-      return new Result.Written(
-          OwnedFile.replace(main, text.getBytes(ISO_8859_1), place.dataDir()));
+      // The reload must not bring in a source that ALTER SYSTEM has set since the fence.
+      var changed = isFenced && cleanAutoConf(RECOVERY_IN_AUTO_CONF);
+      // A fence reorders the lines, and takes a new file for a sign that it may have been undone.
+      if (!text.lines().sorted().toList().equals(old.lines().sorted().toList())) {
+        changed |= OwnedFile.replace(main, text.getBytes(ISO_8859_1), place.dataDir());
+      }
+      return new Result.Written(changed);
     } catch (IOException | IllegalArgumentException e) {
       return new Result.NotWritten("cannot write the configuration: " + e);
     } finally {
@@ -183,9 +199,19 @@ public record PgConf(ConfPlace place, PgVersion version) {
 
   /** Whether the operator's own configuration sets it. What cannot be read may say anything. */
   public boolean isOperators(String name) {
+    return sets(own(), name);
+  }
+
+  /** Whether {@code ALTER SYSTEM} has set it, which overrides the managed value. */
+  boolean isAltered(String name) {
+    var file = place.dataDir().resolve(AUTO);
+    return Files.exists(file) && sets(file, name);
+  }
+
+  private static boolean sets(Path file, String name) {
     try {
       return Pattern.compile("(?im)^[ \\t]*" + name + "[ \\t=]")
-          .matcher(Files.readString(own(), ISO_8859_1))
+          .matcher(Files.readString(file, ISO_8859_1))
           .find();
     } catch (IOException e) {
       return true;
@@ -324,9 +350,49 @@ public record PgConf(ConfPlace place, PgVersion version) {
     return all;
   }
 
-  /** Writes {@code pg_hba.conf}; no lines: the file is the operator's and left alone. */
-  public Result writeHba(List<String> lines) {
-    return writeLines(ConfPlace.HBA, lines);
+  /**
+   * Writes {@code pg_hba.conf}, with the lines that the agents need at its top.
+   *
+   * @param lines the whole file; none: the file is the operator's, and only the agents' lines
+   *     change
+   */
+  public Result writeHba(List<String> lines, AgentAccess.Needs needs) {
+    var file = place.file(ConfPlace.HBA);
+    if (lines.isEmpty()) {
+      return amendHba(file, needs);
+    }
+    try {
+      var access = AgentAccess.of(lines, needs);
+      return replaceHba(file, HEADER + access.text(), access);
+    } catch (IOException e) {
+      return new Result.NotWritten("cannot write %s: %s".formatted(ConfPlace.HBA, e));
+    }
+  }
+
+  /** The operator's file may be read-only, which must not keep the server from starting. */
+  private Result amendHba(Path file, AgentAccess.Needs needs) {
+    if (Files.notExists(file)) {
+      return new Result.Written(false);
+    }
+    try {
+      var access = new AgentAccess(Files.readString(file, ISO_8859_1), needs);
+      return replaceHba(file.toRealPath(), access.text(), access);
+    } catch (IOException e) {
+      LOG.warn("could not add the lines that the agents need to {}: {}", file, e.toString());
+      return new Result.Written(false);
+    }
+  }
+
+  private Result replaceHba(Path file, String text, AgentAccess access) throws IOException {
+    access.problems().forEach(it -> LOG.warn("{}: {}", file, it));
+    var changed = OwnedFile.replace(file, text.getBytes(ISO_8859_1), place.dataDir());
+    if (changed && !access.lines().isEmpty()) {
+      LOG.warn(
+          "{} does not admit every login that the agents need; added at its top: {}",
+          file,
+          String.join("; ", access.lines()));
+    }
+    return new Result.Written(changed);
   }
 
   /** Adds {@code lines} to the {@code pg_hba.conf} that a new cluster came with. */
@@ -381,9 +447,10 @@ public record PgConf(ConfPlace place, PgVersion version) {
   }
 
   private String format(Conninfo upstream) {
+    var conninfo = upstream.with(SessionSettings.withoutTimeouts(version.traits()));
     return version.traits().copiesSlots()
-        ? upstream.format(PgConnection.MAINTENANCE_DATABASE)
-        : upstream.format();
+        ? conninfo.format(PgConnection.MAINTENANCE_DATABASE)
+        : conninfo.format();
   }
 
   private static Map<String, String> source(String conninfo, String slot) {
@@ -407,7 +474,7 @@ public record PgConf(ConfPlace place, PgVersion version) {
   }
 
   private boolean cleanAutoConf(Pattern settings) throws IOException {
-    var file = place.dataDir().resolve("postgresql.auto.conf");
+    var file = place.dataDir().resolve(AUTO);
     if (!Files.exists(file)) {
       return false;
     }

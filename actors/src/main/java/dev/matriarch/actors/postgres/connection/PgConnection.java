@@ -5,6 +5,7 @@ import dev.matriarch.config.dynamic.ServerTraits;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.protocol.model.Endpoint;
+import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
@@ -13,6 +14,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
@@ -127,6 +129,18 @@ public record PgConnection(
         local.database,
         local.credentials,
         local.own);
+  }
+
+  /** The addresses from which a local server sees these connections come, in the order tried. */
+  public List<InetAddress> clientAddresses() {
+    return Stream.concat(Stream.of(server), otherwise.stream())
+        .flatMap(it -> resolved(it.host()).stream())
+        // Linux connects to all of 127.0.0.0/8 from 127.0.0.1.
+        .map(it ->
+            it instanceof Inet4Address && it.isLoopbackAddress()
+                ? InetAddress.ofLiteral("127.0.0.1")
+                : it)
+        .toList();
   }
 
   /**
@@ -314,10 +328,14 @@ public record PgConnection(
   }
 
   private static boolean isLoopback(String host) {
+    return resolved(host).filter(InetAddress::isLoopbackAddress).isPresent();
+  }
+
+  private static Optional<InetAddress> resolved(String host) {
     try {
-      return InetAddress.getByName(host).isLoopbackAddress();
+      return Optional.of(InetAddress.getByName(host));
     } catch (UnknownHostException e) {
-      return false;
+      return Optional.empty();
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.matriarch.actors.postgres.data;
 
 import dev.matriarch.actors.postgres.conf.Conninfo;
+import dev.matriarch.actors.postgres.connection.SessionSettings;
 import dev.matriarch.actors.postgres.data.ProgramOptions.Option;
 import dev.matriarch.actors.postgres.file.IncarnationFile;
 import dev.matriarch.actors.postgres.file.NewDataDir;
@@ -8,6 +9,7 @@ import dev.matriarch.actors.postgres.file.NewDataDir.Preparation;
 import dev.matriarch.actors.postgres.file.RebuildMark;
 import dev.matriarch.actors.postgres.file.SecretFile;
 import dev.matriarch.actors.postgres.os.PgCommand;
+import dev.matriarch.config.dynamic.ServerTraits;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.postgres.Outcome;
@@ -23,6 +25,7 @@ import java.util.function.Supplier;
 /**
  * Copies the data directory of another member into an empty or absent one by pg_basebackup.
  *
+ * @param server the version of the programs, which is that of the source
  * @param agentDir the agent's own directory, for the file with the password
  * @param mark set before the copy begins; it stays until the caller has seen PostgreSQL consistent
  * @param options of pg_basebackup as {@code postgresql.basebackup} has them; an empty value is a
@@ -30,6 +33,7 @@ import java.util.function.Supplier;
  */
 public record BaseBackup(
     Path binDir,
+    ServerTraits server,
     Optional<String> osUser,
     Path dataDir,
     Path agentDir,
@@ -140,6 +144,7 @@ public record BaseBackup(
                     source.applicationName(),
                     passFile,
                     Conninfo.PATIENT)
+                .with(SessionSettings.withoutTimeouts(server))
                 .format());
     argv.add("--pgdata=" + dataDir);
     return argv;

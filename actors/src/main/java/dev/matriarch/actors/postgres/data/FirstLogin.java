@@ -24,9 +24,12 @@ public record FirstLogin(
   /** A server that was stopped in order has nothing to recover. */
   private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
-  /** The statement has a verifier, which no log may get. */
-  private static final List<String> QUIET =
+  /** The statement writes, whatever the defaults are, and has a verifier, which no log may get. */
+  private static final List<String> SETTINGS =
       List.of(
+          "default_transaction_read_only=off",
+          "standard_conforming_strings=on",
+          "statement_timeout=0",
           "log_destination=stderr",
           "logging_collector=off",
           "log_min_duration_statement=-1",
@@ -45,7 +48,7 @@ public record FirstLogin(
               "-j",
               "-D",
               dataDir.toString()));
-      QUIET.forEach(it -> argv.addAll(List.of("-c", it)));
+      SETTINGS.forEach(it -> argv.addAll(List.of("-c", it)));
       argv.add("postgres");
       var command = new PgCommand(user.switchTo(), argv, user.environment());
       return switch (command.run(TIMEOUT)) {

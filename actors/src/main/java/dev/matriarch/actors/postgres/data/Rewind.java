@@ -2,11 +2,14 @@ package dev.matriarch.actors.postgres.data;
 
 import dev.matriarch.actors.postgres.conf.Conninfo;
 import dev.matriarch.actors.postgres.connection.PgConnection;
+import dev.matriarch.actors.postgres.connection.SessionSettings;
 import dev.matriarch.actors.postgres.file.IncarnationFile;
 import dev.matriarch.actors.postgres.file.RebuildMark;
 import dev.matriarch.actors.postgres.file.SecretFile;
 import dev.matriarch.actors.postgres.os.PgCommand;
+import dev.matriarch.actors.postgres.process.PgVersion;
 import dev.matriarch.actors.postgres.process.RunningPostmaster;
+import dev.matriarch.config.dynamic.ServerTraits;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.protocol.model.Endpoint;
 import java.io.IOException;
@@ -147,6 +150,7 @@ public record Rewind(
 
   private List<String> argv(Source source, Path passFile) {
     var argv = new ArrayList<String>();
+    var major = PgVersion.majorOf(dataDir).orElse(ServerTraits.OLDEST);
     argv.add(binDir.resolve("pg_rewind").toString());
     argv.add("--progress");
     argv.add("--target-pgdata=" + dataDir);
@@ -158,6 +162,7 @@ public record Rewind(
                     PgConnection.SHORT_JOB,
                     passFile,
                     Conninfo.PATIENT)
+                .with(SessionSettings.forQueries(new ServerTraits(major)))
                 .format("postgres"));
     configFile.ifPresent(file -> argv.add("--config-file=" + file));
     if (restoreCommand) {

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.actors.postgres.TestInstance;
+import dev.matriarch.actors.postgres.TestPrograms;
+import dev.matriarch.actors.postgres.connection.SessionSettings;
 import dev.matriarch.actors.postgres.file.OwnedFile;
 import dev.matriarch.actors.postgres.file.PgPass;
 import dev.matriarch.actors.postgres.guardian.Guardian;
@@ -170,8 +172,9 @@ class PgConfTest {
     var guardian = Guardian.find(instance.home.controlDir()).orElseThrow();
     instance.ready(new Guardian.Start.Watching(guardian));
 
+    var written = upstream.with(SessionSettings.withoutTimeouts(TestPrograms.TRAITS));
     assertThat(instance.query("SHOW primary_conninfo"))
-        .isIn(upstream.format(), upstream.format("postgres"));
+        .isIn(written.format(), written.format("postgres"));
     assertThat(instance.query("SHOW primary_slot_name")).isEqualTo("slot_1");
     assertThat(instance.query("SHOW recovery_target_timeline")).isEqualTo("latest");
     var seen =
@@ -208,9 +211,9 @@ class PgConfTest {
       statement.execute(
           "CREATE ROLE \"re:pl\" LOGIN PASSWORD '" + password.replace("'", "''") + "'");
     }
-    assertThat(instance.conf().writeHba(List.of("host all all all scram-sha-256")))
+    assertThat(instance.conf().writeIdent(List.of("operators alice postgres")))
         .isEqualTo(new PgConf.Result.Written(true));
-    assertThat(instance.conf().writeHba(List.of("host all all all scram-sha-256")))
+    assertThat(instance.conf().writeIdent(List.of("operators alice postgres")))
         .isEqualTo(new PgConf.Result.Written(false));
     instance.stop(PgStop.Mode.FAST);
     instance.primary();

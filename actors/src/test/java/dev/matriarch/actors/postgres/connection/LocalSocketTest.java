@@ -86,6 +86,30 @@ class LocalSocketTest {
   }
 
   @Test
+  void whereTcpRefusesTheAgentItIsTheSocket() throws Exception {
+    var agent = PgConnection.local(node.settings());
+    assertThat(isBySocket(agent)).isFalse();
+    Files.writeString(node.dataDir().resolve("pg_hba.conf"), "local all all scram-sha-256\n");
+    new PgReload(node.dataDir()).run();
+    try {
+      PgFixture.eventually(() -> isBySocket(agent));
+      PgConnection.localReplication(node.settings()).openReplication("test", PATIENCE).close();
+    } finally {
+      rules("trust");
+      new PgReload(node.dataDir()).run();
+    }
+    PgFixture.eventually(() -> admitsWithoutPassword());
+  }
+
+  private static boolean admitsWithoutPassword() {
+    try {
+      return isBySocket(as(Optional.empty()));
+    } catch (SQLException e) {
+      return false;
+    }
+  }
+
+  @Test
   void anAnswerIsNotWaitedForForEver() throws Exception {
     try (var connection = as(Optional.empty()).open("test", PATIENCE);
         var statement = connection.createStatement()) {

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.actors.postgres.PgFixture;
 import dev.matriarch.actors.postgres.PgFixture.Node;
 import dev.matriarch.actors.postgres.TestPorts;
+import dev.matriarch.actors.postgres.TestPrograms;
 import dev.matriarch.actors.postgres.file.FileOwner;
 import dev.matriarch.actors.postgres.file.IncarnationFile;
 import dev.matriarch.actors.postgres.file.OwnedFile;
@@ -192,6 +193,12 @@ class BaseBackupTest {
 
   private static BaseBackup backup(Node node, Map<String, String> options) {
     return new BaseBackup(
-        BIN, OS_USER, node.dataDir(), node.home(), node.mark(), new TreeMap<>(options));
+        BIN,
+        TestPrograms.TRAITS,
+        OS_USER,
+        node.dataDir(),
+        node.home(),
+        node.mark(),
+        new TreeMap<>(options));
   }
 }

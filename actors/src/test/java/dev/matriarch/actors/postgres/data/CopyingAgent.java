@@ -4,6 +4,7 @@ import static dev.matriarch.actors.postgres.PgFixture.BIN;
 import static dev.matriarch.actors.postgres.PgFixture.OS_USER;
 
 import dev.matriarch.actors.postgres.PgFixture;
+import dev.matriarch.actors.postgres.TestPrograms;
 import dev.matriarch.protocol.model.Endpoint;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -40,7 +41,9 @@ final class CopyingAgent {
     var server = new Endpoint("127.0.0.1", Integer.parseInt(args[1]));
     var source = new BaseBackup.Source(server, PgFixture.REPLICATION, to.name(), Optional.empty());
     var slowly = new TreeMap<>(Map.of("max-rate", "32k"));
-    var backup = new BaseBackup(BIN, OS_USER, to.dataDir(), to.home(), to.mark(), slowly);
+    var backup =
+        new BaseBackup(
+            BIN, TestPrograms.TRAITS, OS_USER, to.dataDir(), to.home(), to.mark(), slowly);
     throw new AssertionError(backup.from(source, PgFixture.watch(server)));
   }
 }

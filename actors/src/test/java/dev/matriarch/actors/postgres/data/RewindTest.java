@@ -64,6 +64,9 @@ class RewindTest {
     promote(4);
     a.execute("INSERT INTO t SELECT 7 FROM generate_series(1, 1000)");
     b.execute("INSERT INTO t VALUES (1)");
+    b.execute("CREATE ROLE powerless; GRANT powerless TO rewinder");
+    b.execute("ALTER ROLE rewinder SET role = powerless");
+    b.execute("ALTER ROLE rewinder SET local_preload_libraries = 'missing'");
     a.kill();
     giveNumberTo(b, a);
     var own = new IncarnationFile(a.dataDir(), new NodeId("a"));

@@ -284,9 +284,10 @@ public final class NodeState {
     var early =
         EarlyFollowing.upstream(self, leaderStatus(), members.all())
             .filter(it -> members.addressOf(it).isPresent());
+    var instance = instance(now);
     return new HaView(
         self,
-        instance(now),
+        instance,
         election.lease(),
         guardian.fence(now),
         election.orders().forData(postgres.incarnation(), election.incarnation()),
@@ -315,12 +316,18 @@ public final class NodeState {
             .map(MemberStatus::node),
         tasks.handover().filter(SwitchoverOrder::isDue).map(SwitchoverOrder::successor),
         early,
-        tasks.next(dynamic()),
+        tasks.next(dynamic(), isStuck(instance)),
         writes.verdict(),
         WritePathRules.patience(dynamic()),
         isPaused() || isInMaintenance()
             ? Optional.of(new HaView.Pause(isPaused(), work.hasStopped()))
             : Optional.empty());
+  }
+
+  private boolean isStuck(Instance instance) {
+    return instance instanceof Instance.Silent
+        || instance instanceof Instance.Starting
+        || (instance instanceof Instance.Standby && leader().isEmpty());
   }
 
   /** Whether operators see to this member's PostgreSQL alone. */

@@ -46,9 +46,16 @@ public final class Tasks {
     return task == NodeTask.REBUILD;
   }
 
-  Optional<NodeTask> next(DynamicSettings settings) {
-    return asked.or(() ->
-        written.equals(Optional.of(settings)) ? Optional.empty() : Optional.of(NodeTask.CONFIGURE));
+  /**
+   * @param isStuck PostgreSQL runs, and a restart waits for it to answer or for a leader; changed
+   *     settings may be what brings either back, so they come first
+   */
+  Optional<NodeTask> next(DynamicSettings settings, boolean isStuck) {
+    var configure =
+        Optional.of(NodeTask.CONFIGURE).filter(_ -> !written.equals(Optional.of(settings)));
+    return isStuck && asked.equals(Optional.of(NodeTask.RESTART))
+        ? configure.or(() -> asked)
+        : asked.or(() -> configure);
   }
 
   /** What was asked for may be done with this operation, or is under way. */

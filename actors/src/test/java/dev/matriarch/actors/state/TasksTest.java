@@ -21,32 +21,46 @@ class TasksTest {
 
   @Test
   void settingsAreWrittenOnceAndAgainWhenTheyChangeOrItFailed() {
-    assertThat(tasks.next(OLD)).as("nobody knows what is there").contains(NodeTask.CONFIGURE);
+    assertThat(tasks.next(OLD, false))
+        .as("nobody knows what is there")
+        .contains(NodeTask.CONFIGURE);
     tasks.begins(Operation.CONFIGURE, OLD);
-    assertThat(tasks.next(OLD)).isEmpty();
-    assertThat(tasks.next(NEW)).contains(NodeTask.CONFIGURE);
+    assertThat(tasks.next(OLD, false)).isEmpty();
+    assertThat(tasks.next(NEW, false)).contains(NodeTask.CONFIGURE);
     tasks.begins(Operation.START_STANDBY, NEW);
-    assertThat(tasks.next(NEW)).isEmpty();
+    assertThat(tasks.next(NEW, false)).isEmpty();
     tasks.failed(Operation.START_STANDBY);
-    assertThat(tasks.next(NEW)).contains(NodeTask.CONFIGURE);
+    assertThat(tasks.next(NEW, false)).contains(NodeTask.CONFIGURE);
     tasks.begins(Operation.CONFIGURE, NEW);
     assertThat(tasks.ask(NodeTask.CONFIGURE)).as("it ends what is under way").isFalse();
-    assertThat(tasks.next(NEW)).as("the member's own have changed").contains(NodeTask.CONFIGURE);
+    assertThat(tasks.next(NEW, false))
+        .as("the member's own have changed")
+        .contains(NodeTask.CONFIGURE);
     tasks.begins(Operation.CONFIGURE, NEW);
-    assertThat(tasks.next(NEW)).isEmpty();
+    assertThat(tasks.next(NEW, false)).isEmpty();
   }
 
   @Test
   void aRestartIsDoneWithTheStopAndACopyWithTheCopy() {
     tasks.begins(Operation.CONFIGURE, OLD);
     tasks.ask(NodeTask.RESTART);
-    assertThat(tasks.next(OLD)).contains(NodeTask.RESTART);
+    assertThat(tasks.next(OLD, false)).contains(NodeTask.RESTART);
     tasks.begins(Operation.STOP, OLD);
-    assertThat(tasks.next(OLD)).isEmpty();
+    assertThat(tasks.next(OLD, false)).isEmpty();
     tasks.ask(NodeTask.REBUILD);
     tasks.begins(Operation.STOP, OLD);
-    assertThat(tasks.next(OLD)).contains(NodeTask.REBUILD);
+    assertThat(tasks.next(OLD, false)).contains(NodeTask.REBUILD);
     tasks.begins(Operation.CLONE, OLD);
-    assertThat(tasks.next(OLD)).isEmpty();
+    assertThat(tasks.next(OLD, false)).isEmpty();
+  }
+
+  @Test
+  void aRestartThatHasToWaitDoesNotHoldBackTheSettings() {
+    tasks.begins(Operation.CONFIGURE, OLD);
+    tasks.ask(NodeTask.RESTART);
+    assertThat(tasks.next(NEW, false)).contains(NodeTask.RESTART);
+    assertThat(tasks.next(NEW, true)).contains(NodeTask.CONFIGURE);
+    tasks.begins(Operation.CONFIGURE, NEW);
+    assertThat(tasks.next(NEW, true)).contains(NodeTask.RESTART);
   }
 }

@@ -50,10 +50,12 @@ public final class HaPolicy {
     if (isUnstoppable(view) && (wish instanceof Stop || view.instance() instanceof Unseen)) {
       return new Decision.Resign("PostgreSQL cannot even be killed");
     }
-    return wish.operation()
-        .filter(it -> it != Operation.STOP && view.resting().contains(it))
-        .<Decision>map(it -> new Stay("%s waits a moment; %s".formatted(it, wish.because())))
-        .orElse(wish);
+    var decision =
+        wish.operation()
+            .filter(it -> it != Operation.STOP && view.resting().contains(it))
+            .<Decision>map(it -> new Stay("%s waits a moment; %s".formatted(it, wish.because())))
+            .orElse(wish);
+    return ConfigureRules.instead(view, decision).orElse(decision);
   }
 
   /** A leader has just tried to end it, by force in the end, and something of it is left. */
@@ -102,6 +104,7 @@ public final class HaPolicy {
                 case START_PRIMARY -> WritePathRules.whileStarting(view);
                 case STOP -> handedOver(view);
                 case RESTORE -> whileRestoring(view);
+                case CONFIGURE -> ConfigureRules.whileConfiguring(view);
                 default -> Optional.<Decision>empty();
               };
           return more.orElseGet(() -> busy(operation));

@@ -10,7 +10,7 @@ import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.postgres.Instance;
 import java.util.Optional;
 
-/** What an operator wants done, and settings ask for: where PostgreSQL is well, and may stay so. */
+/** What an operator wants done: where PostgreSQL is well, and may stay so. */
 final class TaskRules {
   private static final String REBUILD = "an operator wants its data copied anew";
 
@@ -72,9 +72,8 @@ final class TaskRules {
 
   private static Optional<Decision> decision(NodeTask task) {
     return switch (task) {
-      case CONFIGURE -> Optional.of(new Decision.Configure("the settings have changed"));
       case RESTART -> Optional.of(new Stop(false, "an operator wants a restart"));
-      case REBUILD -> Optional.empty();
+      case CONFIGURE, REBUILD -> Optional.empty();
     };
   }
 }

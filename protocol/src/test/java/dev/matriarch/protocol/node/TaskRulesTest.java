@@ -9,7 +9,6 @@ import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.HaView;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.postgres.Instance;
-import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -21,18 +20,16 @@ class TaskRulesTest extends HaPolicySpace {
   private static final LeaseView FOLLOWS = new LeaseView.Theirs(OTHER, record(Optional.of(OURS)));
 
   @Test
-  void settingsAndRestartsWaitUntilNothingElseIsToBeDone() {
-    for (var task : List.of(NodeTask.CONFIGURE, NodeTask.RESTART)) {
-      everywhere(view -> {
-        var without = HaPolicy.decide(view);
-        var with = HaPolicy.decide(asked(view, task));
-        return with.equals(without)
-            || (without instanceof Decision.Stay
-                && view.busy().isEmpty()
-                && !view.stopping()
-                && isUp(view.instance()));
-      });
-    }
+  void aRestartWaitsUntilNothingElseIsToBeDone() {
+    everywhere(view -> {
+      var without = HaPolicy.decide(view);
+      var with = HaPolicy.decide(asked(view, NodeTask.RESTART));
+      return with.equals(without)
+          || (without instanceof Decision.Stay
+              && view.busy().isEmpty()
+              && !view.stopping()
+              && isUp(view.instance()));
+    });
   }
 
   private static boolean isUp(Instance instance) {
@@ -70,7 +67,7 @@ class TaskRulesTest extends HaPolicySpace {
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Clone.class);
   }
 
-  private static HaView asked(HaView it, NodeTask task) {
+  static HaView asked(HaView it, NodeTask task) {
     return new HaView(
         it.self(),
         it.instance(),

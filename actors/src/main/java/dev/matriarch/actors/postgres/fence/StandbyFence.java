@@ -50,6 +50,9 @@ public final class StandbyFence implements AutoCloseable {
   /** Nobody writes to a server that has just started: it is better to wait than to ask anew. */
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(2);
 
+  /** A refused login or query may need corrected settings, which wait for the fence to end. */
+  private static final Duration REFUSED_FOR = Duration.ofSeconds(2);
+
   private static final Duration READY_SLICE = Duration.ofMillis(50);
   private static final String CANCELLED = "cancelled while it replays";
 
@@ -341,6 +344,9 @@ public final class StandbyFence implements AutoCloseable {
       } catch (SQLException e) {
         sessions.close();
         why = Objects.requireNonNullElse(e.getMessage(), e.toString());
+        if (isRefusal(e)) {
+          until = Math.min(until, System.nanoTime() + REFUSED_FOR.toNanos());
+        }
       }
       if (cancelled.get() || System.nanoTime() >= until) {
         return cancelled.get() ? without(CANCELLED, began) : held(server, why, began);
@@ -350,6 +356,11 @@ public final class StandbyFence implements AutoCloseable {
       }
       FenceInPlace.pause();
     }
+  }
+
+  /** The server has answered, and is not merely starting, stopping or slow. */
+  private static boolean isRefusal(SQLException failure) {
+    return !Objects.requireNonNullElse(failure.getSQLState(), "08").matches("(08|57).*");
   }
 
   /** Replay may take as long as somebody configured it to; what was noted is as good. */

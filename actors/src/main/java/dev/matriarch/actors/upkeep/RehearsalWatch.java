@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,6 +32,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class RehearsalWatch {
   private static final Logger LOG = LoggerFactory.getLogger(RehearsalWatch.class);
+
+  private static final Pattern NUMBER = Pattern.compile("[0-9]+");
 
   /** A reload takes effect a moment after it was signalled. */
   private static final Duration AFTER_CHANGE = Duration.ofMillis(200);
@@ -163,9 +166,11 @@ public final class RehearsalWatch {
     }
   }
 
+  /** A message that differs only in a time or a process ID is not logged again. */
   private void log(Optional<String> failure) {
-    if (!failure.equals(logged)) {
-      logged = failure;
+    var kind = failure.map(it -> NUMBER.matcher(it).replaceAll(""));
+    if (!kind.equals(logged)) {
+      logged = kind;
       failure.ifPresentOrElse(
           it -> LOG.warn("failover rehearsal failed: this standby {}", it),
           () -> LOG.info("failover rehearsal passed: the failure reported earlier is repaired"));

@@ -40,6 +40,9 @@ final class CandidateReasons {
         .map(it -> "it " + it)
         .or(() -> RehearsalReasons.fences(scene))
         .ifPresent(obstacles::add);
+    if (obstacles.isEmpty() && RehearsalReasons.isUnrehearsed(scene, status)) {
+      obstacles.add("it " + RehearsalReasons.PENDING); // it has no data yet
+    }
     return obstacles.isEmpty()
         ? Verdict.yes(told(scene, facts(scene, status), status))
         : Verdict.no(told(scene, obstacles, status));

@@ -69,7 +69,7 @@ final class RehearsalReasons {
     return ExplanationFacts.runs(member) && isUnrehearsed(scene, member);
   }
 
-  private static boolean isUnrehearsed(ExplanationFacts scene, MemberStatus member) {
+  static boolean isUnrehearsed(ExplanationFacts scene, MemberStatus member) {
     return scene.leader().isPresent() && member.rehearsal().filter(it -> !it.recent()).isPresent();
   }
 

@@ -60,6 +60,13 @@ class RehearsalReasonsTest {
   }
 
   @Test
+  void duringTheBootstrapNoTakeoverIsPromised() {
+    var members = healthy().hears(pending(B).empty()).hears(pending(C).empty());
+    members.founded = false;
+    assertThat(loss(members).successor()).isEmpty();
+  }
+
+  @Test
   void theFencesThatTheElectionNeedsOnOtherMembersMustPass() {
     var members = quorum().hears(noFence(C));
     var cause = "too few standbys can be fenced: c cannot be fenced: no login";

@@ -2,6 +2,7 @@ package dev.matriarch.deploy.callback;
 
 import dev.matriarch.actors.postgres.os.OsUser;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.config.settings.ScriptSettings;
 import dev.matriarch.protocol.callback.Hook;
 import dev.matriarch.protocol.callback.ServerLife;
 import dev.matriarch.protocol.postgres.PgRole;
@@ -23,6 +24,9 @@ import org.slf4j.LoggerFactory;
 public final class Callbacks implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Callbacks.class);
   private static final Duration LOOK_EVERY = Duration.ofMillis(50);
+
+  /** Without callbacks nothing waits for a look, and each one wakes three threads. */
+  private static final Duration LOOK_UNUSED_EVERY = Duration.ofSeconds(1);
 
   /** An address has to go before the host's next start, and systemd does not wait for ever. */
   private static final Duration LAST_WORD = Duration.ofSeconds(10);
@@ -46,9 +50,15 @@ public final class Callbacks implements AutoCloseable {
         .name("callbacks")
         .start(() -> {
           while (look(false)) {
-            LockSupport.parkNanos(LOOK_EVERY.toNanos());
+            LockSupport.parkNanos((isUnused() ? LOOK_UNUSED_EVERY : LOOK_EVERY).toNanos());
           }
         });
+  }
+
+  /** The dynamic configuration can name callbacks too, and comes with the cluster record. */
+  private boolean isUnused() {
+    return view.get().flatMap(NodeView::record).isPresent()
+        && scripts(settings.get()).callbacks().isEmpty();
   }
 
   /** Tells what has changed; false once it is closed. */
@@ -80,8 +90,7 @@ public final class Callbacks implements AutoCloseable {
 
   private void call(Hook hook, PgRole role, ScriptLane on) {
     var agent = settings.get();
-    var scripts = view.get().map(it -> agent.scripts().over(it.settings()));
-    var words = scripts.orElse(agent.scripts()).callbacks().get(hook);
+    var words = scripts(agent).callbacks().get(hook);
     if (words == null || agent.postgresql().isEmpty()) {
       return;
     }
@@ -92,6 +101,10 @@ public final class Callbacks implements AutoCloseable {
     } catch (IllegalStateException e) {
       LOG.warn("callback {}: {}", hook.text(), e.getMessage());
     }
+  }
+
+  private ScriptSettings scripts(AgentSettings agent) {
+    return view.get().map(it -> agent.scripts().over(it.settings())).orElse(agent.scripts());
   }
 
   /** Tells the last of it, and leaves no script behind. */

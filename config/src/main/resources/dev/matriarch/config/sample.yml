@@ -107,7 +107,7 @@ postgresql:                          # a member without this section is a witnes
   parameters:                        # of this member only; they win over those of all members
     shared_buffers: 256MB
     log_min_duration_statement: 500ms
-  pg_hba:                            # the whole of pg_hba.conf; without it a given file is left alone
+  pg_hba:                            # the whole of pg_hba.conf; the agent adds the logins that it needs
     - local all all peer
     - host replication replicator 10.0.0.0/24 scram-sha-256
     - host all all 10.0.0.0/24 scram-sha-256

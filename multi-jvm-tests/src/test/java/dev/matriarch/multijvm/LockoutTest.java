@@ -42,7 +42,7 @@ class LockoutTest {
       cluster.network().unplug(cluster.number(old));
       old.crash();
 
-      var next = cluster.awaitPrimary(cluster.others(old), PATIENCE);
+      var next = cluster.awaitWhole(cluster.others(old));
       next.execute("INSERT INTO acknowledged VALUES (2)");
       assertThat(next.query("SELECT id FROM acknowledged ORDER BY id")).containsExactly("1", "2");
 

@@ -5,7 +5,7 @@
 agent() { on "$1" systemctl show --property MainPID --value matriarch; }
 for_all() { local node; for node in "${nodes[@]}"; do "$1" "$node"; done; }
 logged() { journal "$1" -u matriarch "${@:3}" | grep -c -- "$2" >/dev/null; }
-is_shut_down() { [[ ! -e $(pid_file "$1") ]] && ! on "$1" pgrep -x postgres; }
+is_shut_down() { [[ ! -e $(pid_file "$1") ]] && ! on "$1" pgrep --runstates D,R,S,T -x postgres; }
 nice_of() { on "$1" ps -o ni= -p "$2" | tr -d ' '; }
 
 check_package() {

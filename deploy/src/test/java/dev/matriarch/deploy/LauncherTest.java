@@ -1,6 +1,7 @@
 package dev.matriarch.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -60,7 +61,7 @@ final class LauncherTest {
             exit "$(<%1$s/probe)"
           fi
         done
-        printf '%%s\\n' "pid=$$" "ignored=$(grep SigIgn /proc/$$/status)" "notify=$NOTIFY_SOCKET" "$@"
+        printf '%%s\\n' "pid=$$" "nice=$(nice)" "ignored=$(grep SigIgn /proc/$$/status)" "notify=$NOTIFY_SOCKET" "$@"
         """
             .formatted(folder));
     Files.setPosixFilePermissions(java, PosixFilePermissions.fromString("rwxr-xr-x"));
@@ -198,6 +199,24 @@ final class LauncherTest {
     assertThat(launchWith(Map.of("MATRIARCH_NICE", "0"), "run").out())
         .contains("-Dmatriarch.nice=0");
     assertThat(launch("list").out()).noneMatch(it -> it.contains("matriarch.nice"));
+  }
+
+  @Test
+  void javaStartsWithPriorityOnlyBesideARunningGuardianAndNotInACrashLoop() throws Exception {
+    var probe = new ProcessBuilder("bash", "-c", "renice --priority -20 -p $$");
+    assumeTrue(probe.start().waitFor() == 0, "requires CAP_SYS_NICE");
+    var data = folder.resolve("data").toString();
+    var file = Files.writeString(folder.resolve("a.yml"), "data_dir: " + data).toString();
+    assertThat(launch("run", file).out()).doesNotContain("nice=-20");
+    letAMinutePass();
+
+    var guardian = new ProcessBuilder("bash", "-c", "read", "guardian", "--data", data).start();
+    try {
+      assertThat(launch("run", file).out()).contains("nice=-20");
+      assertThat(launch("run", file).out()).doesNotContain("nice=-20");
+    } finally {
+      guardian.destroy();
+    }
   }
 
   @Test

@@ -78,6 +78,7 @@ public final class Operations implements Unguarded {
 
   private final FenceWork fence;
   private final FirstWalFile firstWalFile;
+  private final RestoreWatch restores;
   private Duration fencePreparedAt = Duration.ZERO;
   private long operations;
   private final AtomicLong preparedSince = new AtomicLong(-1);
@@ -97,6 +98,7 @@ public final class Operations implements Unguarded {
     this.written = written;
     fence = new FenceWork(host, watching);
     firstWalFile = new FirstWalFile(host);
+    restores = new RestoreWatch(host);
   }
 
   /** The work for a decision, with all that it needs of {@code knowledge} taken along. */
@@ -130,11 +132,13 @@ public final class Operations implements Unguarded {
       }
       case Decision.Promote promote -> {
         var slots = PrimaryNeeds.slots(knowledge);
+        var synchronous = knowledge.isSynchronous();
         yield () ->
             promotion
                 .refusal(dynamic)
                 .map(Operations::refused)
-                .orElseGet(() -> promote(promote, names, slots));
+                .orElseGet(
+                    () -> restores.promoting(synchronous, () -> promote(promote, names, slots)));
       }
       case Decision.Follow(var leader, _) -> {
         var begins = FirstWalFile.isToCome(knowledge, leader);
@@ -180,7 +184,7 @@ public final class Operations implements Unguarded {
                     gate,
                     watching));
       }
-      case Decision.Fence _ -> () -> fence.fence(dynamic);
+      case Decision.Fence _ -> () -> restores.fencing(() -> fence.fence(dynamic));
       case Decision.Fetch(var fetch, _) -> fetch(knowledge, fetch, dynamic);
       case Decision.TakeIncarnation(var number, _) -> () -> takeIncarnation(number);
       case Decision.Stay _, Decision.Identify _, Decision.GiveUp _, Decision.Resign _ ->
@@ -209,6 +213,7 @@ public final class Operations implements Unguarded {
   /** Called at every turn: what is done beside operations, or between them. */
   public void turn(NodeState knowledge, Duration now) {
     firstWalFile.look(knowledge, now);
+    restores.look(knowledge, now);
     keepReadyToFence(knowledge, now);
     tryParameters(knowledge.dynamic());
     admitMembers(knowledge, now);

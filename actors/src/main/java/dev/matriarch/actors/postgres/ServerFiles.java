@@ -12,6 +12,7 @@ import dev.matriarch.actors.postgres.conf.StandbyLimits;
 import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.file.PgPass;
 import dev.matriarch.actors.postgres.file.SyncSettingFile;
+import dev.matriarch.actors.postgres.process.ArchiveCommands;
 import dev.matriarch.actors.postgres.process.ControlData;
 import dev.matriarch.actors.postgres.process.ParameterTrial;
 import dev.matriarch.actors.postgres.process.PgReload;
@@ -178,9 +179,27 @@ public record ServerFiles(
         .ifPresent(it -> parameters.put(SyncSettingFile.PARAMETER, it.format()));
     return switch (role) {
       case PgConf.ServerRole.Primary _ -> parameters;
-      case PgConf.ServerRole.Fenced _ -> standby(tools, conf, parameters, RestoreLimit.NONE);
-      case PgConf.ServerRole.StandbyOf(_, _, var limit) -> standby(tools, conf, parameters, limit);
+      case PgConf.ServerRole.Fenced _ -> cancelable(standby(tools, parameters, RestoreLimit.NONE));
+      case PgConf.ServerRole.StandbyOf(_, _, var limit) -> {
+        var asked = asked(tools, conf);
+        if (!parameters.containsKey(PgConf.RESTORE_COMMAND) && asked.mayBeOperators()) {
+          var command = asked.operators();
+          // Under a limit even an empty answer is written: it may stand for "could not ask".
+          if (!command.isEmpty() || !limit.equals(RestoreLimit.NONE)) {
+            parameters.put(PgConf.RESTORE_COMMAND, command);
+          }
+        }
+        yield cancelable(standby(tools, parameters, limit));
+      }
     };
+  }
+
+  private static SortedMap<String, String> cancelable(SortedMap<String, String> parameters) {
+    parameters.computeIfPresent(
+        PgConf.RESTORE_COMMAND, (_, it) -> ArchiveCommands.cancelableRestore(it));
+    parameters.computeIfPresent(
+        "recovery_end_command", (_, it) -> ArchiveCommands.cancelableEnd(it));
+    return parameters;
   }
 
   private static AskedSetting asked(Tools tools, PgConf conf) {
@@ -188,7 +207,7 @@ public record ServerFiles(
   }
 
   private SortedMap<String, String> standby(
-      Tools tools, PgConf conf, SortedMap<String, String> configured, RestoreLimit limit) {
+      Tools tools, SortedMap<String, String> configured, RestoreLimit limit) {
     if (!(ControlData.read(tools.binaries(), tools.user(), settings.dataDir())
         instanceof ControlData.Reading.Read(var control))) {
       if (!limit.equals(RestoreLimit.NONE)) {
@@ -198,11 +217,10 @@ public record ServerFiles(
     }
     var parameters = StandbyLimits.raised(configured, control);
     var ends = limit.endsFrom(control.newest().timeline());
-    var managed = Optional.ofNullable(configured.get(PgConf.RESTORE_COMMAND));
-    if (!ends.isEmpty() && (managed.isPresent() || asked(tools, conf).mayBeOperators())) {
-      var command = managed.orElseGet(() -> asked(tools, conf).operators());
-      parameters.put(
-          PgConf.RESTORE_COMMAND, RestoreCommand.limited(command, ends, control.walSegmentBytes()));
+    if (!ends.isEmpty()) {
+      parameters.computeIfPresent(
+          PgConf.RESTORE_COMMAND,
+          (_, it) -> RestoreCommand.limited(it, ends, control.walSegmentBytes()));
     }
     return parameters;
   }

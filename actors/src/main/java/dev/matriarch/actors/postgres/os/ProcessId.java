@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 
 /**
@@ -100,6 +101,20 @@ public record ProcessId(int pid, long startTicks) {
                     .map(line -> line.substring(line.indexOf(':') + 1).strip())
                     .anyMatch(mask -> (Long.parseUnsignedLong(mask, 16) & KILL) != 0))
             .isPresent();
+  }
+
+  /** Whether it has a handler for the signal. */
+  public boolean catches(int signal) {
+    return read("status").stream()
+        .flatMap(String::lines)
+        .filter(line -> line.startsWith("SigCgt:"))
+        .map(line -> Long.parseUnsignedLong(line.substring(line.indexOf(':') + 1).strip(), 16))
+        .anyMatch(mask -> (mask & (1L << (signal - 1))) != 0);
+  }
+
+  /** The time since it started; a tick is 10 ms (proc(5), USER_HZ). */
+  public Duration age() {
+    return Duration.ofMillis(Math.max(0, HostClock.bootMillis() - startTicks * 10));
   }
 
   /** The name of a process's program as the kernel has it, at most 15 characters. */

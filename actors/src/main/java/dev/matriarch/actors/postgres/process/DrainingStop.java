@@ -168,6 +168,7 @@ public record DrainingStop(
     }
 
     private void look() {
+      ArchiveCommands.cancelAtShutdown(dataDir, postmaster);
       var seen = checkpointed ? Optional.<ControlData.State>empty() : state.get();
       if (seen.equals(Optional.of(ControlData.State.SHUT_DOWN))) {
         checkpointed = true;

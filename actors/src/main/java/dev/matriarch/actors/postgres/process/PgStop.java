@@ -24,6 +24,8 @@ public record PgStop(Path dataDir, Mode mode, Duration timeout) {
   /** Sessions have ended by then, unless nobody has told them to. */
   private static final Duration PROMPT = Duration.ofSeconds(1);
 
+  private static final Duration LOOK_EVERY = Duration.ofMillis(250);
+
   /** How PostgreSQL shuts down (PostgreSQL documentation, "Shutting Down the Server"). */
   public enum Mode {
     /** Ends the sessions, writes a checkpoint, lets the standbys have all. */
@@ -87,7 +89,14 @@ public record PgStop(Path dataDir, Mode mode, Duration timeout) {
       return true;
     }
     ServerProcesses.endingFirst(postmaster).forEach(it -> it.signal(PosixCalls.SIGTERM));
-    return ProcessExit.await(postmaster, timeout.minus(PROMPT));
+    var exit = ProcessExit.watch(postmaster);
+    for (var left = timeout.minus(PROMPT); left.isPositive(); left = left.minus(LOOK_EVERY)) {
+      ArchiveCommands.cancelAtShutdown(dataDir, postmaster);
+      if (ProcessExit.await(exit, LOOK_EVERY)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private Outcome withoutOrphans(String done) {

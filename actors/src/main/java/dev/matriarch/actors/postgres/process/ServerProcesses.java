@@ -84,7 +84,7 @@ public final class ServerProcesses {
   }
 
   /** The postmaster's child that replays write-ahead log. */
-  static Optional<ProcessId> startup(ProcessId postmaster) {
+  public static Optional<ProcessId> startup(ProcessId postmaster) {
     return children(postmaster).stream()
         .filter(process ->
             process.commandLine().filter(line -> STARTUP.matcher(line).matches()).isPresent())

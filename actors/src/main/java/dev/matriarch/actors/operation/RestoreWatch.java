@@ -1,0 +1,159 @@
+package dev.matriarch.actors.operation;
+
+import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.actors.postgres.os.ProcessId;
+import dev.matriarch.actors.postgres.process.ArchiveCommands;
+import dev.matriarch.actors.postgres.process.RunningPostmaster;
+import dev.matriarch.actors.postgres.process.ServerProcesses;
+import dev.matriarch.actors.state.NodeState;
+import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.postgres.PgState;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a standby from waiting for a WAL archive that does not answer, while it is being fenced or
+ * promoted, and while it could stream from the leader. PostgreSQL asks the archive first, several
+ * times in a row.
+ */
+final class RestoreWatch {
+  private static final Logger LOG = LoggerFactory.getLogger(RestoreWatch.class);
+  private static final Duration LOOK_EVERY = Duration.ofMillis(25);
+
+  /** The leader has the WAL that the standby needs, as a rule. */
+  private static final Duration FOLLOW_PATIENCE = Duration.ofSeconds(1);
+
+  /** In synchronous mode the standby has every acknowledged commit in {@code pg_wal}. */
+  private static final Duration SYNCHRONOUS_PATIENCE = Duration.ofMillis(500);
+
+  /** In asynchronous mode the archive may have commits that the standby did not receive. */
+  private static final Duration ASYNCHRONOUS_PATIENCE = Duration.ofSeconds(5);
+
+  /** For {@code recovery_end_command}, which runs only once. */
+  private static final Duration END_PATIENCE = Duration.ofSeconds(10);
+
+  /** Turns come more often; a watch that they do not renew ends, as when the agent does. */
+  private static final Duration RENEWED_FOR = Duration.ofSeconds(2);
+
+  private final PostgresHost host;
+  private Optional<Thread> following = Optional.empty();
+  private volatile long followUntil;
+
+  RestoreWatch(PostgresHost host) {
+    this.host = host;
+  }
+
+  /** Called at every turn. */
+  void look(NodeState knowledge, Duration now) {
+    var leaderRuns =
+        knowledge
+            .leaderStatus()
+            .filter(it -> !it.node().equals(knowledge.self()) && it.state() == PgState.RUNNING)
+            .isPresent();
+    var streams =
+        knowledge.instance(now) instanceof Instance.Standby standby && standby.source().isPresent();
+    var wanted = leaderRuns && !streams && !knowledge.dynamic().pause();
+    followUntil = System.nanoTime() + (wanted ? RENEWED_FOR.toNanos() : 0);
+    if (wanted && following.filter(Thread::isAlive).isEmpty()) {
+      following = Optional.of(Thread.ofVirtual().name("restore-watch").start(this::follow));
+    }
+  }
+
+  /**
+   * After a timeout the archive is skipped for a while, and then gets twice the time: it may be
+   * merely slow, and have WAL that the leader has removed.
+   */
+  private void follow() {
+    var standby = new Standby();
+    var patience = FOLLOW_PATIENCE;
+    var skipUntil = System.nanoTime();
+    while (pause() && System.nanoTime() < followUntil) {
+      if (System.nanoTime() < skipUntil) {
+        standby.cancelRestore(Duration.ZERO);
+      } else if (standby.cancelRestore(patience)) {
+        warn(patience, "trying to stream from the leader");
+        patience = patience.multipliedBy(2);
+        skipUntil = System.nanoTime() + patience.toNanos();
+      }
+    }
+  }
+
+  /** A fence takes nothing from the archive, so no command is waited for. */
+  <T> T fencing(Supplier<T> fence) {
+    var standby = new Standby();
+    return during(fence, () -> standby.cancelRestore(Duration.ZERO));
+  }
+
+  /** After the first timeout the promotion goes on without the archive. */
+  <T> T promoting(boolean synchronous, Supplier<T> promotion) {
+    var standby = new Standby();
+    var patience = synchronous ? SYNCHRONOUS_PATIENCE : ASYNCHRONOUS_PATIENCE;
+    var result = during(promotion, () -> standby.hurry(patience));
+    Thread.ofVirtual()
+        .name("cancel-cleanup")
+        .start(
+            () -> postmaster().ifPresent(it -> ArchiveCommands.cancelCleanup(it, Duration.ZERO)));
+    return result;
+  }
+
+  private static <T> T during(Supplier<T> work, Runnable look) {
+    var watch =
+        Thread.ofVirtual()
+            .name("restore-watch")
+            .start(() -> {
+              while (pause()) {
+                look.run();
+              }
+            });
+    try {
+      return work.get();
+    } finally {
+      watch.interrupt();
+    }
+  }
+
+  /** False once the thread is interrupted. */
+  private static boolean pause() {
+    try {
+      Thread.sleep(LOOK_EVERY);
+      return true;
+    } catch (InterruptedException _) {
+      return false;
+    }
+  }
+
+  private static void warn(Duration patience, String next) {
+    LOG.warn(
+        "canceled restore_command after {} ms; {}. Check the WAL archive.",
+        patience.toMillis(),
+        next);
+  }
+
+  private Optional<ProcessId> postmaster() {
+    return RunningPostmaster.find(host.dataDir()).map(RunningPostmaster::process);
+  }
+
+  /** The local standby as one thread watches it. */
+  private final class Standby {
+    private Optional<ProcessId> startup = Optional.empty();
+    private boolean skipping;
+
+    boolean cancelRestore(Duration patience) {
+      // To find it takes a look at every backend.
+      startup =
+          startup.filter(ProcessId::alive).or(() -> postmaster().flatMap(ServerProcesses::startup));
+      return startup.filter(it -> ArchiveCommands.cancelRestore(it, patience)).isPresent();
+    }
+
+    void hurry(Duration patience) {
+      if (cancelRestore(skipping ? Duration.ZERO : patience) && !skipping) {
+        warn(patience, "promoting without the archive");
+        skipping = true;
+      }
+      startup.ifPresent(it -> ArchiveCommands.cancelEnd(it, END_PATIENCE));
+    }
+  }
+}

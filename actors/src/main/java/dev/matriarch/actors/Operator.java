@@ -224,7 +224,9 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
       return;
     }
     restart =
-        view().flatMap(it -> OwnServerWork.restart(request, it, with.supervisor(), now(), reply));
+        view()
+            .flatMap(it ->
+                OwnServerWork.restart(request, it, with.host(), with.supervisor(), now(), reply));
   }
 
   /** Empty: this one, or nobody leads. */

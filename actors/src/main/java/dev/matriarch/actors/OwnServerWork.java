@@ -1,5 +1,8 @@
 package dev.matriarch.actors;
 
+import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.actors.postgres.StartCheck;
+import dev.matriarch.actors.postgres.os.BlockingWork;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
@@ -11,6 +14,9 @@ import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -18,13 +24,28 @@ import org.apache.pekko.actor.typed.ActorRef;
 final class OwnServerWork {
   private static final Duration PATIENCE = Duration.ofMinutes(5);
 
-  private final Optional<String> startedBefore;
+  /** The agent has tried to start a stopped server again by then. */
+  private static final Duration RETRIED = Duration.ofSeconds(5);
+
+  private static final Set<PgState> UNDER_WAY =
+      Set.of(PgState.RUNNING, PgState.STOPPING, PgState.STARTING, PgState.CREATING_REPLICA);
+
+  private final NodeView before;
+  private final CompletableFuture<Optional<String>> knownFailure;
+  private final ActorRef<Supervisor.Command> supervisor;
   private final Duration until;
   private final Consumer<OperatorAnswer> reply;
+  private Optional<Duration> begunAt = Optional.empty();
 
   private OwnServerWork(
-      Optional<String> startedBefore, Duration until, Consumer<OperatorAnswer> reply) {
-    this.startedBefore = startedBefore;
+      NodeView before,
+      CompletableFuture<Optional<String>> knownFailure,
+      ActorRef<Supervisor.Command> supervisor,
+      Duration until,
+      Consumer<OperatorAnswer> reply) {
+    this.before = before;
+    this.knownFailure = knownFailure;
+    this.supervisor = supervisor;
     this.until = until;
     this.reply = reply;
   }
@@ -33,6 +54,7 @@ final class OwnServerWork {
   static Optional<OwnServerWork> restart(
       RestartRequest request,
       NodeView view,
+      Optional<PostgresHost> host,
       ActorRef<Supervisor.Command> supervisor,
       Duration now,
       Consumer<OperatorAnswer> reply) {
@@ -42,10 +64,18 @@ final class OwnServerWork {
       reply.accept(new OperatorAnswer(Result.FAILED, obstacle.get()));
       return Optional.empty();
     }
-    supervisor.tell(new Supervisor.Task(NodeTask.RESTART));
-    return Optional.of(
-        new OwnServerWork(
-            view.detail().postmasterStart(), now.plus(request.timeout().orElse(PATIENCE)), reply));
+    var knownFailure = new CompletableFuture<Optional<String>>();
+    BlockingWork.start(
+        "start-check",
+        () ->
+            host.filter(_ -> view.self().state() == PgState.RUNNING)
+                .flatMap(it -> new StartCheck(it).ofRestart(view.settings())),
+        knownFailure::complete,
+        _ -> knownFailure.complete(Optional.empty()));
+    // A check that hangs with the disk must not hold up the restart.
+    var checked = knownFailure.completeOnTimeout(Optional.empty(), 15, TimeUnit.SECONDS);
+    var until = now.plus(request.timeout().orElse(PATIENCE));
+    return Optional.of(new OwnServerWork(view, checked, supervisor, until, reply));
   }
 
   /** Answers at once: a copy may take hours, and the member says how far it is. */
@@ -72,17 +102,44 @@ final class OwnServerWork {
 
   /** Whether it is over, and answered. */
   boolean isOver(Optional<NodeView> seen, Duration now) {
-    var restarted =
-        seen.filter(it -> it.self().state() == PgState.RUNNING)
-            .flatMap(it -> it.detail().postmasterStart())
-            .filter(it -> !Optional.of(it).equals(startedBefore))
-            .isPresent();
-    if (restarted) {
-      reply.accept(new OperatorAnswer(Result.DONE, "restarted successfully"));
-    } else if (now.compareTo(until) >= 0) {
-      reply.accept(
-          new OperatorAnswer(Result.UNKNOWN, "PostgreSQL has not come up again yet; see the log"));
+    var answer = begunAt.isEmpty() ? begin(now) : seen.flatMap(it -> outcome(it, now));
+    if (answer.isEmpty() && begunAt.isPresent() && now.compareTo(until) >= 0) {
+      answer =
+          Optional.of(
+              new OperatorAnswer(
+                  Result.UNKNOWN, "PostgreSQL has not come up again yet; see the log"));
     }
-    return restarted || now.compareTo(until) >= 0;
+    answer.ifPresent(reply);
+    return answer.isPresent();
+  }
+
+  /** Has the server stopped once the check has passed; returns the refusal if it has not. */
+  private Optional<OperatorAnswer> begin(Duration now) {
+    if (!knownFailure.isDone()) {
+      return Optional.empty();
+    }
+    var failure = knownFailure.join();
+    if (failure.isEmpty()) {
+      supervisor.tell(new Supervisor.Task(NodeTask.RESTART));
+      begunAt = Optional.of(now);
+    }
+    return failure.map(it ->
+        new OperatorAnswer(
+            Result.FAILED, "PostgreSQL was left running, because it would not start again: " + it));
+  }
+
+  private Optional<OperatorAnswer> outcome(NodeView view, Duration now) {
+    var started = view.detail().postmasterStart();
+    if (view.self().state() == PgState.RUNNING
+        && started.isPresent()
+        && !started.equals(before.detail().postmasterStart())) {
+      return Optional.of(new OperatorAnswer(Result.DONE, "restarted successfully"));
+    }
+    var retried = begunAt.filter(it -> now.minus(it).compareTo(RETRIED) >= 0).isPresent();
+    return view.self()
+        .trouble()
+        .filter(_ -> !UNDER_WAY.contains(view.self().state()))
+        .filter(it -> retried || !before.self().trouble().equals(Optional.of(it)))
+        .map(it -> new OperatorAnswer(Result.FAILED, "PostgreSQL did not start again: " + it));
   }
 }

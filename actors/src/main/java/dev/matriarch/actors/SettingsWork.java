@@ -1,6 +1,7 @@
 package dev.matriarch.actors;
 
 import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.actors.postgres.StartCheck;
 import dev.matriarch.actors.postgres.os.BlockingWork;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.SettingsChange;
@@ -68,6 +69,9 @@ record SettingsWork(Optional<PostgresHost> host, ActorRef<Election.Command> elec
     var before = DynamicSettingsReader.read(current).settings();
     var all = new ArrayList<>(host.refused(proposed.settings()));
     all.addAll(host.lockouts(before, proposed.settings()));
+    if (all.isEmpty()) {
+      new StartCheck(host).ofChange(before, proposed.settings()).ifPresent(all::add);
+    }
     return all;
   }
 

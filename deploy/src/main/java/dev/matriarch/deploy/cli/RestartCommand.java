@@ -14,6 +14,7 @@ import dev.matriarch.deploy.cli.restart.RestartOrder;
 import dev.matriarch.deploy.cli.restart.RollingRestart;
 import dev.matriarch.deploy.cli.restart.Waiting;
 import dev.matriarch.deploy.cli.table.MemberListing;
+import dev.matriarch.protocol.operator.RestartPolicy;
 import dev.matriarch.protocol.postgres.ServerVersion;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,6 +24,7 @@ import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -111,11 +113,35 @@ public final class RestartCommand implements Callable<Integer> {
         RollingRestart.run(agents, out, order, cluster, chosen);
         MemberListing.print(agents.cluster(), out);
       } else {
-        var done = EachMember.order("restart", chosen, order::carryOut, spec.commandLine());
-        EachMember.requireAll("restarted", chosen, done);
+        EachMember.requireAll("restarted", chosen, restart(chosen, order));
       }
     }
     return 0;
+  }
+
+  /**
+   * Stops at the first member that does not come back: the cause may be the same on all. Only one
+   * that was unreachable before, or that the conditions exclude, is passed over.
+   */
+  private List<Member> restart(List<Member> chosen, RestartOrder order) {
+    var done = new ArrayList<Member>();
+    for (var member : chosen) {
+      var passedOver = new AtomicBoolean(member.isSilent() || member.isWitness());
+      done.addAll(
+          EachMember.order(
+              "restart",
+              List.of(member),
+              it -> {
+                var reply = order.carryOut(it);
+                passedOver.compareAndSet(false, reply.text().startsWith(RestartPolicy.NOT_MET));
+                return reply;
+              },
+              spec.commandLine()));
+      if (!done.contains(member) && !passedOver.get()) {
+        break;
+      }
+    }
+    return done;
   }
 
   private void schedule(AgentClient agents, List<Member> chosen, String at) {

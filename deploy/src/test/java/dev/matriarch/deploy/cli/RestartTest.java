@@ -152,18 +152,34 @@ final class RestartTest {
   }
 
   @Test
-  void eachRefusalIsToldAndTheOthersGoOn() throws IOException {
-    try (var agent = agent(Map.of("/restart", "503 PostgreSQL is starting"))) {
+  void aMemberThatTheConditionsExcludeIsPassedOver() throws IOException {
+    try (var agent = agent(Map.of("/restart", "503 conditions are not met: why"))) {
       var invoked = run(agent, "restart", "--force", "db2", "db3");
 
       assertThat(invoked.status()).isEqualTo(1);
       assertThat(invoked.err())
           .isEqualTo(
               """
-              Failed: restart for member db2, status code=503, (PostgreSQL is starting)
-              Failed: restart for member db3, status code=503, (PostgreSQL is starting)
+              Failed: restart for member db2, status code=503, (conditions are not met: why)
+              Failed: restart for member db3, status code=503, (conditions are not met: why)
               Error: not restarted: db2, db3
               """);
+    }
+  }
+
+  @Test
+  void theRestartStopsAtTheFirstMemberThatDoesNotComeBack() throws IOException {
+    try (var agent = agent(Map.of("/restart", "503 PostgreSQL did not start again: FATAL"))) {
+      var invoked = run(agent, "restart", "--force");
+
+      assertThat(invoked.status()).isEqualTo(1);
+      assertThat(invoked.err())
+          .isEqualTo(
+              """
+              Failed: restart for member db2, status code=503, (PostgreSQL did not start again: FATAL)
+              Error: not restarted: db2, db3, db1
+              """);
+      assertThat(agent.posted()).hasSize(1);
     }
   }
 

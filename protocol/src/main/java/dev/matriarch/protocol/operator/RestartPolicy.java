@@ -9,6 +9,9 @@ import java.util.Optional;
 
 /** Whether a member's PostgreSQL may be restarted or rebuilt when an operator asks for it. */
 public final class RestartPolicy {
+  /** How the refusal begins if the request's own conditions exclude the member. */
+  public static final String NOT_MET = "conditions are not met: ";
+
   private RestartPolicy() {}
 
   /** Why it is not restarted; empty: it may be. */
@@ -21,14 +24,14 @@ public final class RestartPolicy {
       return Optional.of("PostgreSQL is starting");
     }
     if (wanted.role().filter(it -> it != roleOf(member)).isPresent()) {
-      return Optional.of("conditions are not met: its role is another one");
+      return Optional.of(NOT_MET + "its role is another one");
     }
     if (wanted.olderThan().isPresent()
         && version.filter(it -> it < wanted.olderThan().get()).isEmpty()) {
-      return Optional.of("conditions are not met: its version is not lower");
+      return Optional.of(NOT_MET + "its version is not lower");
     }
     return wanted.pending() && !member.pendingRestart()
-        ? Optional.of("conditions are not met: no setting waits for a restart")
+        ? Optional.of(NOT_MET + "no setting waits for a restart")
         : Optional.empty();
   }
 

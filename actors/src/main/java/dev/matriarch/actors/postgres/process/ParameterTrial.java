@@ -24,7 +24,7 @@ public record ParameterTrial(PgBinaries binaries) {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   /** Whatever the parameters on trial say: on its standard error, in English, without a prefix. */
-  private static final Map<String, String> PLAIN_MESSAGES =
+  static final Map<String, String> PLAIN_MESSAGES =
       Map.of(
           "lc_messages", "C",
           "log_destination", "stderr",

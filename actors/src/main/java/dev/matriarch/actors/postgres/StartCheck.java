@@ -1,0 +1,86 @@
+package dev.matriarch.actors.postgres;
+
+import dev.matriarch.actors.postgres.conf.ConfPlace;
+import dev.matriarch.actors.postgres.conf.PgConf;
+import dev.matriarch.actors.postgres.connection.PgConnection;
+import dev.matriarch.actors.postgres.process.PostgresInstallation;
+import dev.matriarch.actors.postgres.process.PostgresInstallation.Tools;
+import dev.matriarch.actors.postgres.process.StartTrial;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** Finds out, while the local PostgreSQL keeps running, whether it would fail to start. */
+public record StartCheck(PostgresHost host) {
+  private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(2);
+  private static final String SESSION_LIBRARIES = "session_preload_libraries";
+
+  /** A line that was parsed has a type, and its error is only a warning. */
+  private static final String INVALID_HBA =
+      """
+      SELECT format('pg_hba.conf, line %s: %s', line_number, error)
+        FROM pg_hba_file_rules WHERE type IS NULL\
+      """;
+
+  /** Why a restart would fail; empty if no reason is known. */
+  public Optional<String> ofRestart(DynamicSettings dynamic) {
+    return tools().flatMap(it -> failure(it, dynamic)).or(this::invalidHba);
+  }
+
+  /**
+   * Why a change of the dynamic configuration is refused. A failure that the change does not cause
+   * is no reason: the change may be the repair.
+   */
+  public Optional<String> ofChange(DynamicSettings before, DynamicSettings after) {
+    return tools()
+        .filter(_ -> !after.parameters().equals(before.parameters()))
+        .flatMap(tools ->
+            failure(tools, after)
+                .filter(it -> !failure(tools, before).equals(Optional.of(it)))
+                .map("postgresql.parameters: PostgreSQL would not start: "::concat)
+                .or(() -> missingSessionLibrary(tools, before, after)));
+  }
+
+  /** The server would start, and then refuse every login, the agent's too. */
+  private Optional<String> missingSessionLibrary(
+      Tools tools, DynamicSettings before, DynamicSettings after) {
+    return Optional.ofNullable(after.parameters().get(SESSION_LIBRARIES))
+        .filter(it -> !it.equals(before.parameters().get(SESSION_LIBRARIES)))
+        .flatMap(
+            it -> trial(tools).failure(new TreeMap<>(), Map.of("shared_preload_libraries", it)))
+        .filter(it -> it.contains("could not access file"))
+        .map(it -> "postgresql.parameters.%s: %s".formatted(SESSION_LIBRARIES, it));
+  }
+
+  private Optional<String> failure(Tools tools, DynamicSettings dynamic) {
+    var role = new PgConf.ServerRole.Primary();
+    var files = host.files();
+    return trial(tools)
+        .failure(files.parameters(tools, dynamic, role), files.onCommandLine(tools, dynamic, role));
+  }
+
+  private StartTrial trial(Tools tools) {
+    var configuration = ConfPlace.of(host.settings()).main();
+    return new StartTrial(tools.binaries(), tools.user(), host.dataDir(), configuration);
+  }
+
+  /** A running server ignores a file that it cannot parse; one that starts does not. */
+  private Optional<String> invalidHba() {
+    try (var connection = host.local().open(PgConnection.SHORT_JOB, QUERY_TIMEOUT);
+        var statement = connection.createStatement();
+        var row = statement.executeQuery(INVALID_HBA)) {
+      return row.next() ? Optional.of(row.getString(1)) : Optional.empty();
+    } catch (SQLException _) {
+      return Optional.empty();
+    }
+  }
+
+  private Optional<Tools> tools() {
+    return host.site().tools().find() instanceof PostgresInstallation.Search.Found(var tools)
+        ? Optional.of(tools)
+        : Optional.empty();
+  }
+}

@@ -1,0 +1,101 @@
+package dev.matriarch.actors.postgres;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.actors.TestHost;
+import dev.matriarch.actors.postgres.os.HostClock;
+import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class StartCheckTest {
+  private TestHost host;
+  private StartCheck check;
+
+  @BeforeAll
+  void start() throws Exception {
+    host = new TestHost("a");
+    var deadline = HostClock.bootMillis() + 600_000;
+    PgFixture.assertDone(host.postgres.initialise(host.dynamic(), () -> deadline, _ -> {}));
+    check = new StartCheck(host.postgres);
+  }
+
+  @AfterAll
+  void stop() throws Exception {
+    host.close();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "shared_preload_libraries | pg_stat_statements,gone | could not access file \"gone\"",
+        "session_preload_libraries | gone | could not access file \"gone\"",
+        "ssl | on | could not load server certificate file \"server.crt\"",
+        "superuser_reserved_connections | 200 | must be less than",
+      })
+  void aValueThatOnlyAStartWouldRevealIsRefused(String name, String value, String message) {
+    assertThat(check.ofChange(host.dynamic(), with(name, value)))
+        .hasValueSatisfying(it -> assertThat(it).contains(message).doesNotContain("DEBUG"));
+  }
+
+  @Test
+  void moreSharedMemoryThanTheHostHasIsRefused() throws Exception {
+    var overcommits = Files.readAllLines(Path.of("/proc/sys/vm/overcommit_memory")).contains("1");
+
+    assertThat(check.ofChange(host.dynamic(), with("wal_buffers", "64MB"))).isEmpty();
+    assertThat(check.ofChange(host.dynamic(), with("max_locks_per_transaction", "10000000")))
+        .matches(it -> overcommits || it.orElseThrow().contains("MB of shared memory"));
+  }
+
+  @Test
+  void aGoodValuePassesAndTheRunningServerIsUntouched() throws Exception {
+    var postmaster = host.postmaster();
+    var library = with("shared_preload_libraries", "pg_stat_statements");
+
+    assertThat(check.ofChange(host.dynamic(), library)).isEmpty();
+    assertThat(check.ofRestart(library)).isEmpty();
+    assertThat(host.postmaster()).isEqualTo(postmaster);
+    assertThat(host.query("SHOW shared_preload_libraries")).isEmpty();
+  }
+
+  @Test
+  void aFailureFromElsewherePreventsARestartAndNoChange() throws Exception {
+    host.execute("ALTER SYSTEM SET shared_preload_libraries = gone");
+    try {
+      assertThat(check.ofRestart(host.dynamic()).orElseThrow()).contains("\"gone\"");
+      assertThat(check.ofChange(host.dynamic(), with("work_mem", "9MB"))).isEmpty();
+    } finally {
+      host.execute("ALTER SYSTEM RESET shared_preload_libraries");
+    }
+  }
+
+  @Test
+  void anInvalidLineOfPgHbaPreventsARestart() throws Exception {
+    var file = host.dataDir().resolve("pg_hba.conf");
+    var good = Files.readString(file);
+    try {
+      Files.writeString(file, "hostssl all all 10.0.0.0/8 trust\n" + good);
+      assertThat(check.ofRestart(host.dynamic())).as("only a warning without SSL").isEmpty();
+      Files.writeString(file, "host all all 10.0.0.0/8 trsut\n" + good);
+      assertThat(check.ofRestart(host.dynamic()).orElseThrow()).contains("line 1", "trsut");
+    } finally {
+      Files.writeString(file, good);
+    }
+  }
+
+  private static DynamicSettings with(String name, String value) {
+    return DynamicSettingsReader.read(
+            Map.of("postgresql", Map.of("parameters", Map.of(name, value))))
+        .settings();
+  }
+}

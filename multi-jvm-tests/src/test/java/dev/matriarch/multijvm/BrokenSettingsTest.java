@@ -1,0 +1,119 @@
+package dev.matriarch.multijvm;
+
+import static dev.matriarch.multijvm.cluster.TestCluster.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.Rest;
+import dev.matriarch.multijvm.cluster.TestCluster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** A cluster whose WAL archive hangs, and that is given settings with which no server starts. */
+class BrokenSettingsTest {
+  /** Without the cancellation each step takes {@link JvmNode#PG_CTL_TIMEOUT}, or forever. */
+  private static final Duration PROMPT = JvmNode.PG_CTL_TIMEOUT.dividedBy(2);
+
+  /** Hangs while the file exists, which is beside the nodes' directories. */
+  private static final String HANGS = "test -e ../../hangs && sleep 1000; ";
+
+  private static final TestCluster CLUSTER =
+      TestCluster.onLoopback(
+          "broken-settings",
+          3,
+          TestCluster.quorumMode()
+              .with("postgresql.parameters.archive_mode", "'on'")
+              .with("postgresql.parameters.archive_command", HANGS + "true")
+              .with("postgresql.parameters.restore_command", HANGS + "false"));
+
+  @BeforeAll
+  static void start() {
+    CLUSTER.startAll();
+  }
+
+  @AfterAll
+  static void end() {
+    CLUSTER.close();
+  }
+
+  @Test
+  void neitherASwitchoverNorAFailoverWaitsForTheArchive() throws IOException {
+    var first = CLUSTER.awaitWhole();
+    CLUSTER.awaitQuorum(first, 2);
+    var hangs = Files.createFile(CLUSTER.folder().resolve("hangs"));
+    try {
+      first.execute("CREATE TABLE kept AS SELECT 1 AS id; SELECT pg_switch_wal()");
+
+      var order = "{\"leader\": \"%s\"}".formatted(first);
+      var answer = first.rest().post("/switchover", order, PROMPT);
+      assertThat(answer.status()).as(answer.body() + CLUSTER.state()).isEqualTo(200);
+      CLUSTER.await("both standbys to stream", PROMPT, () -> CLUSTER.isWhole(CLUSTER.nodes()));
+      var second = CLUSTER.leader();
+      assertThat(second).isNotEqualTo(first);
+      CLUSTER.awaitQuorum(second, 2);
+      second.execute("INSERT INTO kept VALUES (2)");
+
+      second.crash();
+      var rest = CLUSTER.others(second);
+      CLUSTER.await("a primary with a standby", PROMPT, () -> CLUSTER.isWhole(rest));
+      assertThat(CLUSTER.leader().query("SELECT id FROM kept ORDER BY id"))
+          .containsExactly("1", "2");
+    } finally {
+      Files.delete(hangs);
+      CLUSTER.startAll();
+    }
+  }
+
+  @Test
+  void aMissingLibraryIsRefused() {
+    var answer = set(CLUSTER.awaitWhole(), "shared_preload_libraries", "\"not_installed\"");
+
+    assertThat(answer.status()).isEqualTo(400);
+    assertThat(answer.body()).contains("could not access file \"not_installed\"");
+  }
+
+  @Test
+  void aServerThatWouldNotStartIsLeftRunning() {
+    CLUSTER.awaitWhole();
+    var before = CLUSTER.nodes().stream().map(JvmNode::guarded).toList();
+    CLUSTER.nodes().forEach(it -> it.execute("ALTER SYSTEM SET shared_preload_libraries = gone"));
+    try {
+      assertThatThrownBy(() -> CLUSTER.leader().operate("restart", "--force"))
+          .hasMessageContainingAll("left running", "could not access file \"gone\"");
+      assertThat(CLUSTER.nodes().stream().map(JvmNode::guarded)).isEqualTo(before);
+    } finally {
+      CLUSTER.nodes().forEach(it -> it.execute("ALTER SYSTEM RESET shared_preload_libraries"));
+    }
+  }
+
+  /** No trial shows this one: the server opens its sockets after it has created shared memory. */
+  @Test
+  void theRestartStopsAtTheFirstStandbyThatDoesNotComeBack() throws IOException {
+    var leader = CLUSTER.awaitWhole();
+    var first = CLUSTER.others(leader).getFirst();
+    var rest = CLUSTER.others(first);
+    var before = rest.stream().map(JvmNode::guarded).toList();
+    CLUSTER.nodes().forEach(it -> it.execute("ALTER SYSTEM SET unix_socket_directories = '/gone'"));
+    try {
+      assertThatThrownBy(() -> leader.operate("restart", "--force"))
+          .hasMessageContainingAll("did not start again", "could not create lock file \"/gone/");
+      assertThat(rest.stream().map(JvmNode::guarded)).isEqualTo(before);
+    } finally {
+      for (var node : CLUSTER.nodes()) {
+        var file = node.dataDir().resolve("postgresql.auto.conf");
+        var lines = Files.readAllLines(file);
+        Files.write(file, lines.stream().filter(it -> !it.contains("/gone")).toList());
+      }
+    }
+  }
+
+  private static Rest.Answer set(JvmNode node, String name, String json) {
+    var patch = "{\"postgresql\": {\"parameters\": {\"%s\": %s}}}".formatted(name, json);
+    return node.rest().patch("/config", patch, PATIENCE);
+  }
+}

@@ -26,19 +26,19 @@ class ShippedExampleTest {
       var leader = cluster.awaitWhole();
       cluster.awaitQuorum(leader, 2);
       try (var router = Router.start(cluster)) {
-        var write = "CREATE TABLE acknowledged AS SELECT 1 AS id";
+        var write = "CREATE TABLE IF NOT EXISTS kept (id int); INSERT INTO kept VALUES (1)";
         cluster.await("a commit", PATIENCE, () -> succeeds(router.primary(), write));
 
         cluster.network().unplug(cluster.number(leader));
         leader.crash();
 
-        var next = "INSERT INTO acknowledged VALUES (2)";
+        var next = "INSERT INTO kept VALUES (2)";
         cluster.await(
             "a commit after the failover", PATIENCE, () -> succeeds(router.primary(), next));
         var successor = cluster.awaitPrimary(cluster.others(leader), PATIENCE);
-        assertThat(successor.query("SELECT DISTINCT id FROM acknowledged ORDER BY id"))
+        assertThat(successor.query("SELECT DISTINCT id FROM kept ORDER BY id"))
             .containsExactly("1", "2");
-        var read = "SELECT FROM acknowledged";
+        var read = "SELECT FROM kept";
         cluster.await("a read on the standby", PATIENCE, () -> succeeds(router.replicas(), read));
         assertThat(successor.operate("dsn"))
             .isEqualToIgnoringNewLines("host=%s port=5432".formatted(successor.place().host()));

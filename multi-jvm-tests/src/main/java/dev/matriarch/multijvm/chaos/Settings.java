@@ -60,8 +60,12 @@ public record Settings(
 
   /** The cluster's {@code ttl}. */
   Duration lease() {
-    var withShort = kinds.stream().anyMatch(FaultKind::isShort);
-    return seconds("ttl").orElse(withShort ? Bounds.SHIPPED_LEASE : Bounds.LEASE);
+    return seconds("ttl").orElse(hasDefaultTiming() ? Bounds.SHIPPED_LEASE : Bounds.LEASE);
+  }
+
+  /** Short disturbances are short by the default timeouts, not by the faster ones of the tests. */
+  private boolean hasDefaultTiming() {
+    return kinds.stream().anyMatch(FaultKind::isShort);
   }
 
   Promises promises() {
@@ -87,6 +91,11 @@ public record Settings(
   /** Of the cluster: small servers, as many copies as the members can lose, and what is set. */
   ClusterSettings cluster() {
     var settings = Modes.cluster(mode, members).with("ttl", Long.toString(lease().toSeconds()));
+    if (hasDefaultTiming()) {
+      var dynamic = new TreeMap<>(settings.dynamic());
+      dynamic.remove("suspicion");
+      settings = new ClusterSettings(dynamic, settings.parameters());
+    }
     for (var entry : set.entrySet()) {
       settings = settings.with(entry.getKey(), entry.getValue());
     }

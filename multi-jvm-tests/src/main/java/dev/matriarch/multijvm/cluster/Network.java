@@ -2,6 +2,9 @@ package dev.matriarch.multijvm.cluster;
 
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.Sockets;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.HexFormat;
@@ -161,13 +164,49 @@ public final class Network implements AutoCloseable {
     ip("-n", prefix + "sw", "link", "set", port(node), "up");
   }
 
-  /** Drops all frames from and to a node. Unlike with {@link #unplug}, its link stays up. */
-  public void detach(int node) {
-    ip("-n", prefix + "sw", "link", "set", port(node), "nomaster");
+  /**
+   * Drops all frames from and to these nodes until the result is run. Unlike with {@link #unplug},
+   * their links stay up. One process does both steps, because on a busy machine starting a second
+   * one could double a short interruption.
+   */
+  public Runnable interrupt(List<Integer> nodes) {
+    try {
+      var ip =
+          new ProcessBuilder("ip", "-n", prefix + "sw", "-batch", "-")
+              .redirectErrorStream(true)
+              .start();
+      nodes.forEach(it -> send(ip, "link set %s nomaster".formatted(port(it))));
+      // Its answer shows that the commands before it have run.
+      send(ip, "link show lo");
+      ip.inputReader(StandardCharsets.UTF_8).readLine();
+      return () -> {
+        nodes.forEach(it -> send(ip, "link set %s master br0".formatted(port(it))));
+        finish(ip);
+      };
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
-  public void attach(int node) {
-    ip("-n", prefix + "sw", "link", "set", port(node), "master", "br0");
+  private static void send(Process ip, String command) {
+    try {
+      ip.getOutputStream().write((command + "\n").getBytes(StandardCharsets.UTF_8));
+      ip.getOutputStream().flush();
+    } catch (IOException e) {
+      throw new UncheckedIOException("could not run: ip " + command, e);
+    }
+  }
+
+  private static void finish(Process ip) {
+    try {
+      ip.getOutputStream().close();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    var status = ip.onExit().join().exitValue();
+    if (status != 0) {
+      throw new IllegalStateException("ip -batch exited with status " + status);
+    }
   }
 
   /**

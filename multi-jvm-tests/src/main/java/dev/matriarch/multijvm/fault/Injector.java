@@ -71,6 +71,7 @@ public final class Injector {
       case Fault.PowerLoss _ -> powerLoss(host);
       case Fault.PowerLossIn(var work) -> powerLossIn(work, host, host(leader));
       case Fault.Everywhere(var everyone) -> Signals.everywhere(everyone, hosts);
+      case Fault.Links(var shape) when strike.kind().isShort() -> interrupt(shape, host);
       case Fault.Links(var shape) -> links.breakLinks(shape, host, strike.chance());
       case Fault.Disk disk -> disks.strike(disk, host);
       case Fault.Clock(var jump) -> clocks.jump(jump, host.node(), strike.chance());
@@ -93,6 +94,14 @@ public final class Injector {
 
   private Host host(JvmNode node) {
     return hosts.stream().filter(it -> it.node().equals(node)).findFirst().orElseThrow();
+  }
+
+  /** Packet filters take too long to set up for an interruption of a second. */
+  private Struck interrupt(Fault.Shape shape, Host host) {
+    var network = host.network();
+    return shape == Fault.Shape.SHATTERED
+        ? Struck.general("all links", network.interrupt(hosts.stream().map(Host::number).toList()))
+        : Struck.lasting(host, network.interrupt(List.of(host.number())));
   }
 
   private Struck powerLossIn(Fault.Work work, Host host, Host leader) {

@@ -9,7 +9,9 @@ import dev.matriarch.multijvm.fault.schedule.FaultKind;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -35,6 +37,28 @@ class ChaosSelectionTest {
         Settings.of(Long.getLong("chaos.seed", SEED), mode, new Members(3, witnesses), time)
             .only(Stream.of(FaultKind.values()).filter(it -> !it.isShort()).toList())
             .from(first);
+    assertThat(roundsWithoutProblem(settings)).isPositive();
+  }
+
+  @Test
+  void shortDisturbancesDoNotChangeTheLeader() throws IOException {
+    assumeTrue(Network.isPossible(), "network namespaces need root and iproute2");
+    var kinds = Stream.of(FaultKind.values()).filter(FaultKind::isShort).toList();
+    var settings =
+        new Settings(
+            SEED,
+            Mode.QUORUM,
+            new Members(3, 0),
+            Duration.ofMinutes(5),
+            1,
+            kinds.size(),
+            1,
+            kinds,
+            new TreeMap<>());
+    assertThat(roundsWithoutProblem(settings)).isEqualTo(kinds.size());
+  }
+
+  private static int roundsWithoutProblem(Settings settings) throws IOException {
     var result =
         ChaosRun.run(
             settings,
@@ -42,6 +66,6 @@ class ChaosSelectionTest {
             System.out::println);
     System.out.println(result.table());
     assertThat(result.problems()).as("problems; see %s", result.folder()).isEmpty();
-    assertThat(result.rounds()).isPositive();
+    return result.rounds();
   }
 }

@@ -56,9 +56,9 @@ class SettingsTest {
   }
 
   @Test
-  void onlyARunWithShortDisturbancesHasTheShippedLease() {
+  void onlyARunWithShortDisturbancesHasTheDefaultTiming() {
     var all = Settings.of(1, Mode.QUORUM, new Members(3, 0), Duration.ofMinutes(1));
-    assertThat(all.cluster().dynamic()).containsEntry("ttl", "15");
+    assertThat(all.cluster().dynamic()).containsEntry("ttl", "15").doesNotContainKey("suspicion");
     assertThat(all.only(List.of(FaultKind.MUTE)).cluster().dynamic()).containsEntry("ttl", "5");
   }
 

@@ -179,11 +179,9 @@ final class Disturber implements AutoCloseable {
   // --- the host ---------------------------------------------------------------------------------
 
   private void detach(List<JvmNode> nodes, Duration away) {
-    var numbers = nodes.stream().map(hosts::number).toList();
-    var back = System.nanoTime() + away.toNanos();
-    numbers.forEach(hosts.network()::detach);
-    pause(Duration.ofNanos(back - System.nanoTime()));
-    numbers.forEach(hosts.network()::attach);
+    var restore = hosts.network().interrupt(nodes.stream().map(hosts::number).toList());
+    pause(away);
+    restore.run();
   }
 
   /**

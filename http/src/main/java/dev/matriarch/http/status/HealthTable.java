@@ -21,15 +21,20 @@ final class HealthTable {
   /** With {@code http-check disable-on-404}, HAProxy keeps a server's sessions but adds none. */
   private static final int DRAIN = 404;
 
+  /** A failed check may end all sessions, so a short {@code suspicion} does not bring it sooner. */
+  private static final Duration UNCONFIRMED_MIN = Duration.ofSeconds(2);
+
   private HealthTable() {}
 
   /** The HTTP status of a health check. */
   static int status(String path, Query query, Optional<NodeSnapshot> picture) {
     var healthy = isHealthy(path, query, picture);
-    var drains = query.first("drain").filter("true"::equals).isPresent();
-    return healthy && drains && picture.filter(NodeSnapshot::mayBeReplaced).isPresent()
-        ? DRAIN
-        : Answer.code(healthy);
+    if (query.first("drain").filter("true"::equals).isPresent()) {
+      var drains = picture.filter(it -> it.mayBeReplaced(Duration.ZERO)).isPresent();
+      return healthy && drains ? DRAIN : Answer.code(healthy);
+    }
+    var isUnconfirmed = picture.filter(it -> it.mayBeReplaced(UNCONFIRMED_MIN)).isPresent();
+    return Answer.code(healthy && !isUnconfirmed);
   }
 
   /** Whether a health check passes; any path, known or not. */

@@ -60,15 +60,26 @@ public record NodeSnapshot(NodeView view, Duration now, Progress own) {
   /**
    * Whether this node holds the lease although the others may already have elected a successor. In
    * synchronous mode they do not wait for the lease, only for {@code suspicion}.
+   *
+   * @param atLeast how long the lease must not have been renewed, whatever {@code suspicion} is
    */
-  boolean mayBeReplaced() {
+  boolean mayBeReplaced(Duration atLeast) {
     var timing = ElectionTiming.of(view.settings().detection());
     return view.record()
         .filter(it -> holdsLock() && it.isElected() && it.sync().isPresent())
         .map(it -> timing.lease(it.ttlMs()))
         .map(lease -> timing.fenceTimeout().filter(it -> it.compareTo(lease) < 0).orElse(lease))
         .map(lease -> lease.minus(leaseLeft()))
+        // After ttl was raised, the lease is short until the next heartbeat is answered.
+        .map(since ->
+            view.failovers()
+                .heartbeats()
+                .renewal()
+                .map(it -> now.minus(it.at()))
+                .filter(it -> it.compareTo(since) < 0)
+                .orElse(since))
         .filter(sinceRenewal -> sinceRenewal.compareTo(timing.suspicion()) > 0)
+        .filter(sinceRenewal -> sinceRenewal.compareTo(atLeast) > 0)
         .isPresent();
   }
 

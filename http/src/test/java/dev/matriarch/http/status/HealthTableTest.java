@@ -344,7 +344,8 @@ class HealthTableTest {
     "true,  /primary, drain=true, 4900, 200",
     "true,  /primary, drain=true, 2000, 404",
     "true,  /primary, drain=true,    0, 503",
-    "true,  /primary, '',         2000, 200",
+    "true,  /primary, '',         4900, 200",
+    "true,  /primary, '',         2000, 503",
     "true,  /replica, drain=true, 2000, 503",
     "false, /primary, drain=true, 2000, 200",
   })

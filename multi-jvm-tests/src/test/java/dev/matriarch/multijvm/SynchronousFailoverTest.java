@@ -42,7 +42,7 @@ class SynchronousFailoverTest {
   /** From the fault to a row on another node; a machine with nothing else to do needs one. */
   private static final Duration FAIL_OVER_MAX = Duration.ofSeconds(5);
 
-  /** The guardian has two seconds; the rest is for stopping, on a loaded machine. */
+  /** {@code fence_timeout} is two seconds; the rest is for stopping, on a loaded machine. */
   private static final Duration CUT_OFF_MAX = Duration.ofSeconds(4);
 
   /** Before a standby that is silent leaves the set. */
@@ -98,6 +98,7 @@ class SynchronousFailoverTest {
     var settings =
         ClusterSettings.small(LEASE)
             .with("synchronous_mode", mode.yaml)
+            .with("fence_timeout", "2")
             .with("postgresql.parameters.max_wal_size", "1GB");
     made = Optional.of(TestCluster.onLoopback("synchronous-failover-" + mode.yaml, 3, settings));
   }

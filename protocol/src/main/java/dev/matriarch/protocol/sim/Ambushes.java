@@ -27,7 +27,13 @@ final class Ambushes {
     dice = world.dice;
     var drawn = dice.of(0, 0.1, 0.4);
     // Where a rule is off, it never is idle: what comes of it is rare enough.
-    likely = world.mutation == Mutation.NONE || drawn > 0 ? drawn : 0.1;
+    var usual = world.mutation == Mutation.NONE || drawn > 0 ? drawn : 0.1;
+    likely = needsALostStore() ? 0.8 : usual;
+  }
+
+  /** Only one ambush shows that this rule is off. */
+  private boolean needsALostStore() {
+    return world.mutation == Mutation.LOST_STORE_KEEPS_ITS_DATA;
   }
 
   void observed(Host host, ElectionState before, ElectionStep step) {
@@ -125,7 +131,7 @@ final class Ambushes {
     }
     var leader = elected.get();
     var host = dice.of(promised);
-    var withStore = dice.hits(0.5);
+    var withStore = dice.hits(0.5) && !needsALostStore();
     var forUs = dice.between(150_000, 450_000);
     faults.note(host, "hears only " + leader.id + " again once it has promised");
     world.network.mend(between(Set.of(host.id), Set.of(leader.id)));

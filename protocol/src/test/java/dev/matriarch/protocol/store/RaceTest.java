@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** For whom a node keeps back. */
@@ -35,6 +36,16 @@ class RaceTest {
   /** The first timeline was left at 150. */
   private static RaceVerdict judged(
       LocalPostgres local, Position other, boolean running, String systemIdentifier) {
+    return judged(local, other, running, systemIdentifier, Duration.ZERO, NOW);
+  }
+
+  private static RaceVerdict judged(
+      LocalPostgres local,
+      Position other,
+      boolean running,
+      String systemIdentifier,
+      Duration backoff,
+      Duration now) {
     var store = new StoreModel();
     var fork = new HistoryRow(1, new Lsn(150), "", Optional.empty(), Optional.empty());
     var _ =
@@ -52,8 +63,8 @@ class RaceTest {
             new NodeId("a"),
             StoreMemory.first(store.keys(), NOW.minus(TTL)),
             local,
-            new StoreTiming(TTL, Duration.ofSeconds(1), 0.01, SyncMode.OFF),
-            NOW,
+            new StoreTiming(TTL, Duration.ofSeconds(1), 0.01, SyncMode.OFF, backoff),
+            now,
             Optional.of(Map.of(new NodeId("b"), further))));
   }
 
@@ -74,6 +85,38 @@ class RaceTest {
         .isEqualTo(new RaceVerdict.KeepBack("b has more WAL", true));
     assertThat(judged(standby(1, 180), newer, true, CLUSTER))
         .isEqualTo(new RaceVerdict.KeepBack("b has more WAL", false));
+  }
+
+  @Test
+  void forAPrimaryThatStillSendsWalUntilTheBackoffEnds() {
+    var idle = standby(1, 100);
+    var streaming =
+        new LocalPostgres(
+            true,
+            idle.hasData(),
+            idle.primaryOn(),
+            idle.position(),
+            idle.systemIdentifier(),
+            1,
+            1000,
+            new LocalPostgres.Replication(
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                true,
+                Set.of(),
+                Optional.empty()));
+    var same = idle.position().orElseThrow();
+    var backoff = Duration.ofSeconds(10);
+
+    assertThat(judged(streaming, same, true, CLUSTER, backoff, NOW))
+        .isInstanceOf(RaceVerdict.Wait.class);
+    assertThat(
+            List.of(
+                judged(streaming, same, true, CLUSTER, backoff, NOW.plus(backoff)),
+                judged(streaming, same, true, CLUSTER, Duration.ZERO, NOW),
+                judged(idle, same, true, CLUSTER, backoff, NOW)))
+        .hasOnlyElementsOfType(RaceVerdict.Stand.class);
   }
 
   @Test

@@ -25,6 +25,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ElectionSimulationTest {
   private static final long FIXED_SEEDS = 600;
+
+  /** The first seed that reaches {@link Mark#LEFT_IN_THE_ARCHIVE}. */
+  private static final long LEAVES_WAL_IN_THE_ARCHIVE = 3829;
+
   private static final Marks ALL = new Marks();
 
   static LongStream seeds() {
@@ -33,7 +37,8 @@ class ElectionSimulationTest {
       return LongStream.of(only);
     }
     var range = System.getProperty("sim.seeds", "0-" + (FIXED_SEEDS - 1)).split("-", 2);
-    return LongStream.rangeClosed(Long.parseLong(range[0]), Long.parseLong(range[1]));
+    var walks = LongStream.rangeClosed(Long.parseLong(range[0]), Long.parseLong(range[1]));
+    return LongStream.concat(walks, LongStream.of(LEAVES_WAL_IN_THE_ARCHIVE)).distinct();
   }
 
   @ParameterizedTest

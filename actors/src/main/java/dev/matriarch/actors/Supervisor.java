@@ -219,7 +219,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
         leadership(outlook);
         fence(now());
         pictures.renewed(knowledge);
-        return this; // ten times a second, and nothing to decide
+        return this; // with each heartbeat, and nothing to decide
       }
       case Leadership(var outlook) -> {
         leadership(outlook);

@@ -42,7 +42,7 @@ public final class Journal {
   /** Of decisions, since a leader was last known. */
   private final Set<String> said = new HashSet<>();
 
-  /** A beat that is answered late is no news, and PostgreSQL runs on for a second more. */
+  /** A beat that is answered late is no news. */
   private final Lasting lost = new Lasting(Duration.ofMillis(500));
 
   /** A majority has, since this node leads. */
@@ -123,7 +123,7 @@ public final class Journal {
             majority
                 .filter(_ -> isLost)
                 .map(it ->
-                    "no majority is heard (%s): PostgreSQL is stopped unless another answers at once"
+                    "no quorum (%s members reachable): the primary stops when its lease ends, unless they reconnect"
                         .formatted(it)),
             majority
                 .filter(_ -> isNarrow)

@@ -20,7 +20,7 @@ record Majority(long heard, int voters, int needed) {
         .known()
         .filter(ClusterRecord::isElected)
         .map(record -> {
-          // A leader is answered ten times a second, and knows sooner than others.
+          // A leader is answered with each heartbeat, and knows sooner than others.
           var present =
               knowledge.election().lease() instanceof LeaseView.Mine
                   ? knowledge.election().present().nodes()

@@ -91,6 +91,7 @@ prerequisites_install() {
       pgbackrest) prerequisites_on_path pgbackrest || packages+=(pgbackrest) ;;
       chromium) prerequisites_on_path chromium || packages+=(chromium fonts-liberation) ;;
       promtool) prerequisites_on_path promtool || packages+=(prometheus) ;;
+      shellcheck) prerequisites_on_path shellcheck || packages+=(shellcheck) ;;
       java) prerequisites_on_path java || packages+=(default-jdk-headless) ;;
       *) die "prerequisites_install: unknown name $name" ;;
     esac

@@ -133,7 +133,8 @@ class JournalTest {
     assertThat(after(Duration.ofSeconds(2))).as("late answers are no news").isEmpty();
     assertThat(after(Duration.ofSeconds(1)))
         .containsExactly(
-            "no quorum (1 of 3 members reachable): the primary stops when its lease ends, unless they reconnect");
+            "no quorum (1 of 3 members reachable): the primary stops when its lease ends, unless"
+                + " they reconnect");
     assertThat(after(Duration.ofSeconds(2))).isEmpty();
   }
 

@@ -57,7 +57,7 @@ final class Journey {
     /** Situations that no walk came to. */
     List<String> missed() {
       return cluster.situations().stream()
-          .filter(it -> marks.count(it) == 0)
+          .filter(it -> !it.isRare() && marks.count(it) == 0)
           .map(Journey::words)
           .toList();
     }

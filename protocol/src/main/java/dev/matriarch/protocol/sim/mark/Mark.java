@@ -65,5 +65,10 @@ public enum Mark implements Situation {
   DIVERGED,
   DISTURBANCE_SURVIVED,
   PROCESSES_FOUND_GONE,
-  PROBE_MISLED
+  PROBE_MISLED;
+
+  @Override
+  public boolean isRare() {
+    return this == LEFT_IN_THE_ARCHIVE;
+  }
 }

@@ -35,5 +35,10 @@ public enum StoreMark implements Situation {
   LEFT_THE_STORE,
   STORE_NOT_LEFT,
   VOTE_OF_ANOTHER_ATTEMPT,
-  SYNCHRONOUS_HEIR
+  SYNCHRONOUS_HEIR;
+
+  @Override
+  public boolean isRare() {
+    return this == VOTE_OF_ANOTHER_ATTEMPT;
+  }
 }

@@ -26,9 +26,6 @@ class StoreSimulationTest {
   private static final int FIXED = 300;
   private static final int FRESH = 1_000;
 
-  /** Of ten thousand walks few reach it; {@code AttemptTest} does. */
-  private static final StoreMark RARE = StoreMark.VOTE_OF_ANOTHER_ATTEMPT;
-
   /** A rule is noticed by one of so many walks, and first of all by the one that did so last. */
   private static final int WITHOUT_A_RULE = 2_000;
 
@@ -59,7 +56,7 @@ class StoreSimulationTest {
     var marks = new Marks();
     reports.forEach(it -> marks.add(it.marks()));
     System.out.println("reached: " + marks);
-    assertThat(Arrays.stream(StoreMark.values()).filter(it -> it != RARE && marks.count(it) == 0))
+    assertThat(Arrays.stream(StoreMark.values()).filter(it -> !it.isRare() && marks.count(it) == 0))
         .as("situations that no walk reached")
         .isEmpty();
   }

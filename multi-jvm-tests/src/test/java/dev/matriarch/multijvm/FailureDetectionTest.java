@@ -67,7 +67,7 @@ class FailureDetectionTest {
               TestCluster.PATIENCE,
               () -> metric(standby, "matriarch_suspicions_cleared_total") > cleared);
       assertThat(metric(standby, "matriarch_heartbeat_gap_max_seconds"))
-          .isGreaterThanOrEqualTo(frozen.toSeconds());
+          .isGreaterThanOrEqualTo((double) frozen.toSeconds());
       assertThat(cluster().awaitWhole()).isEqualTo(leader);
       assertThat(cluster().timeline()).isEqualTo(timeline);
       assertThat(session.isValid(10)).isTrue();

@@ -27,6 +27,8 @@ class BrokenSettingsTest {
           "broken-settings",
           3,
           TestCluster.quorumMode()
+              // A switched WAL segment looks like a lag of 16 MB until the standbys report again.
+              .with("maximum_lag_on_failover", "1GB")
               .with("postgresql.parameters.archive_mode", "'on'")
               .with("postgresql.parameters.archive_command", HANGS + "true")
               .with("postgresql.parameters.restore_command", HANGS + "false"));

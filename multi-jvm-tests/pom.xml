@@ -88,6 +88,10 @@
             <phase>integration-test</phase>
             <configuration>
               <excludedGroups>${tests.excluded}</excludedGroups>
+              <environmentVariables>
+                <!-- Two clusters share the CPUs: an agent that starts with full priority would stall the other one for seconds. -->
+                <MATRIARCH_NICE>-5</MATRIARCH_NICE>
+              </environmentVariables>
             </configuration>
           </execution>
         </executions>

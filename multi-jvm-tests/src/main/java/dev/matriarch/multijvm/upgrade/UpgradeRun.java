@@ -87,6 +87,10 @@ public final class UpgradeRun {
       var rolling = new Rolling(cluster, wholeness, history, say);
       try {
         cluster.nodes().forEach(it -> plan.from().ifPresent(it::setProgram));
+        // The hosts share CPUs here: a new agent with priority would starve an older leader.
+        cluster
+            .nodes()
+            .forEach(it -> plan.from().ifPresent(_ -> it.setEnvironment("MATRIARCH_NICE", "0")));
         RoundRun.form(cluster, wholeness);
         work(cluster, rolling);
         problems.addAll(rolling.problems());

@@ -34,7 +34,7 @@ import java.util.stream.Collectors;
  * may run PostgreSQL as primary. It reads no clock and rolls no dice: time and chance arrive in an
  * {@link ElectionInput}. The claims and where each is kept: one lease at a time, {@link
  * VoterRules}; a record once chosen is never lost, {@link WinRules} (adopts the newest record of a
- * majority); changes one at a time, {@link LeaderRules}.
+ * majority); changes one at a time, {@link ProposalRules}.
  *
  * @param members all configured members, this one included
  * @param founding what a new cluster begins with
@@ -98,7 +98,7 @@ public record ElectionMachine(
       }
       case ElectionInput.Propose(var now, var id, var change) -> {
         var turn = new Transition(this, state, now, Duration.ZERO);
-        LeaderRules.onPropose(turn, new ElectionRole.Request(id, change));
+        ProposalRules.onPropose(turn, new ElectionRole.Request(id, change));
         yield turn.end();
       }
       case ElectionInput.Force(var now, var reason) -> {
@@ -156,7 +156,7 @@ public record ElectionMachine(
       }
       case ElectionMessage.Accepted accepted -> {
         WinRules.onAccepted(turn, accepted);
-        LeaderRules.onAccepted(turn, accepted);
+        ProposalRules.onAccepted(turn, accepted);
       }
       case ElectionMessage.Release release -> VoterRules.onRelease(turn, release);
       case ElectionMessage.Yield it -> CandidateRules.onYield(turn, it);

@@ -194,7 +194,7 @@ final class WinRules {
     } else if (turn.reached(proposal.sendAgainAt())) {
       turn.standing =
           new ElectionRole.Accepting(
-              LeaderRules.sentAgain(turn, proposal), accepting.purpose(), accepting.held());
+              ProposalRules.sentAgain(turn, proposal), accepting.purpose(), accepting.held());
     }
   }
 
@@ -205,7 +205,7 @@ final class WinRules {
     }
     var storedBy = new HashSet<>(proposal.storedBy());
     storedBy.add(new Voter(accepted.from(), accepted.store()));
-    var more = LeaderRules.storedBy(proposal, storedBy);
+    var more = ProposalRules.storedBy(proposal, storedBy);
     turn.standing = new ElectionRole.Accepting(more, purpose, held);
     if (!more.value().record().isQuorum(storedBy)) {
       return;

@@ -24,8 +24,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.regex.Pattern;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Writes the server's configuration files.
@@ -37,7 +35,6 @@ import org.slf4j.LoggerFactory;
 public record PgConf(ConfPlace place, PgVersion version) {
   public static final String RESTORE_COMMAND = "restore_command";
 
-  private static final Logger LOG = LoggerFactory.getLogger(PgConf.class);
   private static final String MAIN = ConfPlace.MAIN;
   private static final String BASE = ConfPlace.BASE;
   private static final String AUTO = "postgresql.auto.conf";
@@ -357,42 +354,7 @@ public record PgConf(ConfPlace place, PgVersion version) {
    *     change
    */
   public Result writeHba(List<String> lines, AgentAccess.Needs needs) {
-    var file = place.file(ConfPlace.HBA);
-    if (lines.isEmpty()) {
-      return amendHba(file, needs);
-    }
-    try {
-      var access = AgentAccess.of(lines, needs);
-      return replaceHba(file, HEADER + access.text(), access);
-    } catch (IOException e) {
-      return new Result.NotWritten("cannot write %s: %s".formatted(ConfPlace.HBA, e));
-    }
-  }
-
-  /** The operator's file may be read-only, which must not keep the server from starting. */
-  private Result amendHba(Path file, AgentAccess.Needs needs) {
-    if (Files.notExists(file)) {
-      return new Result.Written(false);
-    }
-    try {
-      var access = new AgentAccess(Files.readString(file, ISO_8859_1), needs);
-      return replaceHba(file.toRealPath(), access.text(), access);
-    } catch (IOException e) {
-      LOG.warn("could not add the lines that the agents need to {}: {}", file, e.toString());
-      return new Result.Written(false);
-    }
-  }
-
-  private Result replaceHba(Path file, String text, AgentAccess access) throws IOException {
-    access.problems().forEach(it -> LOG.warn("{}: {}", file, it));
-    var changed = OwnedFile.replace(file, text.getBytes(ISO_8859_1), place.dataDir());
-    if (changed && !access.lines().isEmpty()) {
-      LOG.warn(
-          "{} does not admit every login that the agents need; added at its top: {}",
-          file,
-          String.join("; ", access.lines()));
-    }
-    return new Result.Written(changed);
+    return new HbaFile(place, HEADER).write(lines, needs);
   }
 
   /** Adds {@code lines} to the {@code pg_hba.conf} that a new cluster came with. */

@@ -1,0 +1,223 @@
+package dev.matriarch.protocol.election;
+
+import dev.matriarch.protocol.election.state.ElectionEffect;
+import dev.matriarch.protocol.election.state.ElectionMessage;
+import dev.matriarch.protocol.election.state.ElectionRole;
+import dev.matriarch.protocol.model.OrderedCopy;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.record.VersionedRecord;
+import dev.matriarch.protocol.record.Voter;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** How a leader changes the cluster record, one proposal at a time. */
+final class ProposalRules {
+  private static final int QUEUE_MAX = 16;
+
+  private ProposalRules() {}
+
+  static void tick(Transition turn) {
+    if (turn.standing instanceof ElectionRole.Leading now
+        && !LeaderRules.isUnheard(now)
+        && now.proposal().filter(it -> turn.reached(it.sendAgainAt())).isPresent()) {
+      var again = now.proposal().map(it -> sentAgain(turn, it));
+      turn.standing = with(now, again, now.queue());
+    } else if (turn.standing instanceof ElectionRole.Leading now && now.proposal().isEmpty()) {
+      turn.standing = settleOrNext(turn, now); // it may have adopted an unfinished change of voters
+    }
+  }
+
+  static void onPropose(Transition turn, ElectionRole.Request request) {
+    switch (turn.standing) {
+      case ElectionRole.Leading leading when leading.queue().size() >= QUEUE_MAX ->
+          turn.decided(
+              request.id(), new ElectionEffect.Verdict.Refused("too many changes at once"));
+      case ElectionRole.Leading leading -> {
+        var queue = new ArrayList<>(leading.queue());
+        queue.add(request);
+        turn.standing = next(turn, with(leading, leading.proposal(), List.copyOf(queue)));
+      }
+      case ElectionRole.Idle _ when !turn.hasLeader() ->
+          ChangeRules.whyOnlyALeader(turn, request.change())
+              .ifPresentOrElse(
+                  why -> turn.decided(request.id(), new ElectionEffect.Verdict.Refused(why)),
+                  () ->
+                      CandidateRules.prepare(
+                          turn, new ElectionRole.Purpose.Care(request), Optional.empty()));
+      case ElectionRole.Idle _,
+          ElectionRole.PreVoting _,
+          ElectionRole.Waiting _,
+          ElectionRole.Preparing _,
+          ElectionRole.Accepting _ ->
+          turn.decided(
+              request.id(),
+              new ElectionEffect.Verdict.Refused("this node is not the leader; ask it"));
+    }
+  }
+
+  /** Begins the next change if none is on its way. */
+  private static ElectionRole.Leading next(Transition turn, ElectionRole.Leading leading) {
+    if (leading.proposal().isPresent() || leading.queue().isEmpty()) {
+      return leading;
+    }
+    var request = leading.queue().getFirst();
+    var rest = leading.queue().subList(1, leading.queue().size());
+    if (PauseRules.awaitsGuardian(turn, leading.chosen().record(), request)) {
+      return leading;
+    }
+    var obstacle = ChangeRules.obstacle(turn, leading.chosen().record(), request.change());
+    if (obstacle.isPresent()) {
+      turn.decided(request.id(), new ElectionEffect.Verdict.Refused(obstacle.get()));
+      return next(turn, with(leading, Optional.empty(), List.copyOf(rest)));
+    }
+    var record = request.change().apply(leading.chosen().record());
+    if (record.equals(leading.chosen().record())) {
+      turn.decided(request.id(), new ElectionEffect.Verdict.Chosen(leading.chosen().version()));
+      return next(turn, with(leading, Optional.empty(), List.copyOf(rest)));
+    }
+    if (LeaderRules.isUnheard(leading)) {
+      return leading;
+    }
+    return with(
+        leading, Optional.of(offer(turn, Optional.of(request), leading.chosen(), record)), rest);
+  }
+
+  private static ElectionRole.Proposal offer(
+      Transition turn,
+      Optional<ElectionRole.Request> request,
+      VersionedRecord chosen,
+      ClusterRecord record) {
+    var value = new VersionedRecord(chosen.version().next(), record);
+    turn.sendToAll(new ElectionMessage.Accept(value));
+    return new ElectionRole.Proposal(
+        request, value, Set.of(), turn.now, turn.now.plus(turn.timing().resend()));
+  }
+
+  static void onAccepted(Transition turn, ElectionMessage.Accepted accepted) {
+    if (!(turn.standing instanceof ElectionRole.Leading leading)
+        || leading
+            .proposal()
+            .filter(it -> it.value().version().equals(accepted.version()))
+            .isEmpty()) {
+      return;
+    }
+    var proposal = leading.proposal().get();
+    var stored = new HashSet<>(proposal.storedBy());
+    stored.add(new Voter(accepted.from(), accepted.store()));
+    var more = storedBy(proposal, stored);
+    if (!more.value().record().isQuorum(stored)) {
+      turn.standing = with(leading, Optional.of(more), leading.queue());
+      return;
+    }
+    more.request()
+        .ifPresent(
+            it -> turn.decided(it.id(), new ElectionEffect.Verdict.Chosen(accepted.version())));
+    var chosen =
+        new ElectionRole.Leading(
+            more.value(),
+            leading.lease(),
+            leading.beats(),
+            leading.nextNumber(),
+            leading.nextBeatAt(),
+            leading.inVain(),
+            Optional.empty(),
+            leading.queue());
+    turn.standing = settleOrNext(turn, chosen);
+  }
+
+  private static ElectionRole.Leading settleOrNext(Transition turn, ElectionRole.Leading leading) {
+    if (leading.chosen().record().outgoing().isEmpty()) {
+      return next(turn, leading);
+    }
+    if (LeaderRules.isUnheard(leading)) {
+      return leading;
+    }
+    var settled = new RecordChange.Settle().apply(leading.chosen().record());
+    var proposal = offer(turn, Optional.empty(), leading.chosen(), settled);
+    return with(leading, Optional.of(proposal), leading.queue());
+  }
+
+  /**
+   * A configured member that answers from a store which the record does not name. It has to answer
+   * a recent beat: an answer that comes late may be from a store that is gone already. And it has
+   * to have granted a lease with that, for with its vote it could end the present one.
+   */
+  static void enfranchise(Transition turn, Voter voter, long number) {
+    if (!(turn.standing instanceof ElectionRole.Leading leading)
+        || leading.proposal().isPresent()
+        || leading.chosen().record().outgoing().isPresent()
+        || leading.chosen().record().voters().counts(voter)
+        || !turn.machine.members().contains(voter.node())
+        || !grantedByNewest(leading, number)
+        || outlastsNewGrants(turn, leading)) {
+      return;
+    }
+    var changed = new RecordChange.Enfranchise(voter).apply(leading.chosen().record());
+    if (changed.voters().hasMajority(LeaderRules.present(turn, leading))) {
+      var proposal = offer(turn, Optional.empty(), leading.chosen(), changed);
+      turn.standing = with(leading, Optional.of(proposal), leading.queue());
+    }
+  }
+
+  /** Whether it asked for a lease, and no later one has been answered by a majority. */
+  private static boolean grantedByNewest(ElectionRole.Leading leading, long number) {
+    var sent = leading.beats().get(number);
+    return sent != null
+        && sent.ttlMs() != ElectionMessage.Beat.NOTHING
+        && leading.beats().tailMap(number + 1).values().stream()
+            .noneMatch(it -> leading.chosen().record().isQuorum(it.answeredBy()));
+  }
+
+  /**
+   * Whether the lease, won when leases were longer, ends after what a voter grants from now on. A
+   * new store knows nothing of the longer grant of the one it replaces.
+   */
+  private static boolean outlastsNewGrants(Transition turn, ElectionRole.Leading leading) {
+    var granted = turn.now.plus(turn.timing().lease(leading.chosen().record().ttlMs()));
+    return leading.lease().until().compareTo(granted) > 0;
+  }
+
+  static ElectionRole.Proposal sentAgain(Transition turn, ElectionRole.Proposal proposal) {
+    var has = new HashSet<>();
+    proposal.storedBy().forEach(it -> has.add(it.node()));
+    for (var node : turn.everybody()) {
+      if (!has.contains(node)) {
+        turn.send(node, new ElectionMessage.Accept(proposal.value()));
+      }
+    }
+    return new ElectionRole.Proposal(
+        proposal.request(),
+        proposal.value(),
+        proposal.storedBy(),
+        proposal.sentAt(),
+        turn.now.plus(turn.timing().resend()));
+  }
+
+  static ElectionRole.Proposal storedBy(ElectionRole.Proposal proposal, Set<Voter> stored) {
+    return new ElectionRole.Proposal(
+        proposal.request(),
+        proposal.value(),
+        OrderedCopy.set(stored),
+        proposal.sentAt(),
+        proposal.sendAgainAt());
+  }
+
+  private static ElectionRole.Leading with(
+      ElectionRole.Leading leading,
+      Optional<ElectionRole.Proposal> proposal,
+      List<ElectionRole.Request> queue) {
+    return new ElectionRole.Leading(
+        leading.chosen(),
+        leading.lease(),
+        leading.beats(),
+        leading.nextNumber(),
+        leading.nextBeatAt(),
+        leading.inVain(),
+        proposal,
+        queue);
+  }
+}

@@ -169,7 +169,7 @@ final class SimulatedServer implements WriteAttempts {
 
   @Override
   public void begin(Commit commit) {
-    commit.progress().accept(WriteProbe.Stage.COMMITTING);
+    commit.connected().accept(0);
     asked.add(() ->
         new Report.Tried(
             commit.number(),

@@ -9,6 +9,7 @@ import dev.matriarch.protocol.model.Lsn;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 
 /** What a {@link WriteWatch} has tried. Each ends with a report, or hangs and never does. */
 public interface WriteAttempts {
@@ -19,14 +20,10 @@ public interface WriteAttempts {
    * @param patience after which it is given up
    * @param last where the WAL on disk ended after the last one; empty: not known
    * @param due whether an idle server is to commit
-   * @param progress is told of each stage as it begins, on any thread
+   * @param connected is given the pid of the backend, on any thread
    */
   record Commit(
-      long number,
-      Duration patience,
-      Optional<Lsn> last,
-      boolean due,
-      Consumer<WriteProbe.Stage> progress) {}
+      long number, Duration patience, Optional<Lsn> last, boolean due, IntConsumer connected) {}
 
   void begin(Commit commit);
 
@@ -49,7 +46,7 @@ public interface WriteAttempts {
           .start(() -> {
             Answer answer;
             try {
-              answer = probe.attempt(commit.last(), commit.due(), commit.progress());
+              answer = probe.attempt(commit.last(), commit.due(), commit.connected());
             } catch (RuntimeException | Error e) {
               answer = new Answer.Refused("unexpected: " + e);
             }

@@ -21,6 +21,7 @@ import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.WritePathStatus;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,7 +62,11 @@ public final class WriteWatch {
   private final DiskWatch disk;
   private long number;
   private boolean trying;
-  private volatile WriteProbe.Stage stage = WriteProbe.Stage.CONNECTING;
+  private Duration triedAt = Duration.ZERO;
+
+  /** Of the current attempt; empty until its connection is open. */
+  private volatile OptionalInt backend = OptionalInt.empty();
+
   private Duration nextTryAt = Duration.ZERO;
   private Duration writtenAt = Duration.ZERO;
   private Duration lookedAt = Duration.ZERO;
@@ -135,7 +140,9 @@ public final class WriteWatch {
         && !knowledge.tasks().isStopping()
         && !knowledge.awaitsFirstStandby(now)
         && knowledge.tasks().handover().isEmpty()) {
-      count(step.compareTo(STEP_MAX) < 0 ? step : STEP_MAX);
+      if (!isOverloaded(knowledge, now)) {
+        count(step.compareTo(STEP_MAX) < 0 ? step : STEP_MAX);
+      }
       warn(timeout);
       seen(knowledge);
       tryIfDue(timeout, now);
@@ -170,6 +177,27 @@ public final class WriteWatch {
             .map(MemberStatus::node)
             .collect(Collectors.toSet());
     streamers = streamers.after(streaming, instance instanceof Instance.Primary, now);
+  }
+
+  /**
+   * A server that waits for a CPU has not failed, and its load would follow a failover. An attempt
+   * that has run out of patience is a failure even so.
+   */
+  private boolean isOverloaded(NodeState knowledge, Duration now) {
+    var age = now.minus(triedAt);
+    return trying
+        && trouble.isEmpty()
+        && age.compareTo(SHORT) >= 0
+        && knowledge
+            .postgres()
+            .observed()
+            .flatMap(Observation::postmaster)
+            .filter(it -> WriteProbe.waitsForCpu(it, backend, age))
+            .isPresent();
+  }
+
+  private WriteProbe.Stage stage() {
+    return backend.isPresent() ? WriteProbe.Stage.COMMITTING : WriteProbe.Stage.CONNECTING;
   }
 
   private void count(Duration step) {
@@ -237,6 +265,8 @@ public final class WriteWatch {
       return;
     }
     trying = true;
+    triedAt = now;
+    backend = OptionalInt.empty();
     failedBefore = failingFor;
     nextTryAt = now.plus(tryEvery(timeout));
     var patience = timeout.multipliedBy(6);
@@ -246,7 +276,7 @@ public final class WriteWatch {
             patience.compareTo(ATTEMPT_AT_LEAST) > 0 ? patience : ATTEMPT_AT_LEAST,
             flushed,
             now.minus(writtenAt).compareTo(timeout) >= 0 || trouble.isPresent(),
-            it -> stage = it));
+            it -> backend = OptionalInt.of(it)));
   }
 
   private static Duration tryEvery(Duration timeout) {
@@ -350,13 +380,13 @@ public final class WriteWatch {
     return failingFor.isZero()
         ? new WritePath.Unknown()
         : new WritePath.Failing(
-            trouble.map(Trouble::fault).orElseGet(() -> stage.fault()),
+            trouble.map(Trouble::fault).orElseGet(() -> stage().fault()),
             notCommittedFor(),
             because());
   }
 
   private String because() {
-    return trouble.map(Trouble::why).orElseGet(() -> stage.text());
+    return trouble.map(Trouble::why).orElseGet(() -> stage().text());
   }
 
   private Optional<NodeId> successor(NodeState knowledge, boolean room) {

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.actors.Statuses;
 import dev.matriarch.actors.postgres.Observation;
 import dev.matriarch.actors.postgres.Observation.Seen;
+import dev.matriarch.actors.postgres.os.ProcessId;
 import dev.matriarch.actors.postgres.sql.WalSpace;
+import dev.matriarch.actors.postgres.sql.WriteProbe;
 import dev.matriarch.actors.state.Hears;
 import dev.matriarch.actors.state.NodeState;
 import dev.matriarch.actors.state.NodeStateTest;
@@ -17,14 +19,18 @@ import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.node.state.WritePathVerdict;
 import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.postgres.WritePath.Fault;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
+import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -49,9 +55,12 @@ class WriteWatchTest {
   /** Counts what it is asked for; the test answers. */
   private static final class Asked implements WriteAttempts {
     private int measurements;
+    private long attempt;
 
     @Override
-    public void begin(Commit commit) {}
+    public void begin(Commit commit) {
+      attempt = commit.number();
+    }
 
     @Override
     public void measure() {
@@ -129,6 +138,52 @@ class WriteWatchTest {
     now = now.plusMillis(200);
     look();
     assertThat(verdict()).isInstanceOf(WritePathVerdict.Leave.class);
+  }
+
+  @Test
+  void timeInWhichTheServerWaitsForACpuIsNoFailureUntilTheAttemptTimesOut() throws IOException {
+    var busy = new ProcessBuilder("yes").redirectOutput(Redirect.DISCARD).start();
+    try {
+      // A process that has used a CPU for a while does not wait for its program file.
+      awaitState(busy, _ -> busy.info().totalCpuDuration().orElseThrow().toMillis() > 20);
+      var postmaster = ProcessId.of((int) busy.pid());
+      observeFor(30, postmaster);
+      assertThat(verdict()).isInstanceOf(WritePathVerdict.Fine.class);
+
+      var timedOut = new WriteProbe.Answer.Failed(Fault.SILENT, "there is no answer");
+      watch.done(new WriteWatch.Report.Tried(asked.attempt, timedOut), now);
+      observeFor(11, postmaster);
+      assertThat(verdict()).isInstanceOf(WritePathVerdict.Leave.class);
+    } finally {
+      busy.destroyForcibly();
+    }
+  }
+
+  @Test
+  void aServerThatSleepsWithoutAnsweringHandsOver() throws IOException {
+    var asleep = new ProcessBuilder("cat").start();
+    try {
+      awaitState(asleep, it -> it.sleep().isPresent());
+      observeFor(13, ProcessId.of((int) asleep.pid()));
+      assertThat(verdict()).isInstanceOf(WritePathVerdict.Leave.class);
+    } finally {
+      asleep.destroyForcibly();
+    }
+  }
+
+  private static void awaitState(Process process, Predicate<ProcessId> state) {
+    while (!state.test(ProcessId.of((int) process.pid()).orElseThrow())) {
+      Thread.onSpinWait();
+    }
+  }
+
+  private void observeFor(int seconds, Optional<ProcessId> postmaster) {
+    for (var i = 0; i < seconds; i++) {
+      now = now.plusSeconds(1);
+      var seen = new Observation(0, NodeStateTest.primary(), postmaster, false, Optional.empty());
+      knowledge.saw(seen, false, now);
+      look();
+    }
   }
 
   private void see(Seen seen) {

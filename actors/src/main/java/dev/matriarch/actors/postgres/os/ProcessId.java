@@ -51,6 +51,11 @@ public record ProcessId(int pid, long startTicks) {
     return of(pid).filter(this::equals).isPresent();
   }
 
+  /** Whether it is using a CPU or waiting for one, as opposed to sleeping or being stopped. */
+  public boolean isRunnable() {
+    return stat(pid).filter(stat -> stat.startTicks == startTicks && stat.state == 'R').isPresent();
+  }
+
   /** Empty when this process does not run. */
   public Optional<Integer> parentPid() {
     return stat(pid).filter(stat -> stat.runs() && stat.startTicks == startTicks).map(Stat::parent);

@@ -1,6 +1,8 @@
 package dev.matriarch.actors.postgres.sql;
 
 import dev.matriarch.actors.postgres.connection.PgConnection;
+import dev.matriarch.actors.postgres.os.ProcessId;
+import dev.matriarch.actors.postgres.process.ServerProcesses;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.WritePath.Fault;
 import java.net.SocketTimeoutException;
@@ -9,7 +11,9 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Consumer;
+import java.util.OptionalInt;
+import java.util.function.IntConsumer;
+import org.postgresql.PGConnection;
 
 /**
  * Whether a client could come and commit: a connection is opened, since a postmaster that hangs
@@ -84,16 +88,31 @@ public record WriteProbe(PgConnection server, Duration patience) {
    *
    * @param last where the WAL on disk ended after the last attempt; empty: not known
    * @param due whether an idle server is to commit
-   * @param progress is told of each stage as it begins
+   * @param connected is given the pid of the backend once the connection is open
    */
-  public Answer attempt(Optional<Lsn> last, boolean due, Consumer<Stage> progress) {
-    progress.accept(Stage.CONNECTING);
+  public Answer attempt(Optional<Lsn> last, boolean due, IntConsumer connected) {
     try (var connection = server.open(NAME, patience)) {
-      progress.accept(Stage.COMMITTING);
+      connected.accept(connection.unwrap(PGConnection.class).getBackendPID());
       return committed(connection, last, due);
     } catch (SQLException e) {
       return classify(e);
     }
+  }
+
+  /**
+   * Whether an attempt is delayed by busy CPUs: the process that has to act next is runnable. A
+   * frozen postmaster is stopped, and a process that waits for a hung disk sleeps.
+   *
+   * @param backend of the attempt. Until the connection is open it is not known, and the postmaster
+   *     and each process that is younger than the attempt stand in for it
+   */
+  public static boolean waitsForCpu(ProcessId postmaster, OptionalInt backend, Duration age) {
+    if (backend.isPresent()) {
+      return ProcessId.of(backend.getAsInt()).filter(ProcessId::isRunnable).isPresent();
+    }
+    return postmaster.isRunnable()
+        || ServerProcesses.children(postmaster).stream()
+            .anyMatch(it -> it.age().compareTo(age) <= 0 && it.isRunnable());
   }
 
   private static Answer committed(Connection connection, Optional<Lsn> last, boolean due) {

@@ -9,7 +9,6 @@ import dev.matriarch.actors.postgres.os.PosixCalls;
 import dev.matriarch.actors.postgres.process.ControlData;
 import dev.matriarch.actors.postgres.process.PgStop;
 import dev.matriarch.actors.postgres.sql.WriteProbe.Answer;
-import dev.matriarch.actors.postgres.sql.WriteProbe.Stage;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
@@ -21,19 +20,19 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
 /** What one attempt says of a real server. */
 class WriteProbeTest {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
-  private final AtomicReference<Stage> stage = new AtomicReference<>(Stage.CONNECTING);
+  private volatile OptionalInt backend = OptionalInt.empty();
 
   private Answer attempt(TestInstance instance, Optional<Lsn> last, boolean due) {
-    return probe(instance, PATIENCE).attempt(last, due, stage::set);
+    return probe(instance, PATIENCE).attempt(last, due, it -> backend = OptionalInt.of(it));
   }
 
   private static WriteProbe probe(TestInstance instance, Duration patience) {
@@ -112,7 +111,8 @@ class WriteProbeTest {
             CompletableFuture.supplyAsync(() -> attempt(instance, Optional.empty(), true));
         assertThat(TestInstance.survives(guardian, Duration.ofSeconds(1))).isTrue();
         assertThat(attempt).isNotDone();
-        assertThat(stage.get()).isEqualTo(Stage.CONNECTING);
+        assertThat(backend).isEmpty();
+        assertThat(WriteProbe.waitsForCpu(guardian.postmaster(), backend, Duration.ZERO)).isFalse();
         statement.execute("SELECT pg_logical_emit_message(true, 'test', '')");
         assertThat(probe(instance, Duration.ofSeconds(1)).attempt(Optional.empty(), true, _ -> {}))
             .isEqualTo(new Answer.Failed(Fault.SILENT, "there is no answer"));
@@ -142,6 +142,7 @@ class WriteProbeTest {
       var attempt = CompletableFuture.supplyAsync(() -> attempt(instance, Optional.empty(), true));
       assertThat(TestInstance.survives(guardian, Duration.ofSeconds(1))).isTrue();
       assertThat(attempt).isNotDone();
+      assertThat(WriteProbe.waitsForCpu(guardian.postmaster(), backend, Duration.ZERO)).isFalse();
       disk.thaw();
       assertThat(attempt.get(10, TimeUnit.SECONDS)).isInstanceOf(Answer.Written.class);
     }

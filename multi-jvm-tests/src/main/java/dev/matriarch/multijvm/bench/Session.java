@@ -98,7 +98,8 @@ final class Session implements AutoCloseable {
       if (scenario == Scenario.POSTGRES_CRASH) {
         crashForgotten = round.recovered() + MEMORY.toNanos();
       } else if (scenario.failsOverOnSilence()) {
-        silenceForgotten = round.recovered() + MEMORY.toNanos();
+        // The old leader learns of the failover only when it returns.
+        silenceForgotten = System.nanoTime() + MEMORY.toNanos();
       }
       return outcome;
     } catch (AssertionError | RuntimeException e) {

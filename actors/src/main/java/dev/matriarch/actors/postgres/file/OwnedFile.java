@@ -33,7 +33,8 @@ public final class OwnedFile {
 
   /**
    * Replaces a file as a whole and durably, if its text differs. It gets the owner of the data
-   * directory, and is readable for the group if that directory is.
+   * directory, and is readable for the group if that directory is. Outside of the data directory it
+   * keeps its mode.
    *
    * @return whether it differed
    */
@@ -46,8 +47,21 @@ public final class OwnedFile {
     if (like.permissions().contains(PosixFilePermission.GROUP_READ)) {
       permissions.add(PosixFilePermission.GROUP_READ);
     }
-    write(file, text, like, permissions);
+    write(file, text, like, file.startsWith(dataDir) ? permissions : outside(file, permissions));
     return true;
+  }
+
+  /**
+   * Debian's psql and pg_dump read {@code postgresql.conf} and its includes as the calling user.
+   */
+  private static Set<PosixFilePermission> outside(Path file, Set<PosixFilePermission> otherwise)
+      throws IOException {
+    if (Files.exists(file)) {
+      return Files.getPosixFilePermissions(file);
+    }
+    return String.valueOf(file.getFileName()).startsWith("postgresql.")
+        ? PosixFilePermissions.fromString("rw-r--r--")
+        : otherwise;
   }
 
   /** As {@link #replace}, readable for nobody but the owner, and written also if equal. */

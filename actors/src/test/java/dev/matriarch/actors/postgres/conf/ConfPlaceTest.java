@@ -7,6 +7,7 @@ import dev.matriarch.actors.postgres.process.PgVersion;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -58,6 +59,25 @@ class ConfPlaceTest {
         .endsWith("include '%s/postgresql.conf'\n".formatted(etc));
     assertThat(data.resolve("pg_hba.conf")).doesNotExist();
     assertThat(data.resolve("pg_hba.conf.replaced")).doesNotExist();
+  }
+
+  @Test
+  void everyUserCanReadTheSettingsOutsideOfTheDataAndAChosenModeIsKept() throws IOException {
+    var conf = outside(data, etc);
+    write(conf);
+    assertThat(mode(etc.resolve("postgresql.conf"))).isEqualTo("rw-r--r--");
+    assertThat(mode(etc.resolve("postgresql.base.conf"))).isEqualTo("rw-r--r--");
+    assertThat(mode(etc.resolve("pg_hba.conf"))).endsWith("---");
+    assertThat(mode(data.resolve("postgresql.conf"))).endsWith("---");
+
+    var main = etc.resolve("postgresql.conf");
+    Files.setPosixFilePermissions(main, PosixFilePermissions.fromString("rw-rw----"));
+    assertThat(conf.set("work_mem", "7MB")).isEqualTo(new PgConf.Result.Written(true));
+    assertThat(mode(main)).isEqualTo("rw-rw----");
+  }
+
+  private static String mode(Path file) throws IOException {
+    return PosixFilePermissions.toString(Files.getPosixFilePermissions(file));
   }
 
   @Test

@@ -141,7 +141,8 @@ public record ProcessId(int pid, long startTicks) {
     }
   }
 
-  private Optional<String> read(String file) {
+  /** A file of its directory in {@code /proc}. */
+  public Optional<String> read(String file) {
     return read(pid, file);
   }
 

@@ -4,8 +4,10 @@ import dev.matriarch.actors.postgres.os.ProcessId;
 import dev.matriarch.protocol.model.Lsn;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * WAL senders that keep a server from writing its shutdown checkpoint.
@@ -19,6 +21,9 @@ final class ShutdownBlockers {
   private static final Pattern SENDER = Pattern.compile("postgres: (.*: )?walsender .*");
   private static final Pattern SENT =
       Pattern.compile(".* streaming ([0-9A-F]+/[0-9A-F]+)[ \\x00]*");
+
+  private static final Pattern WITHOUT_ACTIVITY =
+      Pattern.compile(".*(?:\\((\\d+)\\)|\\[local])[ \\x00]*");
 
   /** What is left when all others have been waited for; one or the other of some versions only. */
   private static final Pattern LASTS =
@@ -53,14 +58,35 @@ final class ShutdownBlockers {
             .allMatch(it -> it.commandLine().filter(t -> !LASTS.matcher(t).matches()).isEmpty());
   }
 
-  /** Those that are logical, or have sent less than another. */
+  /**
+   * Those that are logical, or have sent less than another. With {@code update_process_title = off}
+   * no title shows that; then it is those whose client has not taken what was sent.
+   */
   static List<ProcessId> behind(ProcessId postmaster) {
     var senders = senders(postmaster);
+    var titles = senders.stream().flatMap(it -> it.process().commandLine().stream()).toList();
+    if (titles.stream().allMatch(it -> WITHOUT_ACTIVITY.matcher(it).matches())) {
+      return senders.stream().map(Sender::process).filter(ShutdownBlockers::hasUnsentData).toList();
+    }
     var most = senders.stream().flatMap(it -> it.sent().stream()).max(Comparator.naturalOrder());
     return senders.stream()
         .filter(it -> it.sent().isEmpty() || !it.sent().equals(most))
         .map(Sender::process)
         .toList();
+  }
+
+  /** By the client's port in the title, and the fields rem_address and tx_queue of proc_net(5). */
+  private static boolean hasUnsentData(ProcessId sender) {
+    var title = WITHOUT_ACTIVITY.matcher(sender.commandLine().orElse(""));
+    if (!title.matches() || title.group(1) == null) {
+      return false;
+    }
+    var client = String.format(Locale.ROOT, ":%04X", Integer.parseInt(title.group(1)));
+    return Stream.of("net/tcp", "net/tcp6")
+        .flatMap(it -> sender.read(it).stream())
+        .flatMap(String::lines)
+        .map(line -> line.strip().split(" +", -1))
+        .anyMatch(fields -> fields[2].endsWith(client) && !fields[4].startsWith("00000000:"));
   }
 
   static List<ProcessId> all(ProcessId postmaster) {

@@ -29,6 +29,8 @@ import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A primary is stopped while a client of its WAL senders takes nothing any more. */
 @ExtendWith(ServerLogsOnFailure.class)
@@ -136,9 +138,12 @@ class DrainingStopTest {
         .endsWith("not every standby or subscriber had received all WAL");
   }
 
-  @Test
-  void oneThatHasMuchToTakeDoesNotEither() throws Exception {
+  @ParameterizedTest(name = "update_process_title = {0}")
+  @ValueSource(strings = {"on", "off"})
+  void oneThatHasMuchToTakeDoesNotEither(String titles) throws Exception {
     var primary = postgres.primary("primary");
+    primary.execute("ALTER SYSTEM SET update_process_title = " + titles);
+    primary.query("SELECT pg_reload_conf()");
     var hangs = postgres.standby("hangs", primary);
     var takes = postgres.standby("takes", primary);
     freeze(hangs.query("SELECT pid FROM pg_stat_wal_receiver"));

@@ -239,7 +239,9 @@ final class StatusPublisher {
         up.map(InstanceStatus::pendingRestart).filter(it -> !it.isEmpty()),
         scheduled.get().map(ScheduledRestart::json),
         rehearsal,
-        knowledge.failovers().log().heartbeats().replacedAlive());
+        knowledge.failovers().log().heartbeats().replacedAlive(),
+        Optional.of(knowledge.problems().all()).filter(it -> !it.isEmpty()),
+        primary.flatMap(_ -> knowledge.archiveBacklog()));
   }
 
   /**

@@ -13,6 +13,7 @@ import dev.matriarch.actors.state.NodeState;
 import dev.matriarch.actors.state.OperationResult;
 import dev.matriarch.actors.state.OperationRules;
 import dev.matriarch.actors.state.SwitchoverOrder;
+import dev.matriarch.actors.upkeep.ArchiveWatch;
 import dev.matriarch.actors.upkeep.GuardianKeeper;
 import dev.matriarch.actors.upkeep.PreElectionProbe;
 import dev.matriarch.actors.upkeep.PrimaryChores;
@@ -130,6 +131,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
   private final Optional<SyncKeeper> synchrony;
   private final Optional<WriteWatch> writes;
   private final Optional<RehearsalWatch> rehearsals;
+  private final Optional<ArchiveWatch> archive;
   private final LeaseRelease givingUp;
   private final PollInterval pace;
   private final TurnTimer next = new TurnTimer();
@@ -181,6 +183,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
         host.map(it ->
             new WriteWatch(new WriteAttempts.OnHost(it, report -> self.tell(new Wrote(report)))));
     rehearsals = host.map(it -> new RehearsalWatch(it, result -> self.tell(new Rehearsed(result))));
+    archive = host.map(ArchiveWatch::new);
     missing = new PreElectionProbe(host, end -> self.tell(new Received(end)));
     givingUp = new LeaseRelease(knowledge, election, pictures);
     pace = new PollInterval(knowledge, missing, synchrony, writes);
@@ -315,6 +318,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
     chores.ifPresent(it -> it.look(knowledge, proposals(verdicts), now));
     synchrony.ifPresent(it -> it.look(knowledge, proposals(setVerdicts), now));
     operations.ifPresent(it -> it.turn(knowledge, now));
+    archive.ifPresent(it -> it.look(knowledge, now));
     var ready = chores.filter(PrimaryChores::isReady).isPresent();
     pictures.show(knowledge, ready, rehearsals.map(it -> it.look(knowledge, now)), decision, now);
     pictures.shown().ifPresent(it -> journal.look(knowledge, it, now));

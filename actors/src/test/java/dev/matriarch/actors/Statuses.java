@@ -99,6 +99,8 @@ public final class Statuses {
         status.pendingParameters(),
         status.scheduledRestart(),
         status.rehearsal(),
+        Optional.empty(),
+        Optional.empty(),
         Optional.empty());
   }
 
@@ -143,6 +145,8 @@ public final class Statuses {
         Set.of(),
         incarnation,
         incarnation.map(_ -> Ability.FREE),
+        Optional.empty(),
+        Optional.empty(),
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),

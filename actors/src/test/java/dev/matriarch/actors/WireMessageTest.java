@@ -361,6 +361,8 @@ class WireMessageTest {
                 Optional.of("no login"),
                 Optional.of("no privilege"),
                 Optional.of("refused"))),
+        Optional.empty(),
+        Optional.empty(),
         Optional.empty());
   }
 

@@ -429,6 +429,8 @@ public final class Views {
             .filter(_ -> pendingRestart && node.equals(self)),
         scheduledRestart.filter(_ -> node.equals(self)),
         Optional.of(node.equals(self) ? rehearsal : Rehearsal.PASSED),
+        Optional.empty(),
+        Optional.empty(),
         Optional.empty());
   }
 }

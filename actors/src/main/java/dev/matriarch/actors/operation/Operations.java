@@ -30,14 +30,12 @@ import dev.matriarch.protocol.node.state.WritePathVerdict;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
-import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.timeline.Rejoin;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedSet;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -133,12 +131,14 @@ public final class Operations implements Unguarded {
       case Decision.Promote promote -> {
         var slots = PrimaryNeeds.slots(knowledge);
         var synchronous = knowledge.isSynchronous();
+        var backlog = knowledge.archiveBacklog();
+        Supplier<Promote.Result> run =
+            () -> promotion.run(promote, names, slots, backlog, fence.handOver());
         yield () ->
             promotion
                 .refusal(dynamic)
                 .map(Operations::refused)
-                .orElseGet(
-                    () -> restores.promoting(synchronous, () -> promote(promote, names, slots)));
+                .orElseGet(() -> restores.promoting(synchronous, () -> promote(run)));
       }
       case Decision.Follow(var leader, _) -> {
         var begins = FirstWalFile.isToCome(knowledge, leader);
@@ -365,17 +365,16 @@ public final class Operations implements Unguarded {
     return new OperationResult(Operation.PROMOTE, new Outcome.Failed(why), learned);
   }
 
-  private OperationResult promote(
-      Decision.Promote order, StandbyNames names, SortedSet<String> slots) {
+  private OperationResult promote(Supplier<Promote.Result> run) {
     try {
-      return OperationResult.of(Operation.PROMOTE, promoted(order, names, slots));
+      return OperationResult.of(Operation.PROMOTE, promoted(run.get()));
     } catch (RuntimeException | Error e) {
       return OperationResult.of(Operation.PROMOTE, stopped("unexpected: " + e));
     }
   }
 
-  private Outcome promoted(Decision.Promote order, StandbyNames names, SortedSet<String> slots) {
-    return switch (promotion.run(order, names, slots, fence.handOver())) {
+  private Outcome promoted(Promote.Result result) {
+    return switch (result) {
       case Promote.Result.Promoted(var on, var took) ->
           new Outcome.Done("on timeline %d in %d ms".formatted(on, took.toMillis()));
       case Promote.Result.NotPromoted(var why) -> new Outcome.Failed(why);

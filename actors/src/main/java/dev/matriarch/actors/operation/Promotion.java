@@ -4,12 +4,17 @@ import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.Script;
 import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.data.Promote;
+import dev.matriarch.actors.postgres.file.ArchiveQueue;
+import dev.matriarch.actors.postgres.sql.Archiver;
 import dev.matriarch.actors.postgres.sync.SyncSettingRollout;
 import dev.matriarch.config.settings.ScriptSettings;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.sync.StandbyNames;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
@@ -40,12 +45,14 @@ record Promotion(PostgresHost host) {
    *
    * @param names for whom commits wait from the first one on
    * @param slots that are to be made
+   * @param backlog what the previous primary had not archived; empty: not known
    * @param prepared a connection of the superuser; closed here
    */
   Promote.Result run(
       Decision.Promote order,
       StandbyNames names,
       SortedSet<String> slots,
+      Optional<ArchiveBacklog> backlog,
       Optional<Connection> prepared) {
     try {
       var connection = prepared.isPresent() ? prepared.get() : connect();
@@ -54,6 +61,9 @@ record Promotion(PostgresHost host) {
             && host.site().synchrony().prepareStandby(names, connection)
                 instanceof SyncSettingRollout.Result.NotYet(var because)) {
           return new Promote.Result.NotPromoted("commits would not wait as they must: " + because);
+        }
+        if (Archiver.settings(connection).isOn()) {
+          takeOverArchiving(backlog);
         }
         var result =
             new Promote(host.site().numbers(), slots)
@@ -67,6 +77,20 @@ record Promotion(PostgresHost host) {
       }
     } catch (SQLException e) {
       return new Promote.Result.NotPromoted("cannot connect: " + e.getMessage());
+    }
+  }
+
+  /** Before the promotion, whose checkpoint removes the segments that count as archived. */
+  private void takeOverArchiving(Optional<ArchiveBacklog> backlog) {
+    try {
+      new ArchiveQueue(host.dataDir())
+          .takeOver(backlog)
+          .map(
+              "the previous primary had not archived %s, and this member had already removed it"
+                  ::formatted)
+          .ifPresent(host.archiveGap()::record);
+    } catch (IOException | UncheckedIOException e) {
+      host.archiveGap().record("could not queue the WAL of the previous primary: " + e);
     }
   }
 

@@ -6,6 +6,7 @@ import dev.matriarch.actors.postgres.conf.PgConf;
 import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.data.LeftoverCleanup;
 import dev.matriarch.actors.postgres.fence.StandbyFence;
+import dev.matriarch.actors.postgres.file.ArchiveGapFile;
 import dev.matriarch.actors.postgres.file.IncarnationFile;
 import dev.matriarch.actors.postgres.file.PromotionFile;
 import dev.matriarch.actors.postgres.file.RebuildMark;
@@ -98,6 +99,10 @@ public record PostgresHost(Supplier<AgentSettings> source, Site site) {
 
   public IncarnationFile incarnationFile() {
     return new IncarnationFile(dataDir(), agent().name());
+  }
+
+  public ArchiveGapFile archiveGap() {
+    return new ArchiveGapFile(site.guardian().controlDir());
   }
 
   public PromotionFile promotionFile() {
@@ -264,6 +269,7 @@ public record PostgresHost(Supplier<AgentSettings> source, Site site) {
   }
 
   private PgStart starting(Tools tools, DynamicSettings dynamic, PgConf.ServerRole role) {
+    files().createDirectories(tools, dynamic);
     var parameters = files().onCommandLine(tools, dynamic, role);
     return new PgStart(site.guardian(), tools.binaries(), tools.user(), parameters);
   }

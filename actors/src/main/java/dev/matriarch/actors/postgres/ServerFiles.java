@@ -8,6 +8,7 @@ import dev.matriarch.actors.postgres.conf.HbaDefaults;
 import dev.matriarch.actors.postgres.conf.MemberAddresses;
 import dev.matriarch.actors.postgres.conf.PgConf;
 import dev.matriarch.actors.postgres.conf.RestoreCommand;
+import dev.matriarch.actors.postgres.conf.RuntimeDirectories;
 import dev.matriarch.actors.postgres.conf.StandbyLimits;
 import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.file.PgPass;
@@ -153,6 +154,13 @@ public record ServerFiles(
             ? conf.unset(PgConf.RESTORE_COMMAND)
             : conf.set(PgConf.RESTORE_COMMAND, command);
     return written instanceof PgConf.Result.Written && !asked(tools, conf).inForce().isEmpty();
+  }
+
+  /** See {@link RuntimeDirectories}. */
+  void createDirectories(Tools tools, DynamicSettings dynamic) {
+    var conf = new PgConf(ConfPlace.of(settings), tools.binaries().version());
+    new RuntimeDirectories(tools.binaries(), tools.user(), conf)
+        .create(EffectiveParameters.of(dynamic, settings, agent.scope()));
   }
 
   /** Those that an operator's own configuration must not override. */

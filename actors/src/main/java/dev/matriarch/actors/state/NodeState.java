@@ -25,6 +25,7 @@ import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.sync.SyncView;
 import dev.matriarch.protocol.timeline.Rejoin;
@@ -52,7 +53,9 @@ public final class NodeState {
   private HeardElection election = HeardElection.NOTHING;
   private HeardMembers members = HeardMembers.NOBODY;
   private final SeenPostgres postgres = new SeenPostgres();
-  private final Work work = new Work();
+  private Optional<ArchiveBacklog> archiveBacklog = Optional.empty();
+  private final Problems problems = new Problems();
+  private final Work work = new Work(problems);
   private final WalFence walFence = new WalFence();
   private final Tasks tasks = new Tasks();
   private final Leaving leaving = new Leaving();
@@ -122,6 +125,19 @@ public final class NodeState {
 
   public HeardMembers members() {
     return members;
+  }
+
+  /** What the most recent primary, this node or another, had not archived; empty: not known. */
+  public Optional<ArchiveBacklog> archiveBacklog() {
+    return archiveBacklog;
+  }
+
+  public void archiveBacklogIs(Optional<ArchiveBacklog> backlog) {
+    archiveBacklog = backlog;
+  }
+
+  public Problems problems() {
+    return problems;
   }
 
   /** Takes in who is heard, and what of each. */

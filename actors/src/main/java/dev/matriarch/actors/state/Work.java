@@ -10,6 +10,7 @@ import dev.matriarch.protocol.status.Rebuilding;
 import dev.matriarch.protocol.timeline.Rejoin;
 import java.time.Duration;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -47,6 +48,12 @@ public final class Work {
   private Optional<Refusal> refusal = Optional.empty();
   private Optional<Rebuilding> rebuilding = Optional.empty();
   private final Latest<Rebuilding.Amount> copied = new Latest<>(Rebuilding.Amount.UNKNOWN);
+
+  private final Problems problems;
+
+  Work(Problems problems) {
+    this.problems = problems;
+  }
 
   /** The operation that is under way. */
   public Optional<Operation> busy() {
@@ -131,6 +138,7 @@ public final class Work {
 
   /** It follows: whoever judged that it cannot was wrong. */
   void streams() {
+    roleIsReached();
     obstacle = Optional.empty();
     judgement = judgement.filter(it -> it.rejoin() == Rejoin.FOLLOW);
   }
@@ -156,17 +164,49 @@ public final class Work {
     return Optional.of(new Rebuilding(rewinds, source, why, Rebuilding.Amount.UNKNOWN));
   }
 
-  /** What has state is to end in a server that runs, or does not. */
+  /** A failed operation without a state may leave the server running, and is shown even then. */
   void failed(Operation operation, String why) {
+    var errors = why.lines().filter(ERROR.asPredicate()).toList();
+    var told = String.join(" | ", errors.isEmpty() ? why.strip().lines().toList() : errors);
     if (operation.state().isPresent()) {
-      var errors = why.lines().filter(ERROR.asPredicate()).toList();
-      var told = errors.isEmpty() ? why.strip().lines().toList() : errors;
-      failure = Optional.of("%s failed: %s".formatted(operation, String.join(" | ", told)));
+      failure = Optional.of("%s failed: %s".formatted(operation, told));
     }
+    description(operation)
+        .ifPresent(it -> problems.report(operation.name(), Optional.of(it + ": " + told)));
   }
 
   void succeeded(Operation operation) {
     failure = failure.filter(_ -> operation.state().isEmpty());
+    resolved(operation);
+    if (operation.writesSettings()) {
+      resolved(Operation.CONFIGURE);
+    }
+    if (operation.makesPrimary()) {
+      roleIsReached();
+    }
+  }
+
+  /** Failed attempts at another role, or at this one, are history once the server has its role. */
+  private void roleIsReached() {
+    EnumSet.complementOf(EnumSet.of(Operation.CONFIGURE)).forEach(this::resolved);
+  }
+
+  private void resolved(Operation operation) {
+    problems.report(operation.name(), Optional.empty());
+  }
+
+  /** Empty: {@link #failure} or the failover rehearsal reports it. */
+  private static Optional<String> description(Operation operation) {
+    return switch (operation) {
+      case PROMOTE -> Optional.of("could not promote PostgreSQL");
+      case FOLLOW -> Optional.of("could not follow the leader");
+      case CONFIGURE -> Optional.of("could not apply the configuration");
+      case CRASH_RECOVERY -> Optional.of("could not complete crash recovery");
+      case JUDGE -> Optional.of("could not compare its WAL with the leader's");
+      case TAKE_INCARNATION -> Optional.of("could not write to the data directory");
+      case INITIALISE, RESTORE, CLONE, START_PRIMARY, START_STANDBY, STOP, REWIND, FENCE, FETCH ->
+          Optional.empty();
+    };
   }
 
   /** Why PostgreSQL is not what it should be, if the last try to bring that about has failed. */

@@ -3,9 +3,11 @@ package dev.matriarch.actors.postgres;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.TestHost;
+import dev.matriarch.actors.postgres.file.FileOwner;
 import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.sync.StandbyNames;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -46,6 +48,21 @@ class StartCheckTest {
   void aValueThatOnlyAStartWouldRevealIsRefused(String name, String value, String message) {
     assertThat(check.ofChange(host.dynamic(), with(name, value)))
         .hasValueSatisfying(it -> assertThat(it).contains(message).doesNotContain("DEBUG"));
+  }
+
+  @Test
+  void missingSocketDirectoriesAreCreatedBeforeAStart() throws Exception {
+    var run = Files.createDirectory(host.root().resolve("run"));
+    FileOwner.like(host.dataDir()).own(run);
+    var sockets = "'%1$s/a/b', '%1$s/c d'".formatted(run);
+    host.execute("ALTER SYSTEM SET unix_socket_directories = " + sockets);
+    PgFixture.assertDone(host.postgres.stop(false));
+    var deadline = HostClock.bootMillis() + 600_000;
+    PgFixture.assertDone(
+        host.postgres.startPrimary(host.dynamic(), StandbyNames.NONE, () -> deadline, _ -> {}));
+    var socket = ".s.PGSQL." + host.endpoint().port();
+    assertThat(run.resolve("a/b").resolve(socket)).exists();
+    assertThat(run.resolve("c d").resolve(socket)).exists();
   }
 
   @Test

@@ -18,7 +18,33 @@ class WorkTest {
   private static final Optional<NodeId> A = Optional.of(new NodeId("a"));
   private static final Optional<NodeId> B = Optional.of(new NodeId("b"));
 
-  private final Work work = new Work();
+  private final Problems problems = new Problems();
+  private final Work work = new Work(problems);
+
+  @Test
+  void aFailureOfARunningServerIsShownUntilItHasItsRole() {
+    work.failed(Operation.PROMOTE, "waiting\nFATAL: could not write to file");
+    work.failed(Operation.FOLLOW, "no upstream");
+    assertThat(problems.all())
+        .containsExactly(
+            "could not follow the leader: no upstream",
+            "could not promote PostgreSQL: FATAL: could not write to file");
+    work.succeeded(Operation.FOLLOW);
+    assertThat(problems.all()).hasSize(1);
+    work.streams();
+    assertThat(problems.all()).isEmpty();
+  }
+
+  @Test
+  void aConfigurationThatWasNotAppliedIsShownUntilOneIs() {
+    work.failed(Operation.CONFIGURE, "read-only file system");
+    work.streams();
+    work.succeeded(Operation.PROMOTE);
+    assertThat(problems.all())
+        .containsExactly("could not apply the configuration: read-only file system");
+    work.succeeded(Operation.START_STANDBY);
+    assertThat(problems.all()).isEmpty();
+  }
 
   @Test
   void anOperationRestsUntilItsTimeHasCome() {

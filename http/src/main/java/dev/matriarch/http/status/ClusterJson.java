@@ -204,6 +204,7 @@ final class ClusterJson {
           row.put("progress", progress);
         });
     member.trouble().ifPresent(it -> row.put("trouble", it));
+    member.problems().ifPresent(it -> row.put("problems", it));
     member
         .rehearsal()
         .flatMap(Rehearsal::failure)

@@ -110,6 +110,7 @@ function card(member, picture) {
     leads && member.state !== 'running' && el('p', { class: 'notice' }, `Its PostgreSQL: ${member.state}`),
     member.trouble && el('p', { class: 'notice' }, member.trouble),
     member.rehearsal_failure && el('p', { class: 'notice' }, `This standby ${member.rehearsal_failure}`),
+    ...(member.problems ?? []).map((problem) => el('p', { class: 'notice' }, `This member ${problem}`)),
     member.progress && progress(member),
     member.pending_restart && pending(member),
     facts(member),

@@ -90,6 +90,9 @@ final class Concerns {
       }
       disk(status);
     }
+    for (var problem : status.problems().orElse(List.of())) {
+      about(Weight.WARNING, status, problem, "");
+    }
     OlderPatroni.risk(scene, status)
         .ifPresent(it ->
             about(

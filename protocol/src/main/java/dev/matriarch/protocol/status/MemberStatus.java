@@ -52,6 +52,8 @@ import java.util.Set;
  * @param rehearsal absent: a witness, or an agent of an earlier version or of Patroni
  * @param replacedAlive for people: this member was still running when a failover replaced it as the
  *     leader, and which timeout would have been enough; absent: it was not
+ * @param problems for people: what has failed on this member and needs attention; absent: nothing
+ * @param archiveBacklog absent: not a primary, {@code archive_mode} is not {@code on}, or not known
  */
 public record MemberStatus(
     NodeId node,
@@ -84,7 +86,9 @@ public record MemberStatus(
     Optional<List<PendingParameter>> pendingParameters,
     Optional<Map<String, Object>> scheduledRestart,
     Optional<Rehearsal> rehearsal,
-    Optional<String> replacedAlive) {
+    Optional<String> replacedAlive,
+    Optional<List<String>> problems,
+    Optional<ArchiveBacklog> archiveBacklog) {
 
   public MemberStatus {
     transportPeers = OrderedCopy.set(transportPeers);

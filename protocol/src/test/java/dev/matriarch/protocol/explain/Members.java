@@ -305,6 +305,8 @@ final class Members {
           Optional.empty(),
           Optional.empty(),
           rehearsal,
+          Optional.empty(),
+          Optional.empty(),
           Optional.empty());
     }
   }

@@ -103,12 +103,18 @@ public final class ArchiveCommands {
     }
   }
 
+  /** Makes the archiver look for files to archive. Otherwise it does so once a minute. */
+  public static void wakeArchiver(ProcessId postmaster) {
+    titled(postmaster, ARCHIVER).forEach(it -> it.signal(PosixCalls.SIGUSR1));
+  }
+
+  private static Stream<ProcessId> titled(ProcessId postmaster, Pattern title) {
+    return ServerProcesses.children(postmaster).stream()
+        .filter(it -> it.commandLine().filter(t -> title.matcher(t).lookingAt()).isPresent());
+  }
+
   private static void cancel(ProcessId postmaster, Pattern title, String name, Duration patience) {
-    var commands =
-        ServerProcesses.children(postmaster).stream()
-            .filter(it -> it.commandLine().filter(t -> title.matcher(t).lookingAt()).isPresent())
-            .flatMap(it -> running(it, patience))
-            .toList();
+    var commands = titled(postmaster, title).flatMap(it -> running(it, patience)).toList();
     if (!commands.isEmpty()) {
       LOG.warn("canceled {}, which had not finished. Check the WAL archive.", name);
       kill(commands);

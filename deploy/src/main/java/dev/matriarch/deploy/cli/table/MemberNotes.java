@@ -19,16 +19,18 @@ final class MemberNotes {
 
   /** Sentences without a dot; none where all is well. */
   static List<String> of(Member member) {
-    return Stream.of(
-            Optional.of(member.text("since"))
-                .filter(it -> !it.isEmpty())
-                .map(it -> "not heard since " + TIME.format(Instant.parse(it))),
-            Optional.of(member.json().path("progress"))
-                .filter(JsonNode::isObject)
-                .map(it -> "%s from %s".formatted(member.state(), progress(it))),
-            Optional.of(member.text("trouble")).filter(it -> !it.isEmpty()),
-            Optional.of(member.text("rehearsal_failure")).filter(it -> !it.isEmpty()))
-        .flatMap(Optional::stream)
+    var notes =
+        Stream.of(
+                Optional.of(member.text("since"))
+                    .filter(it -> !it.isEmpty())
+                    .map(it -> "not heard since " + TIME.format(Instant.parse(it))),
+                Optional.of(member.json().path("progress"))
+                    .filter(JsonNode::isObject)
+                    .map(it -> "%s from %s".formatted(member.state(), progress(it))),
+                Optional.of(member.text("trouble")).filter(it -> !it.isEmpty()),
+                Optional.of(member.text("rehearsal_failure")).filter(it -> !it.isEmpty()))
+            .flatMap(Optional::stream);
+    return Stream.concat(notes, member.json().path("problems").valueStream().map(JsonNode::asText))
         .map(it -> "%s: %s".formatted(member.name(), it))
         .toList();
   }

@@ -164,6 +164,8 @@ final class MemberText {
         pendingParameters(fields.path("pending_restart_reason")),
         scheduledRestart(fields.path("scheduled_restart")),
         Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
         Optional.empty());
   }
 

@@ -229,6 +229,8 @@ class KeyFormsTest {
         Optional.of(List.of(new PendingParameter("max_connections", "100", "200"))),
         Optional.of(Map.of("schedule", "2027-03-14T02:00:00+01:00", "timeout", 30)),
         Optional.of(new Rehearsal(true, Optional.of("no login"), Optional.empty())),
+        Optional.empty(),
+        Optional.empty(),
         Optional.empty());
   }
 

@@ -118,6 +118,8 @@ class LeavingMachineTest {
         it.pendingParameters(),
         it.scheduledRestart(),
         it.rehearsal(),
+        Optional.empty(),
+        Optional.empty(),
         Optional.empty());
   }
 

@@ -1,0 +1,50 @@
+package dev.matriarch.actors.postgres.sql;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Optional;
+
+/** Queries about the server's WAL archiver. */
+public final class Archiver {
+  private static final String SETTINGS =
+      """
+      SELECT current_setting('archive_mode') = 'on',
+             pg_size_bytes(current_setting('wal_segment_size'))\
+      """;
+
+  /** The archiver tries a file three times, one second apart, and then pauses. */
+  private static final String STUCK =
+      """
+      SELECT last_failed_wal, last_archived_wal FROM pg_stat_archiver
+       WHERE last_failed_time > last_archived_time + interval '1.5 s'\
+      """;
+
+  /**
+   * The settings that only a restart changes.
+   *
+   * @param isOn false also for {@code always}, where each standby archives by itself
+   */
+  public record Settings(boolean isOn, long segmentBytes) {}
+
+  /** The archiver has failed on one file since it last archived another. */
+  public record Stuck(String failed, String archived) {}
+
+  private Archiver() {}
+
+  public static Settings settings(Connection connection) throws SQLException {
+    try (var statement = connection.createStatement();
+        var row = statement.executeQuery(SETTINGS)) {
+      row.next();
+      return new Settings(row.getBoolean(1), row.getLong(2));
+    }
+  }
+
+  public static Optional<Stuck> stuck(Connection connection) throws SQLException {
+    try (var statement = connection.createStatement();
+        var row = statement.executeQuery(STUCK)) {
+      return row.next()
+          ? Optional.of(new Stuck(row.getString(1), row.getString(2)))
+          : Optional.empty();
+    }
+  }
+}

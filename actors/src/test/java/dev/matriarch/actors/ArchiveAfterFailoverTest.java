@@ -1,0 +1,157 @@
+package dev.matriarch.actors;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.actors.postgres.TestPlace;
+import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.status.MemberStatus;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Optional;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Two real servers share an archive, with the command from PostgreSQL's manual. */
+class ArchiveAfterFailoverTest {
+  private static final NodeId A = new NodeId("a");
+  private static final NodeId B = new NodeId("b");
+
+  private final ActorTestKit kit = TestSystem.create();
+  private Path archive;
+  private TestHost hostA;
+  private TestHost hostB;
+  private TestAgent a;
+  private TestAgent b;
+  private String identifier;
+
+  @BeforeEach
+  void start() throws Exception {
+    var root = TestPlace.directory("matriarch-actors");
+    archive = Files.createDirectory(root.resolve("archive"));
+    Files.setPosixFilePermissions(archive, PosixFilePermissions.fromString("rwxrwxrwx"));
+    var archiving =
+        ", archive_mode: \"on\", archive_command: \"test ! -e %1$s/down && test ! -f %1$s/%%f && cp %%p %1$s/%%f\""
+            .formatted(archive);
+    hostA = new TestHost("a", TestPlace.directory("matriarch-actors"), archiving);
+    hostB = new TestHost("b", root, archiving + ", wal_keep_size: 16MB");
+    var hub = new TestAgent.Hub(kit);
+    a = new TestAgent(kit, hostA, hub);
+    a.leads(a.record(1, A, 1, Optional.empty()));
+    identifier =
+        a.told(
+            "identify",
+            it ->
+                it instanceof Election.Change(RecordChange.Identify(var id, _), _)
+                    ? Optional.of(id)
+                    : Optional.empty());
+    var first = a.record(1, A, 1, Optional.of(identifier));
+    a.leads(first);
+    a.isReady();
+    b = new TestAgent(kit, hostB, hub);
+    b.hears(new LeaseView.Theirs(A, first));
+    b.streams();
+    hostA.execute("CREATE TABLE t (n int)");
+    awaitArchived(fillSegment());
+    Files.createFile(archive.resolve("down"));
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    kit.shutdownTestKit();
+    hostA.close();
+    hostB.close();
+  }
+
+  @Test
+  void theSuccessorArchivesTheBacklogAndTheSkippedTimelinesAndIsNotBlockedByADuplicate()
+      throws Exception {
+    var duplicate = fillSegment();
+    var missing = fillSegment();
+    awaitBacklog(duplicate);
+    // The primary archived this one after its last status.
+    Files.copy(hostA.dataDir().resolve("pg_wal").resolve(duplicate), archive.resolve(duplicate));
+
+    failOver(4);
+
+    for (var file : List.of(missing, "00000002.history", "00000003.history", "00000004.history")) {
+      awaitArchived(file);
+    }
+    var original = hostA.dataDir().resolve("pg_wal").resolve(missing);
+    TestHost.eventually(
+        "the copy is complete", () -> Files.mismatch(archive.resolve(missing), original) < 0);
+    assertThat(awaitProblem()).contains("archive_command refused " + duplicate);
+  }
+
+  @Test
+  void aSegmentThatTheSuccessorHasRemovedIsShownUntilTheOperatorConfirms() throws Exception {
+    var removed = fillSegment();
+    TestHost.eventually(
+        "the standby has removed it",
+        () -> {
+          fillSegment();
+          hostA.execute("CHECKPOINT");
+          awaitReplay();
+          hostB.execute("CHECKPOINT");
+          return Files.notExists(hostB.dataDir().resolve("pg_wal").resolve(removed));
+        });
+    awaitBacklog(removed);
+
+    failOver(2);
+
+    var problem = awaitProblem();
+    assertThat(problem).contains("gap in the WAL archive", "had not archived " + removed);
+    Files.delete(Path.of(problem.substring(problem.indexOf("then remove ") + 12)));
+    TestHost.eventually("it is not shown", () -> problems().isEmpty());
+  }
+
+  private String fillSegment() throws Exception {
+    hostA.execute("INSERT INTO t VALUES (1)");
+    return hostA.query("SELECT pg_walfile_name(pg_switch_wal())");
+  }
+
+  private void awaitReplay() throws Exception {
+    var end = hostA.query("SELECT pg_current_wal_lsn()");
+    var hasAll = "SELECT pg_last_wal_replay_lsn() >= '%s'".formatted(end);
+    TestHost.eventually("the standby has all WAL", () -> hostB.answers(hasAll, "t"));
+  }
+
+  private void awaitBacklog(String first) throws Exception {
+    TestHost.eventually(
+        "the standby knows the backlog",
+        () ->
+            b.view
+                .get()
+                .map(it -> it.members().get(A))
+                .flatMap(MemberStatus::archiveBacklog)
+                .filter(it -> it.firstSegment().equals(first))
+                .isPresent());
+  }
+
+  private void failOver(int timeline) throws Exception {
+    hostA.execute("INSERT INTO t VALUES (2)");
+    awaitReplay();
+    kit.stop(a.supervisor);
+    hostA.postgres.stop(true);
+    Files.delete(archive.resolve("down"));
+    b.leads(b.record(2, B, timeline, Optional.of(identifier)));
+  }
+
+  private void awaitArchived(String file) throws Exception {
+    TestHost.eventually(file + " is archived", () -> Files.exists(archive.resolve(file)));
+  }
+
+  private String awaitProblem() throws Exception {
+    TestHost.eventually("a problem is shown", () -> !problems().isEmpty());
+    return problems().getFirst();
+  }
+
+  private List<String> problems() {
+    return b.view.get().flatMap(it -> it.self().problems()).orElse(List.of());
+  }
+}

@@ -2,7 +2,9 @@ package dev.matriarch.actors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.actors.postgres.TestInstance;
 import dev.matriarch.actors.postgres.TestPlace;
+import dev.matriarch.actors.postgres.TestPrograms;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.RecordChange;
@@ -17,7 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Two real servers share an archive, with the command from PostgreSQL's manual. */
+/** Real servers share an archive, with the command from PostgreSQL's manual. */
 class ArchiveAfterFailoverTest {
   private static final NodeId A = new NodeId("a");
   private static final NodeId B = new NodeId("b");
@@ -108,6 +110,41 @@ class ArchiveAfterFailoverTest {
     assertThat(problem).contains("gap in the WAL archive", "had not archived " + removed);
     Files.delete(Path.of(problem.substring(problem.indexOf("then remove ") + 12)));
     TestHost.eventually("it is not shown", () -> problems().isEmpty());
+  }
+
+  @Test
+  void withoutALeaderAMemberIsCreatedFromABackupAndReplaysTheWholeArchive() throws Exception {
+    Files.delete(archive.resolve("down"));
+    var backup = archive.resolve("base");
+    TestInstance.run(
+        Optional.of(Files.getOwner(hostA.dataDir()).getName()),
+        "env",
+        "PGPASSFILE=" + hostA.settings().pgpass(),
+        TestPrograms.BINARIES.program("pg_basebackup"),
+        "--dbname=host=127.0.0.1 user=repl port=" + hostA.endpoint().port(),
+        "--checkpoint=fast",
+        "--wal-method=none",
+        "--no-sync",
+        "--pgdata=" + backup);
+    hostA.execute("CREATE TABLE later AS SELECT 7 AS n");
+    awaitArchived(fillSegment());
+    var root = TestPlace.directory("matriarch-actors");
+    var method =
+        """
+          create_replica_methods: [basebackup, backup]
+          backup: {command: 'cp -aT %s %s/data', no_params: true, no_leader: 1}
+        """
+            .formatted(backup, root);
+    var restoring = ", restore_command: \"sleep 0.3; cp %s/%%f %%p\"".formatted(archive);
+    try (var hostC = new TestHost("c", root, restoring, method)) {
+      var c = new TestAgent(kit, hostC, new TestAgent.Hub(kit));
+      c.hears(new LeaseView.Vacant(Optional.of(a.record(1, A, 1, Optional.of(identifier)))));
+      c.told(
+          "a position",
+          it -> it instanceof Election.Tell(var local) ? local.position() : Optional.empty());
+      assertThat(hostC.query("SELECT n FROM later")).isEqualTo("7");
+      kit.stop(c.supervisor);
+    }
   }
 
   private String fillSegment() throws Exception {

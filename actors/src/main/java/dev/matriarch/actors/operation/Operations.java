@@ -184,6 +184,11 @@ public final class Operations implements Unguarded {
                     gate,
                     watching));
       }
+      case Decision.CloneFromBackup _ -> {
+        var limit = RestoreLimit.behind(knowledge.election().lease().known());
+        var clone = new CloneFromBackup(host, dynamic, limit, () -> leader.get().isPresent());
+        yield plain(Operation.CLONE, () -> clone.run(gate, watching));
+      }
       case Decision.Fence _ -> () -> restores.fencing(() -> fence.fence(dynamic));
       case Decision.Fetch(var fetch, _) -> fetch(knowledge, fetch, dynamic);
       case Decision.TakeIncarnation(var number, _) -> () -> takeIncarnation(number);

@@ -69,11 +69,12 @@ public record Observation(
     /**
      * Nothing, or nothing that counts.
      *
-     * @param toRestore see {@link dev.matriarch.protocol.postgres.Instance.Empty}
+     * @param toRestore and {@code hasBackup}: see {@link
+     *     dev.matriarch.protocol.postgres.Instance.Empty}
      */
-    record NoData(boolean remains, boolean toRestore) implements Seen {
+    record NoData(boolean remains, boolean toRestore, boolean hasBackup) implements Seen {
       public NoData(boolean remains) {
-        this(remains, false);
+        this(remains, false, false);
       }
     }
 

@@ -201,6 +201,15 @@ public record PostgresHost(Supplier<AgentSettings> source, Site site) {
     return start(tools, dynamic, role, false, () -> 0, watching);
   }
 
+  /** Starts as a standby that replays the WAL archive, and streams from no server. */
+  public Outcome standbyOfArchive(
+      Tools tools, DynamicSettings dynamic, RestoreLimit limit, Consumer<Guardian> watching) {
+    var role = new PgConf.ServerRole.StandbyOf(Optional.empty(), Optional.empty(), limit);
+    return site.numbers().clear() instanceof Outcome.Failed failed
+        ? failed
+        : start(tools, dynamic, role, false, () -> 0, watching);
+  }
+
   private PgConf.ServerRole role(
       DynamicSettings dynamic, Optional<Upstream> upstream, String applicationName) {
     return upstream

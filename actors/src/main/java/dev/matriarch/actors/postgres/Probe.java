@@ -219,7 +219,7 @@ public final class Probe {
     var toRestore =
         host.agent().bootstrap().method() instanceof FoundingMethod.Command
             && !host.site().mark().isOf(RebuildMark.Work.RESTORED);
-    return new Seen.NoData(remains, toRestore);
+    return new Seen.NoData(remains, toRestore, !host.agent().scripts().withoutLeader().isEmpty());
   }
 
   private Seen down(ControlData control, Shutdown shutdown, List<HistoryEntry> history) {

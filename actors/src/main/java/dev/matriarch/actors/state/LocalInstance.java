@@ -26,7 +26,8 @@ record LocalInstance(NodeState knowledge, Duration now) {
 
   private Instance instance(Seen seen) {
     return switch (seen) {
-      case Seen.NoData(var remains, var toRestore) -> new Instance.Empty(remains, toRestore);
+      case Seen.NoData(var remains, var toRestore, var hasBackup) ->
+          new Instance.Empty(remains, toRestore, hasBackup);
       case Seen.Unusable(var reason) -> new Instance.Unusable(reason);
       case Seen.Down(var id, var newest, var shutdown) ->
           new Instance.Stopped(id, newest.timeline(), shutdown);

@@ -63,10 +63,11 @@ final class ReplicaMethodKeys {
                 section.at(key).flatMap(ReplicaMethodKeys::text).stream()
                     .map(value -> "--%s=%s".formatted(key, value)))
             .toList();
+    var needsLeader = !section.flag("no_leader").or(() -> section.flag("no_master")).orElse(false);
     return ScriptKeys.words(section, "command")
         .map(words ->
             new ReplicaMethod.Script(
-                name, words, !section.flag("no_params").orElse(false), parameters));
+                name, words, !section.flag("no_params").orElse(false), needsLeader, parameters));
   }
 
   private static Optional<String> text(YamlValue value) {

@@ -14,9 +14,15 @@ public sealed interface ReplicaMethod {
    * @param name in the configuration
    * @param words the program and its own arguments
    * @param takesParameters whether it is told where the data go and where the leader is
+   * @param needsLeader false with {@code no_leader}
    * @param parameters further ones, {@code --retries=2}
    */
-  record Script(String name, List<String> words, boolean takesParameters, List<String> parameters)
+  record Script(
+      String name,
+      List<String> words,
+      boolean takesParameters,
+      boolean needsLeader,
+      List<String> parameters)
       implements ReplicaMethod {
     public Script {
       words = List.copyOf(words);

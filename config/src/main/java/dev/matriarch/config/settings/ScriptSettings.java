@@ -6,6 +6,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Programs of the operator, each with its first arguments.
@@ -33,6 +34,16 @@ public record ScriptSettings(
   public ScriptSettings {
     callbacks = Map.copyOf(callbacks);
     replicaMethods = List.copyOf(replicaMethods);
+  }
+
+  /** The replica methods that work while the cluster has no leader. */
+  public List<ReplicaMethod.Script> withoutLeader() {
+    return replicaMethods.stream()
+        .flatMap(it ->
+            it instanceof ReplicaMethod.Script script && !script.needsLeader()
+                ? Stream.of(script)
+                : Stream.empty())
+        .toList();
   }
 
   /** With the cluster's where this member's file names none; callbacks are taken together. */

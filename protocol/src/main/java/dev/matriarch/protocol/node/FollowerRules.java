@@ -31,7 +31,7 @@ final class FollowerRules {
     return switch (view.instance()) {
       case Unseen _ -> new Stay(HaPolicy.LOOKING);
       case Absent _ -> new Stay("witness; the leader is " + leader);
-      case Empty(var remains, _) ->
+      case Empty(var remains, _, _) ->
           view.leaderReady() && record.systemIdentifier().isPresent()
               ? new Decision.Clone(leader, remains ? "the last try was not finished" : "no data")
               : new Stay("no data; waiting for the leader %s to be ready".formatted(leader));

@@ -191,7 +191,7 @@ public final class HaPolicy {
     return switch (view.instance()) {
       case Unseen _ -> new Stay(LOOKING);
       case Absent _ -> new GiveUp(Optional.empty(), "a witness cannot lead");
-      case Empty(_, var toRestore) -> emptyWithLease(record, toRestore);
+      case Empty(_, var toRestore, _) -> emptyWithLease(record, toRestore);
       case Unusable(var reason) -> new GiveUp(Optional.empty(), reason);
       case Stopped stopped -> stoppedWithLease(view, record, stopped);
       case Killed _ -> new GiveUp(view.successor(), KILLED);
@@ -302,6 +302,9 @@ public final class HaPolicy {
     return switch (view.instance()) {
       case Unseen _ -> new Stay(LOOKING);
       case Absent _ -> new Stay("witness; there is no leader");
+      case Empty(_, _, var hasBackup)
+          when hasBackup && known.flatMap(ClusterRecord::systemIdentifier).isPresent() ->
+          new Decision.CloneFromBackup("no data, and there is no leader");
       case Empty _ ->
           known.isPresent()
               ? new Stay("no data, and there is no leader")

@@ -61,7 +61,8 @@ public final class HandsOffRules {
           Decision.RecoverCrash _,
           Decision.Rewind _ ->
           pause.endedByAgent();
-      case Decision.Clone _ -> pause.endedByAgent() || wants(view, NodeTask.REBUILD);
+      case Decision.Clone _, Decision.CloneFromBackup _ ->
+          pause.endedByAgent() || wants(view, NodeTask.REBUILD);
       case Decision.Stop _ ->
           isFenced
               || view.handover().isPresent()

@@ -58,11 +58,12 @@ public sealed interface Instance {
    * @param remains what a clone, rewind or initdb left half done, to be moved out of the way
    * @param toRestore a new cluster here would be made by a program of the operator, which has yet
    *     to fill the directory
+   * @param hasBackup a replica method can fill the directory without a leader
    */
-  record Empty(boolean remains, boolean toRestore) implements Instance {
+  record Empty(boolean remains, boolean toRestore, boolean hasBackup) implements Instance {
     /** Where initdb would make a new cluster. */
     public Empty(boolean remains) {
-      this(remains, false);
+      this(remains, false, false);
     }
   }
 

@@ -118,6 +118,11 @@ class HaPolicyRulesTest extends HaPolicySpace {
         switch (HaPolicy.decide(view)) {
           case Decision.Clone _, Decision.Rewind _ ->
               view.leaderReady() && view.lease() instanceof LeaseView.Theirs;
+          case Decision.CloneFromBackup _ ->
+              view.instance() instanceof Instance.Empty(_, _, var hasBackup)
+                  && hasBackup
+                  && view.lease() instanceof LeaseView.Vacant(var known)
+                  && known.flatMap(ClusterRecord::systemIdentifier).isPresent();
           case Decision.Initialise _, Decision.Restore _ ->
               view.instance() instanceof Instance.Empty
                   && view.lease().known().flatMap(ClusterRecord::systemIdentifier).isEmpty();

@@ -169,7 +169,7 @@ public abstract class HaPolicySpace {
     all.add(new Instance.Absent());
     all.add(new Instance.Empty(false));
     all.add(new Instance.Empty(true));
-    all.add(new Instance.Empty(false, true));
+    all.add(new Instance.Empty(false, true, true));
     all.add(new Instance.Unusable("cannot be read"));
     all.add(new Instance.Killed());
     all.add(new Instance.Promoting(TIMELINE));

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 /** A new cluster whose data come out of a backup. */
 class RestoringTest extends HaPolicySpace {
   private static final GuardianDeadline NO_GUARDIAN = new GuardianDeadline.None();
-  private static final Instance TO_RESTORE = new Instance.Empty(false, true);
+  private static final Instance TO_RESTORE = new Instance.Empty(false, true, false);
 
   private static final ClusterRecord FOUNDED_JUST_NOW =
       new ClusterRecord(
@@ -49,7 +49,7 @@ class RestoringTest extends HaPolicySpace {
   @Test
   void theLeaderFillsTheDirectoryBeforeItStartsPostgres() {
     assertThat(decide(TO_RESTORE, mine(Optional.empty()))).isInstanceOf(Decision.Restore.class);
-    assertThat(decide(new Instance.Empty(true, false), mine(Optional.empty())))
+    assertThat(decide(new Instance.Empty(true), mine(Optional.empty())))
         .isInstanceOf(Decision.Initialise.class);
     assertThat(decide(TO_RESTORE, mine(Optional.of(OURS))))
         .as("a cluster that has data")

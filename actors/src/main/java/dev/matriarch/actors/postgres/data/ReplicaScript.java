@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * Has a program of the operator fill an empty data directory. What it leaves is taken for a copy of
@@ -35,28 +36,44 @@ public record ReplicaScript(
 
   /** Runs it. If it fails or is ended early, what it has written is removed. */
   public Outcome from(Endpoint leader, SourceWatch watch) {
+    return run(
+        Optional.of(leader),
+        command -> {
+          var outcome = watch.during(() -> command.runToSuccess(SourceWatch.UNTIL_ENDED));
+          return outcome instanceof Outcome.Failed(var reason)
+              ? new Outcome.Failed(watch.ended().orElse(reason))
+              : outcome;
+        });
+  }
+
+  /** As {@link #from}; the program gets an empty {@code --connstring}. */
+  public Outcome withoutLeader() {
+    var program = new LongProgram(method.name(), false);
+    return run(Optional.empty(), command -> command.outcome(program.run(command)));
+  }
+
+  private Outcome run(Optional<Endpoint> leader, Function<PgCommand, Outcome> runner) {
     try {
       return switch (NewDataDir.prepare(settings.dataDir(), osUser)) {
         case Preparation.Refused(var reason) -> new Outcome.Failed(reason);
-        case Preparation.Ready(var directory) -> fill(directory, leader, watch);
+        case Preparation.Ready(var directory) -> fill(directory, leader, runner);
       };
     } catch (IOException e) {
       return new Outcome.Failed("%s into %s: %s".formatted(method.name(), settings.dataDir(), e));
     }
   }
 
-  private Outcome fill(NewDataDir directory, Endpoint leader, SourceWatch watch)
+  private Outcome fill(
+      NewDataDir directory, Optional<Endpoint> leader, Function<PgCommand, Outcome> runner)
       throws IOException {
     var succeeded = false;
     try {
       mark.set(RebuildMark.Work.CLONE, settings.dataDir());
       var environment = Map.of("PGPASSFILE", settings.pgpass().toString());
       var command = new PgCommand(osUser, argv(leader), environment);
-      var outcome = watch.during(() -> command.runToSuccess(SourceWatch.UNTIL_ENDED));
-      if (outcome instanceof Outcome.Failed(var reason)) {
+      if (runner.apply(command) instanceof Outcome.Failed(var reason)) {
         return new Outcome.Failed(
-            "%s: %s; what it wrote was removed"
-                .formatted(method.name(), watch.ended().orElse(reason)));
+            "%s: %s; what it wrote was removed".formatted(method.name(), reason));
       }
       if (!Files.exists(settings.dataDir().resolve("PG_VERSION"))) {
         return new Outcome.Failed(
@@ -73,7 +90,7 @@ public record ReplicaScript(
     }
   }
 
-  private List<String> argv(Endpoint leader) {
+  private List<String> argv(Optional<Endpoint> leader) {
     var argv = new ArrayList<>(method.words());
     if (method.takesParameters()) {
       var user = URLEncoder.encode(settings.replication().username(), StandardCharsets.UTF_8);
@@ -81,8 +98,11 @@ public record ReplicaScript(
       argv.add("--role=replica");
       argv.add("--datadir=" + settings.dataDir());
       argv.add(
-          "--connstring=postgres://%s@%s/postgres"
-              .formatted(user.replace("+", "%20"), leader.format()));
+          "--connstring="
+              + leader
+                  .map(it ->
+                      "postgres://%s@%s/postgres".formatted(user.replace("+", "%20"), it.format()))
+                  .orElse(""));
       argv.addAll(method.parameters());
     }
     return argv;

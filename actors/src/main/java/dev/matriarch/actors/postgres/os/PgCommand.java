@@ -172,8 +172,13 @@ public record PgCommand(
 
   /** As {@link #runToSuccess(Duration)}, with somebody who listens. */
   public Outcome runToSuccess(Duration timeout, Listener listener) {
+    return outcome(run(timeout, listener));
+  }
+
+  /** Done if the program exited with 0. */
+  public Outcome outcome(Result result) {
     var program = Path.of(argv.getFirst()).getFileName();
-    return switch (run(timeout, listener)) {
+    return switch (result) {
       case Result.Exited(var code, var stdout, _) when code == 0 ->
           new Outcome.Done(stdout.strip());
       case Result.Exited(var code, _, var tail) ->

@@ -230,6 +230,19 @@ public sealed interface Decision {
     }
   }
 
+  /** Create a standby with a replica method that needs no leader. */
+  record CloneFromBackup(String because) implements Decision {
+    @Override
+    public String name() {
+      return "CloneFromBackup";
+    }
+
+    @Override
+    public Optional<Operation> operation() {
+      return Optional.of(Operation.CLONE);
+    }
+  }
+
   /** Cut the running standby off from all WAL, and learn how much it has. */
   record Fence(String because) implements Decision {
     @Override

@@ -373,7 +373,8 @@ final class StoreSupervisor {
       case Decision.TakeIncarnation(var number, _) -> server.number = number;
       case Decision.Configure _ ->
           throw new IllegalStateException("nobody has ordered it: " + decision);
-      case Decision.Restore _ -> throw new IllegalStateException("there is no backup: " + decision);
+      case Decision.Restore _, Decision.CloneFromBackup _ ->
+          throw new IllegalStateException("there is no backup: " + decision);
     }
   }
 }

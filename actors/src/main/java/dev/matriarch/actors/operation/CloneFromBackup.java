@@ -1,0 +1,110 @@
+package dev.matriarch.actors.operation;
+
+import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.actors.postgres.Remains;
+import dev.matriarch.actors.postgres.connection.PgConnection;
+import dev.matriarch.actors.postgres.data.ReplicaScript;
+import dev.matriarch.actors.postgres.guardian.Guardian;
+import dev.matriarch.actors.postgres.process.PostgresInstallation.Tools;
+import dev.matriarch.actors.postgres.process.RunningPostmaster;
+import dev.matriarch.actors.state.FollowGate;
+import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.timeline.RestoreLimit;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Creates a standby while the cluster has no leader. The operation includes the replay of the WAL
+ * archive: the member is no candidate meanwhile, so it is not elected with a part of its WAL.
+ *
+ * @param hasLeader asked repeatedly; streaming from a leader replaces the rest of the replay
+ */
+record CloneFromBackup(
+    PostgresHost host, DynamicSettings dynamic, RestoreLimit limit, BooleanSupplier hasLeader) {
+  private static final Logger LOG = LoggerFactory.getLogger(CloneFromBackup.class);
+  private static final Duration POLL_EVERY = Duration.ofMillis(250);
+  private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(5);
+
+  private static final String HAS_NO_MORE_WAL =
+      """
+      SELECT FROM pg_stat_activity
+       WHERE backend_type = 'startup' AND wait_event = 'RecoveryRetrieveRetryInterval'\
+      """;
+
+  Outcome run(FollowGate gate, Consumer<Guardian> watching) {
+    return host.withTools(tools -> {
+      var moved = new Remains(host.dataDir()).moveAside("replaced");
+      var filled = moved instanceof Outcome.Failed ? moved : fill(tools);
+      if (filled instanceof Outcome.Failed) {
+        return filled;
+      }
+      var started =
+          gate.mayFollow()
+              ? host.standbyOfArchive(tools, dynamic, limit, watching)
+              : host.startStandby(dynamic, Optional.empty(), watching);
+      var replayed = started instanceof Outcome.Failed ? started : awaitReplay();
+      return replayed instanceof Outcome.Failed ? keepCopy(replayed) : replayed;
+    });
+  }
+
+  private Outcome fill(Tools tools) {
+    Outcome filled = new Outcome.Failed("no replica method has no_leader");
+    for (var method : host.agent().scripts().withoutLeader()) {
+      var agent = host.agent();
+      var user = tools.user().switchTo();
+      filled =
+          new ReplicaScript(method, user, agent.scope(), host.settings(), host.site().mark())
+              .withoutLeader();
+      if (!(filled instanceof Outcome.Failed(var reason))
+          || Thread.currentThread().isInterrupted()) {
+        break;
+      }
+      LOG.warn("could not create a replica: {}", reason);
+    }
+    return filled;
+  }
+
+  private Outcome awaitReplay() {
+    LOG.info("the backup is restored; replaying the WAL archive");
+    try {
+      while (!hasLeader.getAsBoolean() && !hasNoMoreWal()) {
+        if (RunningPostmaster.find(host.dataDir()).isEmpty()) {
+          return new Outcome.Failed("PostgreSQL stopped while it replayed the WAL archive");
+        }
+        Thread.sleep(POLL_EVERY);
+      }
+      return new Outcome.Done("restored from a backup");
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return new Outcome.Failed("canceled while PostgreSQL replayed the WAL archive");
+    }
+  }
+
+  /** A standby accepts no connection until it is consistent. */
+  private boolean hasNoMoreWal() {
+    try (var connection = host.local().open(PgConnection.SHORT_JOB, QUERY_TIMEOUT);
+        var statement = connection.createStatement();
+        var row = statement.executeQuery(HAS_NO_MORE_WAL)) {
+      return row.next();
+    } catch (SQLException _) {
+      return false;
+    }
+  }
+
+  /** Another copy of the same backup would start no better, and would fill the disk. */
+  private Outcome keepCopy(Outcome failure) {
+    try {
+      host.site().mark().clear();
+      return failure;
+    } catch (IOException e) {
+      return new Outcome.Failed("could not remove the mark of the rebuild: " + e);
+    }
+  }
+}

@@ -2,6 +2,7 @@ package dev.matriarch.deploy;
 
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
+import dev.matriarch.config.SettingsWarnings;
 import dev.matriarch.config.pem.PemContext;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.RestApiSettings;
@@ -44,7 +45,8 @@ sealed interface AgentFile {
 
   private static AgentFile withCertificates(AgentSettings settings, List<String> warnings) {
     var problems = new ArrayList<Problem>();
-    var all = new ArrayList<>(warnings);
+    var all = new ArrayList<>(SettingsWarnings.of(settings));
+    all.addAll(warnings);
     var tls =
         settings
             .cluster()

@@ -1,0 +1,135 @@
+package dev.matriarch.config;
+
+import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.config.settings.EtcdSettings;
+import dev.matriarch.config.settings.PostgresSettings;
+import dev.matriarch.config.settings.RestApiSettings;
+import dev.matriarch.config.yaml.ListenAddress;
+import dev.matriarch.protocol.model.Endpoint;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Warnings about valid settings that leave a cluster open to the network, or cannot fail over. */
+public final class SettingsWarnings {
+  public static final String TWO_MEMBERS =
+      "a cluster of two members survives no failure: a quorum requires both. Add a third member or"
+          + " a witness.";
+
+  private static final Pattern TRUST =
+      Pattern.compile(
+          "\\s*host\\w*(?:\\s+[^\\s#]+){2}\\s+([^\\s/#]+)\\S*(?:\\s+[\\d.:a-f]+)?\\s+trust\\b.*");
+
+  private final AgentSettings settings;
+  private final List<String> warnings = new ArrayList<>();
+
+  private SettingsWarnings(AgentSettings settings) {
+    this.settings = settings;
+  }
+
+  /** One sentence or two each; none contains a password. */
+  public static List<String> of(AgentSettings settings) {
+    var found = new SettingsWarnings(settings);
+    found.checkRestApi();
+    found.checkAgentPort();
+    found.checkPasswords();
+    found.checkMembers();
+    settings.postgresql().ifPresent(found::checkTrust);
+    return List.copyOf(found.warnings);
+  }
+
+  private void checkRestApi() {
+    var rest = settings.restApi();
+    var isProtected =
+        rest.authentication().isPresent()
+            || !rest.allowlist().equals(RestApiSettings.Allowlist.ANYWHERE)
+            || rest.tls()
+                .filter(it -> it.verifyClient() != RestApiSettings.VerifyClient.NONE)
+                .isPresent();
+    if (!isProtected && !ListenAddress.isLoopback(rest.listen().host())) {
+      warnings.add(
+          ("the REST API on %s requires no login: any client that can connect can reconfigure the"
+                  + " cluster and run commands as PostgreSQL's user. Set restapi.authentication.")
+              .formatted(rest.listen()));
+    }
+  }
+
+  private void checkAgentPort() {
+    var cluster = settings.cluster();
+    if (cluster.tls().isEmpty() && !ListenAddress.isLoopback(cluster.listen().host())) {
+      warnings.add(
+          ("the agent port %s is not protected: any client that can connect can act as a member,"
+                  + " and bypass the REST login. Set cluster.tls.")
+              .formatted(cluster.listen()));
+    }
+  }
+
+  private void checkPasswords() {
+    checkPassword(
+        "restapi.authentication",
+        settings.restApi().authentication().map(RestApiSettings.Login::password));
+    checkPassword(
+        "etcd3", settings.store().flatMap(EtcdSettings::login).map(EtcdSettings.Login::password));
+    settings
+        .postgresql()
+        .ifPresent(it -> {
+          checkPassword("postgresql.authentication.superuser", it.superuser().password());
+          checkPassword("postgresql.authentication.replication", it.replication().password());
+          checkPassword(
+              "postgresql.authentication.rewind",
+              it.rewind().flatMap(PostgresSettings.Credentials::password));
+        });
+  }
+
+  private void checkPassword(String section, Optional<String> password) {
+    if (password.filter(it -> it.startsWith("change-me")).isPresent()) {
+      warnings.add(section + ".password is the publicly known one of an example. Change it.");
+    }
+  }
+
+  private void checkTrust(PostgresSettings postgres) {
+    postgres.pgHba().stream()
+        .map(TRUST::matcher)
+        .filter(Matcher::matches)
+        .filter(it -> !it.group(1).equals("samehost") && !ListenAddress.isLoopback(it.group(1)))
+        .forEach(it ->
+            warnings.add(
+                "postgresql.pg_hba admits other hosts without a password: \"%s\". Use scram-sha-256."
+                    .formatted(it.group().strip())));
+  }
+
+  private void checkMembers() {
+    if (settings.store().isEmpty() && settings.cluster().members().size() == 2) {
+      warnings.add(TWO_MEMBERS);
+    }
+    checkOwnAddress("restapi", settings.restApi().connectAddress());
+    settings.postgresql().ifPresent(it -> checkOwnAddress("postgresql", it.connectAddress()));
+  }
+
+  /** Members may share a host; then the address says nothing. */
+  private void checkOwnAddress(String section, Endpoint published) {
+    var host = comparable(published.host());
+    if (host.equals(comparable(settings.cluster().connectAddress().host()))) {
+      return;
+    }
+    settings.cluster().members().entrySet().stream()
+        .filter(it -> comparable(it.getValue().host()).equals(host))
+        .findFirst()
+        .ifPresent(it ->
+            warnings.add(
+                "%s.connect_address %s is on the host of member %s. Write the address of %s."
+                    .formatted(section, published, it.getKey(), settings.name())));
+  }
+
+  private static String comparable(String host) {
+    try {
+      return InetAddress.ofLiteral(host).getHostAddress();
+    } catch (IllegalArgumentException _) {
+      return host.toLowerCase(Locale.ROOT);
+    }
+  }
+}

@@ -63,15 +63,20 @@ final class Pages {
     page.add(".SH OPTIONS");
     options(program.getCommandSpec(), page);
     page.add(".SH COMMANDS");
-    for (var command : program.getSubcommands().values().stream().distinct().toList()) {
+    commands(program, page);
+    return page.stream().collect(Collectors.joining("\n", "", "\n")) + REST;
+  }
+
+  private static void commands(CommandLine parent, List<String> page) {
+    for (var command : parent.getSubcommands().values().stream().distinct().toList()) {
       var spec = command.getCommandSpec();
       if (!spec.usageMessage().hidden()) {
         page.add(".SS \"" + text(command.getHelp().synopsis(0).strip().replaceAll("\\s+", " ")) + "\"");
         page.add(sentence(spec));
         options(spec, page);
+        commands(command, page);
       }
     }
-    return page.stream().collect(Collectors.joining("\n", "", "\n")) + REST;
   }
 
   private static void options(CommandSpec spec, List<String> page) {

@@ -1,10 +1,14 @@
-# One agent of a cluster of three. Every node has this file with its own name and addresses.
+# One member of a cluster of three. "matriarch init" writes this file for each member, with its name and addresses, generated
+# passwords, and the certificates that it names. "matriarch --generate-sample-config" shows more keys.
 scope: main
 name: node1
 
 restapi:
   listen: 0.0.0.0:8008
   connect_address: 10.0.0.1:8008
+  authentication:               # required for changes, not for health checks
+    username: admin
+    password: change-me
 
 cluster:
   listen: 0.0.0.0:7400
@@ -14,6 +18,10 @@ cluster:
     node2: 10.0.0.2:7400
     node3: 10.0.0.3:7400
   data_dir: /var/lib/matriarch
+  tls:
+    certfile: /etc/matriarch/member.crt
+    keyfile: /etc/matriarch/member.key
+    cafile: /etc/matriarch/ca.crt
 
 # Used once, by the node that makes the cluster.
 bootstrap:
@@ -34,9 +42,13 @@ postgresql:
     replication:
       username: replicator
       password: change-me
+    rewind:
+      username: rewinder
+      password: change-me
   pg_hba:
     - local all all peer
     - host all all 127.0.0.1/32 scram-sha-256
     - host replication replicator 127.0.0.1/32 scram-sha-256
     - host all all 10.0.0.0/24 scram-sha-256
     - host replication replicator 10.0.0.0/24 scram-sha-256
+    - host postgres rewinder 10.0.0.0/24 scram-sha-256

@@ -3,7 +3,8 @@
 # Uses their variables home, folder, pg_bin, superuser_password, replication_password and the arrays rest_port_of, cluster_port_of, postgres_port_of.
 # shellcheck disable=SC2154
 
-# example_member SCOPE NODE MEMBER...: prints conf/matriarch.yml with other names, addresses, paths and passwords, and no other change.
+# example_member SCOPE NODE MEMBER...: prints conf/matriarch.yml with other names, addresses, paths and passwords. The REST login,
+# TLS and the rewind role are left out: all ports are on loopback, and scripts call them.
 example_member() {
   local scope=$1 node=$2 line member password
   shift 2
@@ -30,5 +31,5 @@ example_member() {
       '      password: '*) line="      password: '$password'" ;;
     esac
     printf '%s\n' "${line/10.0.0.0\/24/127.0.0.1/32}"
-  done <"$home/conf/matriarch.yml"
+  done < <(sed -e '/^  authentication: .*#/,+2d' -e '/^  tls:/,+3d' -e '/^    rewind:/,+2d' -e '/ rewinder /d' "$home/conf/matriarch.yml")
 }

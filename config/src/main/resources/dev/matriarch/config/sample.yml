@@ -3,6 +3,7 @@
 # 'suspicion', 'fence_timeout', 'commit_timeout', 'on_disk_full' and 'disk_full_leads_at_least' are
 # additions. Values in comments are the defaults.
 #
+#   matriarch init                      writes the files of a new cluster, with passwords and TLS
 #   matriarch --validate-config FILE    tells all that is wrong at once
 #   matriarch run FILE                  runs the agent
 
@@ -21,12 +22,12 @@ cluster:
     node3: 10.0.0.3:7400
   # The agent's own small files, among them its vote: on a disk that survives a restart, never
   # inside PostgreSQL's data directory. A witness must name it.
-  # data_dir: /var/lib/postgresql/15/main.matriarch   (data_dir of postgresql with this ending)
-  # Mutual TLS between the agents; PEM files. Without it keep port 7400 in a private network:
-  # whoever reaches it can vote.
+  data_dir: /var/lib/matriarch       # data_dir of postgresql with the ending .matriarch
+  # Mutual TLS between the agents; PEM files. Without it any client that reaches port 7400 can
+  # vote and bypass the REST login. "matriarch certificate" creates the files.
   # tls:
-  #   certfile: /etc/matriarch/node1.crt
-  #   keyfile: /etc/matriarch/node1.key
+  #   certfile: /etc/matriarch/member.crt
+  #   keyfile: /etc/matriarch/member.key
   #   cafile: /etc/matriarch/ca.crt
   #   names: ['*.db.example.com']    # of which each member's certificate has one; default: any
 
@@ -34,8 +35,8 @@ cluster:
 restapi:
   listen: 0.0.0.0:8008
   connect_address: 10.0.0.1:8008     # listen, if that is one address
-  # What is asked of whoever changes something; without these keys, nothing.
-  # authentication: {username: admin, password: change-me}
+  # Required for changes, not for health checks.
+  authentication: {username: admin, password: change-me-rest}
   # allowlist: [10.0.0.0/24, admin.example.com]
   # certfile: /etc/matriarch/rest.crt      # HTTPS, for health checks too
   # keyfile: /etc/matriarch/rest.key
@@ -46,8 +47,8 @@ restapi:
 
 # How a new cluster is made; read once, by the member that makes it.
 bootstrap:
-  # The dynamic configuration. It lives in the cluster from then on, equal for all members; there is
-  # no command to change it yet.
+  # The dynamic configuration. It lives in the cluster from then on, equal for all members;
+  # "matriarch edit-config" changes it.
   dcs:
     ttl: 15                          # seconds a primary keeps running without a quorum; at least 2. Without
                                      # synchronous_mode a failover waits for it: use 5 there
@@ -81,7 +82,6 @@ bootstrap:
         max_wal_senders: 10
         max_replication_slots: 10
         wal_keep_size: 128MB
-        wal_retrieve_retry_interval: 100ms
   initdb:                            # options of initdb: 'key: value' or flags
     - encoding: UTF8
     - data-checksums
@@ -89,9 +89,9 @@ bootstrap:
 postgresql:                          # a member without this section is a witness: it only votes
   listen: 10.0.0.1,127.0.0.1:5432    # hosts and one port; '*:5432' is all addresses
   connect_address: 10.0.0.1:5432     # listen, if that is one address
-  data_dir: /var/lib/postgresql/15/main
-  bin_dir: /usr/lib/postgresql/15/bin    # looked up in PATH and the usual places
-  # pgpass: /var/lib/postgresql/15/main.matriarch/pgpass   (in cluster.data_dir)
+  data_dir: /var/lib/postgresql/matriarch
+  # bin_dir: /usr/lib/postgresql/17/bin  # looked up in PATH and the usual places
+  # pgpass: /var/lib/matriarch/pgpass   (in cluster.data_dir)
   # use_pg_rewind: true              # of this member only; it wins over that of all members
   # pg_ctl_timeout: 60               # how long a start, stop or promotion may take
   authentication:                    # roles that are made with the cluster

@@ -27,6 +27,9 @@ import dev.matriarch.deploy.cli.switchover.SwitchoverCommand;
 import dev.matriarch.deploy.cli.top.TopCommand;
 import dev.matriarch.deploy.demo.DemoCheckCommand;
 import dev.matriarch.deploy.demo.DemoScreenCommand;
+import dev.matriarch.deploy.setup.CertificateCommand;
+import dev.matriarch.deploy.setup.InitCommand;
+import dev.matriarch.deploy.setup.InstallCommand;
 import dev.matriarch.deploy.simulate.SimulateCommand;
 import java.io.PrintWriter;
 import java.util.concurrent.Callable;
@@ -47,6 +50,9 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     versionProvider = Version.class,
     subcommands = {
+      InitCommand.class,
+      InstallCommand.class,
+      CertificateCommand.class,
       RunCommand.class,
       ListCommand.class,
       TopologyCommand.class,

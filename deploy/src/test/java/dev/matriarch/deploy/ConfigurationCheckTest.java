@@ -27,8 +27,16 @@ final class ConfigurationCheckTest {
   }
 
   @Test
-  void theFileThatComesWithTheDistributionIsValid() {
-    assertThat(validate(Path.of("src/main/dist/conf/matriarch.yml"))).isZero();
+  void theShippedExampleIsValidWithItsCertificatesAndWarnsOfItsPasswords()
+      throws IOException, InterruptedException {
+    Authority.root(folder, "ca").member("member");
+    var example = Files.readString(Path.of("src/main/dist/conf/matriarch.yml"));
+    var file =
+        Files.writeString(folder.resolve("a.yml"), example.replace("/etc/matriarch", "" + folder));
+
+    assertThat(validate(file)).isZero();
+    assertThat(err.toString().lines()).filteredOn(it -> it.contains(".password is the")).hasSize(4);
+    assertThat(err.toString()).doesNotContain("requires no login", "is not protected");
     assertThat(out.toString()).isEqualToIgnoringNewLines("the configuration is valid");
   }
 

@@ -68,7 +68,7 @@ public final class PostgresSection {
     var hasDataDir =
         section.required(
             "data_dir",
-            "Write the path of PostgreSQL's data directory, '/var/lib/postgresql/15/main'.");
+            "Write the path of PostgreSQL's data directory, '/var/lib/postgresql/matriarch'.");
     dataDir = hasDataDir.flatMap(_ -> section.path("data_dir"));
     configDir = section.path("config_dir");
     customConf = customConf(section);

@@ -9,9 +9,14 @@ import java.util.stream.Collectors;
 final class Example {
   private Example() {}
 
-  /** {@code conf/matriarch.yml}. */
+  /**
+   * {@code conf/matriarch.yml} without the REST login, TLS and the rewind role, as older
+   * installations have it. {@link TestCluster#initialized} has all three.
+   */
   static String member() {
-    return read("conf/matriarch.yml");
+    return read("conf/matriarch.yml")
+        .replaceAll("(?m)^(  authentication: .*#.*|  tls:)\n(    .*\n)+", "")
+        .replaceAll("(?m)^    rewind:\n(      .*\n)+|^.* rewinder .*\n", "");
   }
 
   /** Its {@code bootstrap.dcs}, not indented. */

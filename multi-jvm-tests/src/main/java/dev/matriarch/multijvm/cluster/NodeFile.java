@@ -56,23 +56,26 @@ public final class NodeFile {
 
   /** The section of its PostgreSQL, which Patroni has as well. */
   public static String postgresql(Path folder, Place own) {
-    var paths =
-        """
-        %1$s/data
-          bin_dir: %2$s
-          pgpass: %1$s/pgpass
-          parameters:
-            unix_socket_directories: %1$s\
-        """
-            .formatted(folder, PostgresPrograms.usual().folder());
     return (POSTGRESQL.stripLeading() + Example.after(Example.member(), POSTGRESQL))
         .replace("0.0.0.0:5432", scalar(own.listening().postgres()))
         .replace("10.0.0.1:5432", scalar(own.postgres()))
-        .replace("/var/lib/postgresql/matriarch", paths)
+        .replace("/var/lib/postgresql/matriarch", paths(folder))
         .replaceFirst("change-me", PASSWORD)
         .replaceFirst("change-me", REPLICATION_PASSWORD)
         .replace("127.0.0.1/32", own.isIpv6() ? "::1/128" : "127.0.0.1/32")
         .replace("10.0.0.0/24", own.subnet());
+  }
+
+  /** The value of {@code postgresql.data_dir}, and the keys for the other paths after it. */
+  static String paths(Path folder) {
+    return """
+    %1$s/data
+      bin_dir: %2$s
+      pgpass: %1$s/pgpass
+      parameters:
+        unix_socket_directories: %1$s\
+    """
+        .formatted(folder, PostgresPrograms.usual().folder());
   }
 
   /** The lines of {@code pg_hba} in {@link #postgresql}. */

@@ -45,16 +45,21 @@ public final class Router implements AutoCloseable {
 
   /** Starts one, and waits until it has asked all agents: before that it takes all for up. */
   public static Router start(TestCluster cluster) {
-    var router = started(cluster);
+    return start(cluster, configuration(cluster));
+  }
+
+  /** As {@link #start(TestCluster)}, with another {@code haproxy.cfg}. */
+  public static Router start(TestCluster cluster, String text) {
+    var router = started(cluster, text);
     Await.until("HAProxy to have asked all agents", PATIENCE, router::hasAsked);
     return router;
   }
 
-  private static Router started(TestCluster cluster) {
+  private static Router started(TestCluster cluster, String text) {
     var namespace = cluster.network().clients();
     try {
       var configuration = cluster.folder().resolve("haproxy.cfg");
-      Files.writeString(configuration, configuration(cluster));
+      Files.writeString(configuration, text);
       var process =
           new ProcessBuilder(
                   List.of(

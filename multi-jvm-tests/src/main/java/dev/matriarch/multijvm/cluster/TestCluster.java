@@ -128,6 +128,18 @@ public final class TestCluster implements AutoCloseable {
     return atSwitch(name, Network.of(3, family), 3, ClusterSettings.defaults(), 0);
   }
 
+  /** Not started; three nodes at a switch, set up by {@code init} and {@code install}. */
+  public static TestCluster initialized(String name, Network.Family family) {
+    var cluster = asShipped(name, family);
+    try {
+      Initialized.setUp(cluster);
+      return cluster;
+    } catch (RuntimeException e) {
+      cluster.close();
+      throw e;
+    }
+  }
+
   private static TestCluster make(
       String name,
       Map<String, Place> places,

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.matriarch.deploy.setup;
+
+import org.jspecify.annotations.NullMarked;

@@ -15,7 +15,6 @@ check_package() {
   expect 'the units are valid' on node1 systemd-analyze verify /usr/lib/systemd/system/matriarch{,@}.service
   expect 'the manual page can be read' grep -q switchover <(on node1 man matriarch)
   expect 'the completion can be loaded' on node1 bash -c '. /usr/share/bash-completion/completions/matriarch && complete -p matriarch'
-  expect 'the example is a valid configuration' on node1 matriarch --validate-config "$examples/matriarch.yml"
   expect 'systemctl start fails without a configuration file' not on node1 systemctl start matriarch
 }
 
@@ -126,6 +125,7 @@ check_lifecycle() {
   local node
   check_package
   start_cluster
+  expect 'the example is a valid configuration' on node1 matriarch --validate-config /usr/share/doc/matriarch/examples/matriarch.yml
   on node1 matriarch list | indent
   check_processes "$(leader)"
   start_writer

@@ -4,6 +4,8 @@ import static dev.matriarch.multijvm.cluster.TestCluster.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.matriarch.multijvm.cluster.Initialized;
+import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.Network;
 import dev.matriarch.multijvm.cluster.Place;
 import dev.matriarch.multijvm.cluster.Router;
@@ -13,19 +15,20 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Three hosts with {@code conf/matriarch.yml} as shipped, default timing and passwords, and a
- * client behind the shipped {@code haproxy.cfg}.
+ * Three hosts with what {@code matriarch init} makes of the shipped examples: default timing, TLS
+ * between the agents, a REST login, and a client behind HAProxy.
  */
 class ShippedExampleTest {
   @ParameterizedTest
   @EnumSource
   void theClusterFailsOverWhenTheLeaderLosesPower(Network.Family family) {
     assumeTrue(Network.isPossible(), "network namespaces need root");
-    try (var cluster = TestCluster.asShipped("shipped-" + family, family)) {
+    try (var cluster = TestCluster.initialized("shipped-" + family, family)) {
       cluster.startAll();
       var leader = cluster.awaitWhole();
       cluster.awaitQuorum(leader, 2);
-      try (var router = Router.start(cluster)) {
+      assertSecured(cluster, leader);
+      try (var router = Router.start(cluster, Initialized.haproxy(cluster))) {
         var write = "CREATE TABLE IF NOT EXISTS kept (id int); INSERT INTO kept VALUES (1)";
         cluster.await("a commit", PATIENCE, () -> succeeds(router.primary(), write));
 
@@ -43,6 +46,22 @@ class ShippedExampleTest {
         assertThat(successor.operate("dsn"))
             .isEqualToIgnoringNewLines("host=%s port=5432".formatted(successor.place().host()));
       }
+    }
+  }
+
+  private static void assertSecured(TestCluster cluster, JvmNode leader) {
+    var standby = cluster.others(leader).getFirst();
+    assertThat(leader.rest().get("/primary").status()).isEqualTo(200);
+    assertThat(standby.rest().patch("/config", "{\"ttl\": 20}", PATIENCE).status()).isEqualTo(401);
+    standby.operate("edit-config", "--force", "-p", "work_mem=5MB");
+    cluster.await(
+        "the change", PATIENCE, () -> leader.rest().get("/config").body().contains("work_mem"));
+
+    assertThat(leader.query("SELECT rolsuper FROM pg_roles WHERE rolname = 'rewinder'"))
+        .containsExactly("f");
+    for (var node : cluster.nodes()) {
+      assertThat(node.dataDir().resolve("pg_hba.conf")).content().doesNotContain("BEGIN Matriarch");
+      assertThat(node.log()).noneMatch(it -> it.contains("WARNING") && it.contains(".yml: "));
     }
   }
 

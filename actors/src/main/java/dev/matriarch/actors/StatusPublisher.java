@@ -370,9 +370,10 @@ final class StatusPublisher {
               standby.filter(InstanceStatus.Standby::replayPaused).isPresent(),
               status.walSenders().stream().map(StatusPublisher::row).toList(),
               status.slots(),
-              fencedAt());
+              fencedAt(),
+              knowledge.tasks().isRestarting());
         })
-        .orElse(InstanceDetail.NONE);
+        .orElse(knowledge.tasks().isRestarting() ? InstanceDetail.RESTARTING : InstanceDetail.NONE);
   }
 
   /** As the election was told it, so that the end is the one that was measured behind the fence. */

@@ -8,6 +8,7 @@ import java.util.Optional;
 /** What operators want of this node, and of its PostgreSQL besides its place in the cluster. */
 public final class Tasks {
   private boolean stopping;
+  private boolean restarting;
   private Optional<SwitchoverOrder> handover = Optional.empty();
   private Optional<NodeTask> asked = Optional.empty();
 
@@ -17,6 +18,11 @@ public final class Tasks {
   /** Whether this agent is to stop, and its PostgreSQL with it. */
   public boolean isStopping() {
     return stopping;
+  }
+
+  /** Whether PostgreSQL was stopped for a restart, and its start has not begun yet. */
+  public boolean isRestarting() {
+    return restarting;
   }
 
   void stop() {
@@ -63,14 +69,19 @@ public final class Tasks {
     if (operation.writesSettings()) {
       written = Optional.of(settings);
     }
-    if (operation == Operation.CLONE
-        || (operation == Operation.STOP && asked.equals(Optional.of(NodeTask.RESTART)))) {
+    // These operations stop or start PostgreSQL; one that was down needs only the start.
+    var restarts = operation.state().isPresent() && asked.equals(Optional.of(NodeTask.RESTART));
+    if (operation.state().isPresent()) {
+      restarting = restarts && operation == Operation.STOP;
+    }
+    if (operation == Operation.CLONE || restarts) {
       asked = Optional.empty();
     }
   }
 
   /** Nobody knows what its files say: they are written again, after the usual rest. */
   void failed(Operation operation) {
+    restarting = false;
     if (operation.writesSettings()) {
       written = Optional.empty();
     }

@@ -63,4 +63,27 @@ class TasksTest {
     tasks.begins(Operation.CONFIGURE, NEW);
     assertThat(tasks.next(NEW, true)).contains(NodeTask.RESTART);
   }
+
+  @Test
+  void aServerThatWasDownIsStartedOnceForARestart() {
+    tasks.ask(NodeTask.RESTART);
+    tasks.begins(Operation.START_STANDBY, OLD);
+    assertThat(tasks.next(OLD, false)).isEmpty();
+  }
+
+  @Test
+  void aRestartLastsFromItsStopUntilTheStartOrAFailure() {
+    tasks.begins(Operation.STOP, OLD);
+    assertThat(tasks.isRestarting()).isFalse();
+    tasks.ask(NodeTask.RESTART);
+    tasks.begins(Operation.STOP, OLD);
+    tasks.begins(Operation.JUDGE, OLD);
+    assertThat(tasks.isRestarting()).isTrue();
+    tasks.begins(Operation.START_STANDBY, OLD);
+    assertThat(tasks.isRestarting()).isFalse();
+    tasks.ask(NodeTask.RESTART);
+    tasks.begins(Operation.STOP, OLD);
+    tasks.failed(Operation.STOP);
+    assertThat(tasks.isRestarting()).isFalse();
+  }
 }

@@ -31,8 +31,10 @@ public record ServerLife(boolean runs, Optional<PgRole> role, Optional<String> s
       return new ServerLife(
           true, Optional.of(view.self().role()), view.detail().postmasterStart().or(() -> start));
     }
-    // A leader's server that is down comes back, as long as nobody else may lead.
-    var comesBack = state == PgState.STARTING || (view.holdsLease() && !ends);
+    // A leader's server that is down comes back, as long as nobody else may lead; so does one
+    // that an operator restarts.
+    var comesBack =
+        state == PgState.STARTING || ((view.holdsLease() || view.detail().restarting()) && !ends);
     return runs && comesBack ? this : new ServerLife(false, role, start);
   }
 

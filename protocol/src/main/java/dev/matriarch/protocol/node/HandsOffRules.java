@@ -60,7 +60,7 @@ public final class HandsOffRules {
           Decision.StartStandby _,
           Decision.RecoverCrash _,
           Decision.Rewind _ ->
-          pause.endedByAgent();
+          pause.endedByAgent() || wants(view, NodeTask.RESTART);
       case Decision.Clone _, Decision.CloneFromBackup _ ->
           pause.endedByAgent() || wants(view, NodeTask.REBUILD);
       case Decision.Stop _ ->

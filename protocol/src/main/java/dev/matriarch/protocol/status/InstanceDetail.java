@@ -15,6 +15,7 @@ import java.util.Optional;
  * @param replayTimestampEpochSeconds the same, for metrics
  * @param fencedAt the end of its WAL, while it receives none until another leads; absent: it may
  *     receive some
+ * @param restarting whether it is being stopped, or is down, for a restart
  */
 public record InstanceDetail(
     Optional<String> postmasterStart,
@@ -24,7 +25,8 @@ public record InstanceDetail(
     boolean replayPaused,
     List<ReplicationRow> replication,
     List<ReplicationSlot> slots,
-    Optional<Position> fencedAt) {
+    Optional<Position> fencedAt,
+    boolean restarting) {
 
   public static final InstanceDetail NONE =
       new InstanceDetail(
@@ -35,6 +37,18 @@ public record InstanceDetail(
           false,
           List.of(),
           List.of());
+
+  public static final InstanceDetail RESTARTING =
+      new InstanceDetail(
+          Optional.empty(),
+          Optional.empty(),
+          Optional.empty(),
+          Optional.empty(),
+          false,
+          List.of(),
+          List.of(),
+          Optional.empty(),
+          true);
 
   /** One that is not cut off from WAL. */
   public InstanceDetail(
@@ -53,7 +67,8 @@ public record InstanceDetail(
         replayPaused,
         replication,
         slots,
-        Optional.empty());
+        Optional.empty(),
+        false);
   }
 
   public InstanceDetail {

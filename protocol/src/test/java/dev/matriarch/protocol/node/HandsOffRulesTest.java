@@ -54,6 +54,14 @@ class HandsOffRulesTest extends HaPolicySpace {
   }
 
   @Test
+  void aRestartStartsAServerThatIsDown() {
+    var down = view(new Instance.Stopped(OURS, TIMELINE, Shutdown.STANDBY), FOLLOWS, HELD);
+    down.task = Optional.of(NodeTask.RESTART);
+    assertThat(HaPolicy.decide(down.paused(false).build()))
+        .isInstanceOf(Decision.StartStandby.class);
+  }
+
+  @Test
   void aPrimaryRunsOnWithoutALeaseUntilAnotherHasTakenItsPlace() {
     assertThat(HaPolicy.decide(view(primaryOn(TIMELINE), NOBODY, PAST).paused(false).build()))
         .isInstanceOf(Decision.Stay.class);

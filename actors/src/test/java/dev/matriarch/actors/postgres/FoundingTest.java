@@ -104,8 +104,10 @@ class FoundingTest {
 
   @Test
   void whatWasDeletedAfterTheTargetIsThereAgainAndStaysAfterARestart() throws Exception {
-    var host =
-        host("b", "", method(copying(), "recovery_target_time: '%s'".formatted(beforeTheMistake)));
+    var method = method(copying(), "recovery_target_time: '%s'".formatted(beforeTheMistake));
+    var psql = TestPrograms.BINARIES.program("psql");
+    var script = "post_bootstrap: %s -c 'CREATE TABLE prepared ()'\n".formatted(psql);
+    var host = host("b", "", script + method);
 
     done(host.postgres.restore(host.dynamic()));
 
@@ -116,6 +118,7 @@ class FoundingTest {
     done(host.postgres.initialise(host.dynamic(), FoundingTest::deadline, _ -> {}));
 
     assertThat(host.query("SELECT string_agg(n::text, ' ') FROM t")).isEqualTo("1 2");
+    assertThat(host.query("SELECT count(*) FROM prepared")).isEqualTo("0");
     assertThat(host.query("SHOW recovery_target_time")).isEmpty();
     assertThat(host.postgres.site().mark().isSet()).isFalse();
     host.execute("INSERT INTO t VALUES (3)");

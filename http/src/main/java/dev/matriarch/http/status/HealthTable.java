@@ -5,6 +5,7 @@ import dev.matriarch.http.exchange.Query;
 import dev.matriarch.http.status.NodeSnapshot.SyncPart;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.PgRole;
+import dev.matriarch.protocol.postgres.PgState;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -67,7 +68,8 @@ final class HealthTable {
    */
   static boolean isReady(Query query, Optional<NodeSnapshot> picture, long lagMaxBytes) {
     return picture
-        .filter(known -> known.holdsLock() || isClose(query, known, lagMaxBytes))
+        .filter(known ->
+            (known.holdsLock() && !isBootstrapping(known)) || isClose(query, known, lagMaxBytes))
         .isPresent();
   }
 
@@ -92,7 +94,15 @@ final class HealthTable {
     if (picture.view().pause() && picture.view().record().isEmpty()) {
       return picture.running() && isPrimary(picture);
     }
-    return picture.holdsLock();
+    return picture.holdsLock() && !isBootstrapping(picture);
+  }
+
+  /** Clients must not be sent to a new cluster before {@code post_bootstrap} has prepared it. */
+  private static boolean isBootstrapping(NodeSnapshot picture) {
+    var self = picture.view().self();
+    return self.role() == PgRole.UNINITIALIZED
+        || self.state() == PgState.INITIALIZING
+        || self.state() == PgState.RUNNING_CUSTOM_BOOTSTRAP;
   }
 
   private static boolean readOnlyIn(SyncPart part, Query query, NodeSnapshot picture) {

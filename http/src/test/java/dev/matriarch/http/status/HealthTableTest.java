@@ -355,4 +355,16 @@ class HealthTableTest {
     var picture = leader.pictureAt(Views.LEASE_END.minusMillis(leaseLeftMs));
     assertThat(HealthTable.status(path, Query.parse(query), picture)).isEqualTo(status);
   }
+
+  @Test
+  void aNewClusterGetsNoClientsUntilItsBootstrapIsComplete() {
+    for (var leader :
+        List.of(
+            Views.leader().state(PgState.RUNNING_CUSTOM_BOOTSTRAP),
+            Views.leader().state(PgState.STOPPED).role(PgRole.UNINITIALIZED),
+            Views.leader().state(PgState.INITIALIZING))) {
+      assertThat(HealthTable.status("/primary", NO_QUERY, leader.picture())).isEqualTo(503);
+      assertThat(HealthTable.isReady(NO_QUERY, leader.picture(), 0)).isFalse();
+    }
+  }
 }

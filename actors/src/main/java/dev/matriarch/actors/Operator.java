@@ -169,7 +169,9 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
       case Ask(RebuildRequest request, var replyTo) ->
           view()
               .ifPresentOrElse(
-                  it -> OwnServerWork.rebuild(request, it, with.supervisor(), replyTo::tell),
+                  it ->
+                      OwnServerWork.rebuild(
+                          request, it, with.host(), with.supervisor(), replyTo::tell),
                   () -> replyTo.tell(notYet()));
       case Ask(RemovalRequest(var member), var replyTo) -> remove(member, replyTo::tell);
       case Ask(LeaveStoreRequest(var begins), var replyTo) ->

@@ -1,5 +1,6 @@
 package dev.matriarch.actors;
 
+import dev.matriarch.actors.postgres.CopySpace;
 import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.StartCheck;
 import dev.matriarch.actors.postgres.os.BlockingWork;
@@ -78,10 +79,14 @@ final class OwnServerWork {
     return Optional.of(new OwnServerWork(view, checked, supervisor, until, reply));
   }
 
-  /** Answers at once: a copy may take hours, and the member says how far it is. */
+  /**
+   * Answers after a check of the disk space: a copy may take hours, and the member says how far it
+   * is.
+   */
   static void rebuild(
       RebuildRequest request,
       NodeView view,
+      Optional<PostgresHost> host,
       ActorRef<Supervisor.Command> supervisor,
       Consumer<OperatorAnswer> reply) {
     var leader = view.leader().flatMap(it -> Optional.ofNullable(view.members().get(it)));
@@ -92,8 +97,35 @@ final class OwnServerWork {
       reply.accept(new OperatorAnswer(Result.FAILED, obstacle.get()));
       return;
     }
+    var measured = new CompletableFuture<Optional<CopySpace>>();
+    BlockingWork.start(
+        "copy-space",
+        // A copy that is cancelled is removed, not kept.
+        () ->
+            host.isEmpty() || isCopying(view.self())
+                ? Optional.<CopySpace>empty()
+                : CopySpace.of(host.get().dataDir()),
+        measured::complete,
+        _ -> measured.complete(Optional.empty()));
+    var _ =
+        measured
+            .completeOnTimeout(Optional.empty(), 15, TimeUnit.SECONDS)
+            .thenAccept(space -> reply.accept(rebuild(request, space, supervisor)));
+  }
+
+  private static OperatorAnswer rebuild(
+      RebuildRequest request, Optional<CopySpace> space, ActorRef<Supervisor.Command> supervisor) {
+    var shortage = space.flatMap(CopySpace::shortage);
+    if (shortage.isPresent()) {
+      return new OperatorAnswer(Result.FAILED, shortage.get());
+    }
     supervisor.tell(new Supervisor.Task(NodeTask.REBUILD));
-    reply.accept(new OperatorAnswer(Result.DONE, "reinitialize started"));
+    var details = space.filter(_ -> request.details()).map(it -> "\n" + it.kept());
+    return new OperatorAnswer(Result.DONE, "reinitialize started" + details.orElse(""));
+  }
+
+  private static boolean isCopying(MemberStatus member) {
+    return member.rebuilding().filter(it -> !it.rewinds()).isPresent();
   }
 
   private static boolean isRemade(MemberStatus member) {

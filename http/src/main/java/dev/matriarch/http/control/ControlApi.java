@@ -113,7 +113,9 @@ public final class ControlApi {
             case RestartBody.Read(var request) -> ask(request, ControlApi::doneOr503);
           };
       case REINITIALIZE ->
-          ask(new RebuildRequest(json.path("force").asBoolean()), ControlApi::doneOr503);
+          ask(
+              new RebuildRequest(json.path("force").asBoolean(), json.path("details").asBoolean()),
+              ControlApi::doneOr503);
       case LEAVE_STORE ->
           ask(
               new LeaveStoreRequest(!json.path("progress").asBoolean()),

@@ -12,6 +12,9 @@ public final class RestartPolicy {
   /** How the refusal begins if the request's own conditions exclude the member. */
   public static final String NOT_MET = "conditions are not met: ";
 
+  /** The refusal of a rebuild without {@code force}. Patroni's command looks for its end. */
+  public static final String COPYING = "creating replica already in progress";
+
   private RestartPolicy() {}
 
   /** Why it is not restarted; empty: it may be. */
@@ -51,8 +54,6 @@ public final class RestartPolicy {
     if (leader.get().node().equals(member.node())) {
       return Optional.of("I am the leader, can not reinitialize");
     }
-    return busy && !force
-        ? Optional.of("another long piece of work is under way; force ends it")
-        : Optional.empty();
+    return busy && !force ? Optional.of(COPYING) : Optional.empty();
   }
 }

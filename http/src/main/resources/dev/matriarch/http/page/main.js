@@ -2,7 +2,7 @@
 import { el, show } from './dom.js';
 import { Live } from './live.js';
 import { members } from './members.js';
-import { listen } from './orders.js';
+import { candidates, listen } from './orders.js';
 import { failovers, happened, recent } from './past.js';
 
 const at = (id) => document.getElementById(id);
@@ -42,8 +42,11 @@ function button(order, text) {
   return el('button', { type: 'button', 'data-order': order }, text);
 }
 
-function couldSwitch(picture) {
-  return picture.explain.some((it) => it.candidate.holds);
+function switchover(picture) {
+  const why = picture.lease.holder ? 'no eligible standby is streaming' : 'there is no leader';
+  return candidates(picture).length > 0
+    ? button('switchover', 'Switch over …')
+    : el('span', { class: 'quiet' }, `A switchover is not possible: ${why}.`);
 }
 
 function draw(picture) {
@@ -56,7 +59,7 @@ function draw(picture) {
   at('source').className = 'source live';
   show(at('wellbeing'), ...wellbeing(picture));
   show(at('orders'),
-    picture.lease.holder && couldSwitch(picture) && button('switchover', 'Switch over …'),
+    switchover(picture),
     cluster.pause ? button('resume', 'End the pause …') : button('pause', 'Pause …'),
     picture.settings && button('settings', 'Settings …'));
   show(at('members'), ...members(picture));

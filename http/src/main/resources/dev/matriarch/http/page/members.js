@@ -1,6 +1,7 @@
 // The members as a picture: the leader above, the others at its lines.
 import { el } from './dom.js';
 import { root } from './live.js';
+import { candidates } from './orders.js';
 import { bytes, role, time } from './words.js';
 
 function behind(lag) {
@@ -115,7 +116,7 @@ function card(member, picture) {
     member.pending_restart && pending(member),
     facts(member),
     reasons(member, explained),
-    orders(member, !leads && explained?.candidate.holds)));
+    orders(member, candidates(picture).includes(member.name))));
 }
 
 export function members(picture) {

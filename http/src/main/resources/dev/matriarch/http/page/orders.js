@@ -17,8 +17,13 @@ function sorted(value) {
 
 const write = (settings) => JSON.stringify(sorted(settings), null, 2);
 
-function candidates(picture) {
-  return picture.explain.filter((it) => it.candidate.holds).map((it) => it.name);
+/** Not by `explain` alone: that assumes the loss of the leader, whose agent votes in a switchover. */
+export function candidates(picture) {
+  const couldBeElected = (name) => picture.explain.some((it) => it.name === name && it.candidate.holds);
+  const mayLead = (tags = {}) => !tags.nofailover && !(tags.failover_priority <= 0);
+  return picture.cluster.members
+    .filter((it) => picture.lease.holder && (couldBeElected(it.name) || (it.state === 'streaming' && mayLead(it.tags))))
+    .map((it) => it.name);
 }
 
 /** What each order asks and sends. */
@@ -45,10 +50,10 @@ const ORDERS = {
   }),
   rebuild: (_, { member, agent }) => ({
     title: `Copy the data of ${member} anew?`,
-    text: 'Its data are moved aside and copied from another member, which may take long. Until then it cannot take over.',
+    text: 'Its data directory is kept under another name and replaced by a copy from the leader, which may take long. Until then it cannot take over.',
     go: 'Copy anew',
     agent,
-    call: () => ['POST', 'reinitialize', {}],
+    call: () => ['POST', 'reinitialize', { details: true }],
   }),
   pause: () => ({
     title: 'Pause the cluster?',

@@ -52,6 +52,7 @@ class PageTest {
       browser.awaitText("#wellbeing", "%s took over from %s".formatted(next.name(), leader.name()));
       browser.awaitText("#failovers", "promoted");
       browser.awaitText("#wellbeing", leader.name() + " is not heard");
+      browser.awaitText("#orders", "Switch over");
       keep(browser, "lost");
 
       leader.start();

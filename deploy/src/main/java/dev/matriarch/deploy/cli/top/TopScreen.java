@@ -24,6 +24,7 @@ final class TopScreen {
   private static final String RED = "\033[31m";
   private static final String FAINT = "\033[2m";
   private static final String REVERSED = "\033[7m";
+  private static final String INDENT = "  ";
   private static final int BAR = 20;
   private static final int FAILOVERS_SHOWN = 3;
 
@@ -49,7 +50,7 @@ final class TopScreen {
       Terminal.Size size) {
     var screen = new TopScreen(size);
     if (picture.isMissingNode()) {
-      screen.add("", trouble.orElse("asking the agents …"));
+      screen.addWrapped("", trouble.orElse("asking the agents …"));
       return screen.withFoot(below);
     }
     screen.wellbeing(picture, trouble);
@@ -63,7 +64,7 @@ final class TopScreen {
     var wellbeing = picture.path("wellbeing");
     var color = color(wellbeing.path("weight").asText());
     var from = trouble.orElse("live from " + picture.path("seen_by").asText());
-    add(
+    addWrapped(
         trouble.isPresent() ? RED : color + BOLD,
         "%s: %s (%s)"
             .formatted(
@@ -72,11 +73,11 @@ final class TopScreen {
                 from));
     var forecast = picture.path("cluster").path("if_leader_lost").path("text").asText();
     if (!forecast.isEmpty()) {
-      add("", forecast);
+      addWrapped("", forecast);
     }
     for (var it : wellbeing.path("concerns")) {
       if (!it.path("text").asText().equals(forecast)) {
-        add(
+        addWrapped(
             color(it.path("weight").asText()),
             "! %s. %s".formatted(it.path("text").asText(), it.path("advice").asText()));
       }
@@ -130,7 +131,7 @@ final class TopScreen {
                     bytes(work.path("copied_bytes").asLong()),
                     bytes(work.path("total_bytes").asLong()))
             : "begins";
-    add(
+    addWrapped(
         "",
         "  from %s: %s; %s"
             .formatted(work.path("from").asText(), amount, work.path("because").asText()));
@@ -204,6 +205,26 @@ final class TopScreen {
     lines.add(styled(style, text));
   }
 
+  private void addWrapped(String style, String text) {
+    lines.addAll(wrapped(style, text));
+  }
+
+  /** Broken at blanks; further lines are indented. */
+  private List<String> wrapped(String style, String text) {
+    var parts = new ArrayList<String>();
+    var rest = text.replaceAll("\\p{Cntrl}", " ");
+    while (rest.length() > size.columns()) {
+      var blank = rest.lastIndexOf(' ', size.columns());
+      if (blank <= INDENT.length()) {
+        break;
+      }
+      parts.add(styled(style, rest.substring(0, blank)));
+      rest = INDENT + rest.substring(blank).stripLeading();
+    }
+    parts.add(styled(style, rest));
+    return parts;
+  }
+
   private String styled(String style, String text) {
     var plain = text.replaceAll("\\p{Cntrl}", " ");
     var shown =
@@ -214,17 +235,15 @@ final class TopScreen {
   }
 
   private List<String> withFoot(Optional<String> below) {
-    var room = Math.max(0, size.rows() - 1);
+    var style = below.isPresent() ? BOLD : FAINT;
+    var text =
+        below.orElse("↑↓ choose  l let it lead  r restart  c copy anew  p pause or resume  q quit");
+    var wrapped = wrapped(style, text);
+    var foot = wrapped.size() <= size.rows() / 2 ? wrapped : List.of(styled(style, text));
+    var room = Math.max(0, size.rows() - foot.size());
     var all = new ArrayList<>(lines.subList(0, Math.min(room, lines.size())));
     IntStream.range(all.size(), room).forEach(_ -> all.add(""));
-    all.add(
-        below
-            .map(it -> styled(BOLD, it))
-            .orElseGet(() ->
-                styled(
-                    FAINT,
-                    "↑↓ choose  l let it lead  r restart  c copy anew  p pause or resume  q"
-                        + " quit")));
+    all.addAll(foot);
     return all;
   }
 }

@@ -83,4 +83,15 @@ class TopScreenTest {
       assertThat(plain(lines)).endsWith(size.columns() < 18 ? "…" : "Restart db2? [y/N]");
     }
   }
+
+  @Test
+  void forecastHintsAndAnswersAreWrapped() {
+    var answer = "refused: the candidate is not a synchronous standby";
+    var text = plain(shown(new Size(30, 24), Optional.of(answer)));
+
+    assertThat(text.lines()).hasSize(24).allMatch(it -> it.length() <= 30);
+    assertThat(text.replace("\n  ", " "))
+        .contains("If db1 were lost now, db2 would lead", "one thing needs you (live from db2)")
+        .endsWith(answer);
+  }
 }

@@ -48,7 +48,9 @@ final class ConfigurationOptions {
       arity = "0..1",
       fallbackValue = "",
       paramLabel = "FILE",
-      description = "The same for a PostgreSQL that runs here, with its settings.")
+      description =
+          "Write a configuration with the settings of a PostgreSQL server that is running on this"
+              + " host to FILE, or print it.")
   private Optional<Path> ofServer = Optional.empty();
 
   @Option(

@@ -16,9 +16,11 @@ import dev.matriarch.deploy.cli.Version;
 import dev.matriarch.deploy.cli.VersionCommand;
 import dev.matriarch.deploy.cli.client.CliFailure;
 import dev.matriarch.deploy.cli.client.Connection;
+import dev.matriarch.deploy.cli.client.Dialect;
 import dev.matriarch.deploy.cli.pause.MaintenanceCommand;
 import dev.matriarch.deploy.cli.pause.PauseCommand;
 import dev.matriarch.deploy.cli.pause.ResumeCommand;
+import dev.matriarch.deploy.cli.restart.ChosenMembers;
 import dev.matriarch.deploy.cli.settings.EditConfigCommand;
 import dev.matriarch.deploy.cli.settings.ShowConfigCommand;
 import dev.matriarch.deploy.cli.sql.DsnCommand;
@@ -99,11 +101,21 @@ public final class Matriarch implements Callable<Integer> {
 
   /** The parser with the exit status that operators' scripts know; also what tests run. */
   public static CommandLine commandLine() {
-    var line = new CommandLine(new Matriarch());
+    return commandLine(Dialect.MATRIARCH);
+  }
+
+  public static CommandLine commandLine(Dialect dialect) {
+    var line = new CommandLine(new Matriarch()).setCommandName(dialect.program());
+    if (dialect.isPatroni()) {
+      line.getCommandSpec().removeSubcommand("remove");
+      line.addSubcommand(new RemoveClusterCommand());
+    }
+    line.getCommandSpec().preprocessor(new FileArgument());
     // For "matriarch -c FILE list"; the commands take the same options behind their name.
     line.getCommandSpec()
         .addMixin(Connection.GLOBAL, CommandSpec.forAnnotatedObject(new Connection()));
     return line.setCaseInsensitiveEnumValuesAllowed(true)
+        .registerConverter(ChosenMembers.Role.class, ChosenMembers.Role::parse)
         .setParameterExceptionHandler(new UnknownCommand(line.getParameterExceptionHandler()))
         .setExecutionExceptionHandler((failure, command, parsed) -> {
           explain(failure, command.getErr());
@@ -121,6 +133,7 @@ public final class Matriarch implements Callable<Integer> {
   }
 
   public static void main(String[] args) {
-    System.exit(commandLine().execute(args));
+    var dialect = Dialect.named(System.getProperty("matriarch.program", ""));
+    System.exit(commandLine(dialect).execute(args));
   }
 }

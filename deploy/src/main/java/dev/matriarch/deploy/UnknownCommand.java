@@ -11,8 +11,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /**
- * Answers a command that there is not. Those of {@code patronictl} get what to do instead, and
- * nothing is suggested that changes the leader.
+ * Answers an unknown command with what was probably meant. A command that changes the leader is
+ * suggested only for a slight misspelling.
  */
 final class UnknownCommand implements IParameterExceptionHandler {
   private static final String STANDBY_CLUSTER = "there are no standby clusters";
@@ -24,6 +24,9 @@ final class UnknownCommand implements IParameterExceptionHandler {
           Map.entry("promote-cluster", STANDBY_CLUSTER));
 
   private static final List<String> CHANGE_THE_LEADER = List.of("failover", "switchover");
+
+  private static final Map<String, String> SYNONYMS =
+      Map.of("status", "list", "members", "list", "ls", "list", "start", "run FILE");
 
   private final IParameterExceptionHandler otherwise;
 
@@ -52,8 +55,10 @@ final class UnknownCommand implements IParameterExceptionHandler {
   }
 
   private static String closest(String name, Set<String> commands) {
-    return NearestKey.of(name, commands)
-        .filter(it -> !CHANGE_THE_LEADER.contains(it))
+    var isFile = name.matches(".*(/.*|[.]ya?ml)");
+    return Optional.ofNullable(isFile ? "run " + name : SYNONYMS.get(name))
+        .or(() -> NearestKey.of(name, CHANGE_THE_LEADER, 2))
+        .or(() -> NearestKey.of(name, commands).filter(it -> !CHANGE_THE_LEADER.contains(it)))
         .map("Did you mean '%s'?"::formatted)
         .orElse("`matriarch --help` lists them.");
   }

@@ -12,6 +12,8 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class ConfigurationCheckTest {
   private final StringWriter out = new StringWriter();
@@ -38,6 +40,21 @@ final class ConfigurationCheckTest {
     assertThat(err.toString().lines()).filteredOn(it -> it.contains(".password is the")).hasSize(4);
     assertThat(err.toString()).doesNotContain("requires no login", "is not protected");
     assertThat(out.toString()).isEqualToIgnoringNewLines("the configuration is valid");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "--validate-config -i FILE",
+        "--validate-config --ignore-listen-port -p FILE",
+        "FILE --validate-config"
+      })
+  void theFileMayStandAnywhere(String words) throws IOException {
+    var file = Files.writeString(folder.resolve("bad.yml"), "scope: main\n");
+    var line = Matriarch.commandLine().setOut(new PrintWriter(out)).setErr(new PrintWriter(err));
+
+    assertThat(line.execute(words.replace("FILE", file.toString()).split(" ", -1))).isEqualTo(1);
+    assertThat(err.toString()).contains("name is missing").doesNotContain("scope is missing");
   }
 
   @Test

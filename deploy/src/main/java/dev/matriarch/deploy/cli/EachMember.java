@@ -3,11 +3,13 @@ package dev.matriarch.deploy.cli;
 import dev.matriarch.deploy.cli.client.AgentClient.Reply;
 import dev.matriarch.deploy.cli.client.CliFailure;
 import dev.matriarch.deploy.cli.client.ClusterReport.Member;
+import dev.matriarch.deploy.cli.client.Dialect;
 import dev.matriarch.deploy.cli.client.Prompt;
 import dev.matriarch.deploy.cli.restart.ChosenMembers;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import picocli.CommandLine;
 
@@ -28,33 +30,56 @@ final class EachMember {
     }
   }
 
-  /** Tells each answer, and goes on after one that failed; returns those that did it. */
+  /** Prints each answer, and continues after a failure; returns the members that succeeded. */
   static List<Member> order(
       String action, List<Member> members, Function<Member, Reply> order, CommandLine command) {
+    return order(
+        action,
+        members,
+        order,
+        (member, reply) ->
+            "Success: %s%s for member %s"
+                .formatted(action, reply.status() == 202 ? " scheduled" : "", member.name()),
+        command);
+  }
+
+  /**
+   * As above, with another line for a success.
+   *
+   * @throws CliFailure in {@code patronictl}, when an agent does not answer
+   */
+  static List<Member> order(
+      String action,
+      List<Member> members,
+      Function<Member, Reply> order,
+      BiFunction<Member, Reply, String> success,
+      CommandLine command) {
+    var isPatroni = Dialect.of(command.getCommandSpec()).isPatroni();
+    var failures = isPatroni ? command.getOut() : command.getErr();
     var done = new ArrayList<Member>();
     for (var member : members) {
       try {
         var reply = order.apply(member);
         if (reply.status() == 200 || reply.status() == 202) {
-          var what = reply.status() == 202 ? action + " scheduled" : action;
-          command.getOut().println("Success: %s for member %s".formatted(what, member.name()));
+          command.getOut().println(success.apply(member, reply));
           done.add(member);
         } else {
-          command
-              .getErr()
-              .println(
-                  "Failed: %s for member %s, status code=%d, (%s)"
-                      .formatted(action, member.name(), reply.status(), reply.text()));
+          failures.println(failure(action, member, reply));
         }
       } catch (CliFailure silent) {
-        command
-            .getErr()
-            .println(
-                "Failed: %s for member %s, %s"
-                    .formatted(action, member.name(), silent.getMessage()));
+        if (isPatroni) {
+          throw silent;
+        }
+        failures.println(
+            "Failed: %s for member %s, %s".formatted(action, member.name(), silent.getMessage()));
       }
     }
     return done;
+  }
+
+  static String failure(String action, Member member, Reply reply) {
+    return "Failed: %s for member %s, status code=%d, (%s)"
+        .formatted(action, member.name(), reply.status(), reply.text());
   }
 
   /**

@@ -2,9 +2,12 @@ package dev.matriarch.deploy.cli;
 
 import dev.matriarch.deploy.cli.client.AgentClient;
 import dev.matriarch.deploy.cli.client.CliFailure;
+import dev.matriarch.deploy.cli.client.ClusterReport.Member;
 import dev.matriarch.deploy.cli.client.Connection;
+import dev.matriarch.deploy.cli.client.Dialect;
 import dev.matriarch.deploy.cli.client.TargetCluster;
 import dev.matriarch.deploy.cli.restart.ChosenMembers;
+import dev.matriarch.deploy.cli.table.MemberListing;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -47,7 +50,13 @@ public final class FlushCommand implements Callable<Integer> {
     var names = words.subList(0, words.size() - 1);
     try (var agents = TargetCluster.agents(connection, spec)) {
       switch (words.getLast()) {
-        case "restart" -> restarts(agents, names);
+        case "restart" -> {
+          if (Dialect.of(spec).isPatroni()) {
+            restartsAsPatroni(agents, names);
+          } else {
+            restarts(agents, names);
+          }
+        }
         case "switchover" -> switchover(agents, names);
         default ->
             throw new ParameterException(
@@ -62,7 +71,13 @@ public final class FlushCommand implements Callable<Integer> {
     var reply = agents.delete(Optional.empty(), "/switchover");
     switch (reply.status()) {
       case 200 -> spec.commandLine().getOut().println("Success: " + reply.text());
-      case 404 -> spec.commandLine().getOut().println("No switchover is scheduled");
+      case 404 ->
+          spec.commandLine()
+              .getOut()
+              .println(
+                  Dialect.of(spec).isPatroni()
+                      ? "No pending scheduled switchover"
+                      : "No switchover is scheduled");
       default ->
           throw new CliFailure(
               "the switchover is not taken back, details: %d, %s"
@@ -83,12 +98,34 @@ public final class FlushCommand implements Callable<Integer> {
     if (!force) {
       EachMember.confirm("flush the scheduled restarts of", chosen, out);
     }
-    var done =
-        EachMember.order(
-            "flush scheduled restart",
-            chosen,
-            it -> agents.delete(Optional.of(it.agent()), "/restart"),
-            spec.commandLine());
-    EachMember.requireAll("taken back", chosen, done);
+    EachMember.requireAll("taken back", chosen, flush(agents, chosen));
+  }
+
+  /** Asks for a confirmation also if nothing is scheduled, and prints a line for each member. */
+  private void restartsAsPatroni(AgentClient agents, List<String> names) {
+    var out = spec.commandLine().getOut();
+    var cluster = agents.cluster();
+    MemberListing.print(cluster, Dialect.PATRONICTL, out);
+    var chosen =
+        ChosenMembers.asPatroni(
+            cluster, names, role, it -> !it.isWitness(), spec.commandLine().getErr());
+    if (!force) {
+      EachMember.confirm("flush", chosen, out);
+    }
+    for (var member : chosen) {
+      if (member.json().has("scheduled_restart")) {
+        flush(agents, List.of(member));
+      } else {
+        out.println("No scheduled restart for member " + member.name());
+      }
+    }
+  }
+
+  private List<Member> flush(AgentClient agents, List<Member> members) {
+    return EachMember.order(
+        "flush scheduled restart",
+        members,
+        it -> agents.delete(Optional.of(it.agent()), "/restart"),
+        spec.commandLine());
   }
 }

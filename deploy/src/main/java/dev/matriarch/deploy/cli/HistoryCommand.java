@@ -1,7 +1,9 @@
 package dev.matriarch.deploy.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.TextNode;
 import dev.matriarch.deploy.cli.client.Connection;
+import dev.matriarch.deploy.cli.client.Dialect;
 import dev.matriarch.deploy.cli.client.TargetCluster;
 import dev.matriarch.deploy.cli.table.FailoverColumns;
 import dev.matriarch.deploy.cli.table.OutputFormat;
@@ -57,6 +59,9 @@ public final class HistoryCommand implements Callable<Integer> {
       }
       var rows = rows(agents.history());
       var shown = extended ? FailoverColumns.beside(rows, agents.failovers()) : rows;
+      if (Dialect.of(spec).isPatroni()) {
+        shown = shown.withEveryCell(it -> it.orElse(TextNode.valueOf("")));
+      }
       spec.commandLine().getOut().println(shown.render(format, ""));
     }
     return 0;

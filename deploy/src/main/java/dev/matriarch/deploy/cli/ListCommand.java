@@ -2,6 +2,7 @@ package dev.matriarch.deploy.cli;
 
 import dev.matriarch.deploy.cli.client.AgentClient;
 import dev.matriarch.deploy.cli.client.Connection;
+import dev.matriarch.deploy.cli.client.Dialect;
 import dev.matriarch.deploy.cli.client.TargetCluster;
 import dev.matriarch.deploy.cli.table.MemberListing;
 import dev.matriarch.deploy.cli.table.OutputFormat;
@@ -57,11 +58,17 @@ public final class ListCommand implements Callable<Integer> {
 
   private String text(AgentClient agents) {
     var cluster = TargetCluster.cluster(agents, scopes);
-    var text = new StringBuilder();
-    text.append(
-        MemberListing.list(cluster, extended, format).render(format, MemberListing.title(cluster)));
+    var dialect = Dialect.of(spec);
+    var table =
+        dialect.isPatroni() && format != OutputFormat.PRETTY && format != OutputFormat.TSV
+            ? MemberListing.withOldLag(cluster, extended, format)
+            : MemberListing.list(cluster, extended, format);
+    var text = new StringBuilder(table.render(format, MemberListing.title(cluster)));
     if (format == OutputFormat.PRETTY) {
-      MemberListing.footer(cluster).forEach(line -> text.append('\n').append(line));
+      if (dialect.isPatroni()) {
+        MemberListing.warnings(cluster).forEach(spec.commandLine().getErr()::println);
+      }
+      MemberListing.footer(cluster, dialect).forEach(line -> text.append('\n').append(line));
     }
     return text.toString();
   }

@@ -1,17 +1,24 @@
 package dev.matriarch.deploy.cli;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.NullNode;
+import com.fasterxml.jackson.databind.node.TextNode;
 import dev.matriarch.deploy.cli.client.AgentClient;
 import dev.matriarch.deploy.cli.client.CliFailure;
+import dev.matriarch.deploy.cli.client.ClusterReport;
 import dev.matriarch.deploy.cli.client.Connection;
+import dev.matriarch.deploy.cli.client.Dialect;
 import dev.matriarch.deploy.cli.client.Prompt;
 import dev.matriarch.deploy.cli.client.TargetCluster;
 import dev.matriarch.deploy.cli.restart.ChosenMembers.Role;
 import dev.matriarch.deploy.cli.sql.OneServer;
 import dev.matriarch.deploy.cli.sql.SqlLogin;
 import dev.matriarch.deploy.cli.table.OutputFormat;
+import dev.matriarch.deploy.cli.table.Table;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -114,17 +121,51 @@ public final class QueryCommand implements Callable<Integer> {
   }
 
   private String rows(AgentClient agents, SqlLogin login, String sql) {
-    var members = server.in(TargetCluster.cluster(agents, scopes), Role.ANY);
+    var cluster = TargetCluster.cluster(agents, scopes);
+    if (!Dialect.of(spec).isPatroni()) {
+      return run(cluster, Role.ANY, login, sql).map(this::text).orElse("");
+    }
+    server.requireOneOption();
+    try {
+      return run(cluster, Role.LEADER, login, sql)
+          .map(it -> text(it.withEveryCell(this::asPython)))
+          .orElse("");
+    } catch (CliFailure failure) {
+      spec.commandLine().getErr().println(failure.getMessage());
+      return errorRow(failure);
+    }
+  }
+
+  private Optional<Table> run(ClusterReport cluster, Role otherwise, SqlLogin login, String sql) {
     var role =
-        switch (server.role(Role.ANY)) {
+        switch (server.role(otherwise)) {
           case ANY -> "any";
           case LEADER, PRIMARY -> "primary";
           case REPLICA, STANDBY, STANDBY_LEADER -> "secondary";
         };
-    return login
-        .run(members, role, sql)
-        .map(it -> format == OutputFormat.TSV ? it.separated(delimiter) : it.render(format, ""))
-        .orElse("");
+    return login.run(server.in(cluster, otherwise), role, sql);
+  }
+
+  private String text(Table rows) {
+    return format == OutputFormat.TSV ? rows.separated(delimiter) : rows.render(format, "");
+  }
+
+  /** Patroni's text formats have Python's words: True, False and None. */
+  private JsonNode asPython(Optional<JsonNode> cell) {
+    if (format != OutputFormat.TSV && format != OutputFormat.PRETTY) {
+      return cell.orElse(NullNode.getInstance());
+    }
+    return cell.map(it -> it.isBoolean() ? TextNode.valueOf(it.asBoolean() ? "True" : "False") : it)
+        .orElse(TextNode.valueOf("None"));
+  }
+
+  /** Patroni prints a failure in place of the rows, and exits with 0. */
+  private String errorRow(CliFailure failure) {
+    var message =
+        failure.getCause() instanceof SQLException cause
+            ? "ERROR, SQLSTATE: " + cause.getSQLState()
+            : "No connection to %s is available".formatted(server.describe(Role.LEADER));
+    return Watch.now() + delimiter + message;
   }
 
   private static String read(Path file) {

@@ -1,30 +1,41 @@
 package dev.matriarch.deploy.cli;
 
+import dev.matriarch.deploy.cli.client.AgentClient;
+import dev.matriarch.deploy.cli.client.AgentClient.Reply;
 import dev.matriarch.deploy.cli.client.CliFailure;
+import dev.matriarch.deploy.cli.client.ClusterReport;
+import dev.matriarch.deploy.cli.client.ClusterReport.Member;
 import dev.matriarch.deploy.cli.client.Connection;
+import dev.matriarch.deploy.cli.client.Dialect;
 import dev.matriarch.deploy.cli.client.OrderConnection;
+import dev.matriarch.deploy.cli.client.Prompt;
 import dev.matriarch.deploy.cli.client.TargetCluster;
 import dev.matriarch.deploy.cli.restart.ChosenMembers;
 import dev.matriarch.deploy.cli.restart.ServerStart;
 import dev.matriarch.deploy.cli.restart.Waiting;
 import dev.matriarch.deploy.cli.table.MemberListing;
+import dev.matriarch.protocol.operator.RestartPolicy;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code reinit}: a member's data are thrown away, and copied from the leader. */
+/** {@code reinit}: a member's data directory is renamed, and replaced by a copy of the leader's. */
 @Command(
     name = "reinit",
-    description = "Throw the data of members away, and copy them from the leader.",
+    description =
+        "Reinitialize members from the leader. The old data directory is kept under another name,"
+            + " so the disk needs room for both.",
     mixinStandardHelpOptions = true)
 public final class ReinitCommand implements Callable<Integer> {
   private static final String ACTION = "reinitialize";
@@ -45,7 +56,7 @@ public final class ReinitCommand implements Callable<Integer> {
   private boolean waits;
 
   @Parameters(
-      arity = "1..*",
+      arity = "0..*",
       paramLabel = "MEMBER",
       description = "The members; the cluster's name may stand before them.")
   private List<String> names = new ArrayList<>();
@@ -53,15 +64,13 @@ public final class ReinitCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     var out = spec.commandLine().getOut();
+    var dialect = Dialect.of(spec);
+    if (names.isEmpty() && !dialect.isPatroni()) {
+      throw new ParameterException(spec.commandLine(), "Missing required parameter: 'MEMBER'");
+    }
     try (var agents = TargetCluster.agents(connection, spec)) {
       var cluster = agents.cluster();
-      var chosen = ChosenMembers.named(cluster, names);
-      if (chosen.getLast().leads()) {
-        throw new CliFailure(
-            "%s leads, and the others copy from it: `matriarch switchover` first"
-                .formatted(chosen.getLast().name()));
-      }
-      MemberListing.print(cluster, out);
+      var chosen = dialect.isPatroni() ? chosenAsPatroni(cluster) : chosen(cluster);
       if (!force) {
         EachMember.confirm(ACTION, chosen, out);
       }
@@ -72,24 +81,94 @@ public final class ReinitCommand implements Callable<Integer> {
               chosen,
               it -> {
                 before.add(ServerStart.of(agents, it));
-                return agents.post(Optional.of(it.agent()), "/reinitialize", body());
+                return start(agents, it);
               },
               spec.commandLine());
-      if (waits) {
-        before.stream().filter(it -> done.contains(it.member())).forEach(it -> await(it, out));
+      if (waits && !done.isEmpty()) {
+        await(before.stream().filter(it -> done.contains(it.member())).toList(), dialect, out);
       }
-      EachMember.requireAll("reinitialized", chosen, done);
+      if (!dialect.isPatroni()) {
+        EachMember.requireAll("reinitialized", chosen, done);
+      }
     }
     return 0;
   }
 
-  private Map<String, Boolean> body() {
-    return force ? Map.of("force", true) : Map.of();
+  private List<Member> chosen(ClusterReport cluster) {
+    var chosen = ChosenMembers.named(cluster, names);
+    if (chosen.getLast().leads()) {
+      throw new CliFailure(
+          "%s leads, and the others copy from it: `matriarch switchover` first"
+              .formatted(chosen.getLast().name()));
+    }
+    MemberListing.print(cluster, spec.commandLine().getOut());
+    return chosen;
   }
 
-  /** A copy may take hours: it is waited for as long as the operator likes. */
-  private static void await(ServerStart before, PrintWriter out) {
-    new Waiting(out, Optional.empty()).until(before::notStreaming);
-    out.println("%s streams again".formatted(before.member().name()));
+  /** Without a name it asks for one, or with {@code --force} chooses none. */
+  private List<Member> chosenAsPatroni(ClusterReport cluster) {
+    var out = spec.commandLine().getOut();
+    MemberListing.print(cluster, Dialect.PATRONICTL, out);
+    var replicas = replicas(cluster, names);
+    if (!names.isEmpty() && !names.equals(List.of(cluster.scope()))) {
+      return replicas;
+    }
+    if (force) {
+      spec.commandLine().getErr().println("warning: no member was named, nothing is reinitialized");
+      return List.of();
+    }
+    var question =
+        "Which member do you want to reinitialize [%s]?".formatted(ChosenMembers.names(replicas));
+    return replicas(cluster, List.of(cluster.scope(), new Prompt(out).text(question, "")));
+  }
+
+  private List<Member> replicas(ClusterReport cluster, List<String> words) {
+    return ChosenMembers.asPatroni(
+        cluster,
+        words,
+        ChosenMembers.Role.REPLICA,
+        it -> !it.isWitness(),
+        spec.commandLine().getErr());
+  }
+
+  private Reply start(AgentClient agents, Member member) {
+    var command = spec.commandLine();
+    var isPatroni = Dialect.of(spec).isPatroni();
+    var reply = post(agents, member, force);
+    if (isPatroni && !force && reply.text().equals(RestartPolicy.COPYING)) {
+      command.getOut().println(EachMember.failure(ACTION, member, reply));
+      if (new Prompt(command.getOut())
+          .confirm("Do you want to cancel it and reinitialize anyway?")) {
+        reply = post(agents, member, true);
+      }
+    }
+    if (reply.status() == 200) {
+      var notes = isPatroni ? command.getErr() : command.getOut();
+      reply.text().lines().skip(1).forEach(it -> notes.println(member.name() + ": " + it));
+    }
+    return reply;
+  }
+
+  private static Reply post(AgentClient agents, Member member, boolean force) {
+    var body = new TreeMap<>(Map.of("details", true));
+    if (force) {
+      body.put("force", true);
+    }
+    return agents.post(Optional.of(member.agent()), "/reinitialize", body);
+  }
+
+  /** A copy may take hours: there is no time limit. */
+  private static void await(List<ServerStart> starts, Dialect dialect, PrintWriter out) {
+    if (dialect.isPatroni()) {
+      out.println(
+          "Waiting for reinitialize to complete on: "
+              + ChosenMembers.names(starts.stream().map(ServerStart::member).toList()));
+    }
+    for (var start : starts) {
+      new Waiting(out, Optional.empty()).until(start::notStreaming);
+      var name = start.member().name();
+      out.println(
+          dialect.isPatroni() ? "Reinitialize is completed on: " + name : name + " streams again");
+    }
   }
 }

@@ -1,6 +1,9 @@
 package dev.matriarch.deploy.cli;
 
+import dev.matriarch.deploy.cli.client.AgentClient;
+import dev.matriarch.deploy.cli.client.ClusterReport;
 import dev.matriarch.deploy.cli.client.Connection;
+import dev.matriarch.deploy.cli.client.Dialect;
 import dev.matriarch.deploy.cli.client.OrderConnection;
 import dev.matriarch.deploy.cli.client.TargetCluster;
 import dev.matriarch.deploy.cli.restart.ChosenMembers;
@@ -46,21 +49,20 @@ public final class ReloadCommand implements Callable<Integer> {
     var out = spec.commandLine().getOut();
     try (var agents = TargetCluster.agents(connection, spec)) {
       var cluster = agents.cluster();
-      MemberListing.print(cluster, out);
+      MemberListing.print(cluster, Dialect.of(spec), out);
+      if (Dialect.of(spec).isPatroni()) {
+        reloadAsPatroni(agents, cluster);
+        return 0;
+      }
       var chosen = ChosenMembers.agents(cluster, names, role);
       if (chosen.isEmpty()) {
-        out.println("There is no such member to reload");
+        out.println("Nothing to reload: no member has that role");
         return 0;
       }
       if (!force) {
         EachMember.confirm("reload", chosen, out);
       }
-      var done =
-          EachMember.order(
-              "reload",
-              chosen,
-              it -> agents.post(Optional.of(it.agent()), "/reload", Map.of()),
-              spec.commandLine());
+      var done = EachMember.order("reload", chosen, it -> reload(agents, it), spec.commandLine());
       if (!done.isEmpty()) {
         out.println(
             "What has changed, and what is wrong with a file, is in the logs of the agents");
@@ -68,5 +70,26 @@ public final class ReloadCommand implements Callable<Integer> {
       EachMember.requireAll("reloaded", chosen, done);
     }
     return 0;
+  }
+
+  private void reloadAsPatroni(AgentClient agents, ClusterReport cluster) {
+    var command = spec.commandLine();
+    var chosen = ChosenMembers.asPatroni(cluster, names, role, _ -> true, command.getErr());
+    if (!force) {
+      EachMember.confirm("reload", chosen, command.getOut());
+    }
+    var seconds = agents.config().map(it -> it.path("loop_wait").asInt(10)).orElse(10);
+    EachMember.order(
+        "reload",
+        chosen,
+        it -> reload(agents, it),
+        (member, _) ->
+            "Reload request received for member %s and will be processed within %d seconds"
+                .formatted(member.name(), seconds),
+        command);
+  }
+
+  private static AgentClient.Reply reload(AgentClient agents, ClusterReport.Member member) {
+    return agents.post(Optional.of(member.agent()), "/reload", Map.of());
   }
 }

@@ -20,7 +20,7 @@ import picocli.CommandLine.Spec;
 /** {@code remove}: a member that is gone for good loses its vote. */
 @Command(
     name = "remove",
-    description = "Take the vote of a member that is gone for good.",
+    description = "Remove a member from the cluster permanently.",
     mixinStandardHelpOptions = true)
 public final class RemoveCommand implements Callable<Integer> {
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -39,8 +39,8 @@ public final class RemoveCommand implements Callable<Integer> {
       var cluster = agents.cluster();
       if (name.equals(cluster.scope())) {
         throw new CliFailure(
-            "%s is the whole cluster: to end it stop its agents, and move their directories away"
-                .formatted(name));
+            "%s is the whole cluster: `patronictl remove %s` removes its state"
+                .formatted(name, name));
       }
       var leader =
           cluster.members().stream()

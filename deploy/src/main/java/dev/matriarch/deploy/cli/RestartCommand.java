@@ -6,8 +6,10 @@ import dev.matriarch.deploy.cli.client.CliFailure;
 import dev.matriarch.deploy.cli.client.ClusterReport;
 import dev.matriarch.deploy.cli.client.ClusterReport.Member;
 import dev.matriarch.deploy.cli.client.Connection;
+import dev.matriarch.deploy.cli.client.Dialect;
 import dev.matriarch.deploy.cli.client.Later;
 import dev.matriarch.deploy.cli.client.OrderConnection;
+import dev.matriarch.deploy.cli.client.Prompt;
 import dev.matriarch.deploy.cli.client.TargetCluster;
 import dev.matriarch.deploy.cli.restart.ChosenMembers;
 import dev.matriarch.deploy.cli.restart.RestartOrder;
@@ -25,6 +27,8 @@ import java.util.SequencedMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -64,13 +68,13 @@ public final class RestartCommand implements Callable<Integer> {
   @Option(
       names = "--pg-version",
       paramLabel = "VERSION",
-      description = "Only where an older PostgreSQL runs, as than 17.2.")
+      description = "Restart only members that run a version older than VERSION.")
   private Optional<String> version = Optional.empty();
 
   @Option(
       names = "--timeout",
       paramLabel = "TIME",
-      description = "So long may each one take, 30 or 2min; without it 5min.")
+      description = "Time limit for each member, such as 30 or 2min (default: 5min).")
   private Optional<String> timeout = Optional.empty();
 
   @Option(names = "--force", description = "Do not ask.")
@@ -84,34 +88,40 @@ public final class RestartCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    var later = schedule.at();
+    var dialect = Dialect.of(spec);
+    // Patroni has no rolling restart, so no script expects its prompts there.
+    var asPatroni = dialect.isPatroni() && !rolling;
+    var later = asPatroni ? Optional.<String>empty() : schedule.at();
     if (rolling && later.isPresent()) {
       throw new CliFailure("--rolling begins at once: leave it or --scheduled out");
     }
     if (rolling && any) {
       throw new CliFailure("--rolling is for several members, and --any for one: leave one out");
     }
-    var limit = timeout.map(RestartCommand::duration).orElse(RestartOrder.USUAL);
     var out = spec.commandLine().getOut();
+    var waiting =
+        new Waiting(
+            out, Optional.of(timeout.map(RestartCommand::duration).orElse(RestartOrder.USUAL)));
     try (var agents = TargetCluster.agents(connection, spec)) {
       var cluster = agents.cluster();
-      MemberListing.print(cluster, out);
+      MemberListing.print(cluster, dialect, out);
+      if (asPatroni) {
+        restartAsPatroni(agents, cluster, waiting);
+        return 0;
+      }
       var chosen = chosen(agents, cluster, later.isEmpty());
       if (chosen.isEmpty()) {
-        out.println("There is no such member to restart");
         return 0;
       }
       if (!force) {
         EachMember.confirm("restart", chosen, out);
       }
+      var order = new RestartOrder(agents, conditions(), waiting);
       if (later.isPresent()) {
-        schedule(agents, chosen, later.get());
-        return 0;
-      }
-      var order = new RestartOrder(agents, conditions(), new Waiting(out, Optional.of(limit)));
-      if (rolling) {
+        EachMember.requireAll("scheduled", chosen, schedule(agents, chosen, later.get()));
+      } else if (rolling) {
         RollingRestart.run(agents, out, order, cluster, chosen);
-        MemberListing.print(agents.cluster(), out);
+        MemberListing.print(agents.cluster(), dialect, out);
       } else {
         EachMember.requireAll("restarted", chosen, restart(chosen, order));
       }
@@ -119,54 +129,125 @@ public final class RestartCommand implements Callable<Integer> {
     return 0;
   }
 
+  /** Asks for the time, a confirmation and the version, in this order. */
+  private void restartAsPatroni(AgentClient agents, ClusterReport cluster, Waiting waiting) {
+    var out = spec.commandLine().getOut();
+    var named =
+        ChosenMembers.asPatroni(
+            cluster, names, role, it -> !it.isWitness(), spec.commandLine().getErr());
+    var later =
+        schedule.asked("When should the restart take place (e.g. %s) ", force, cluster, out);
+    var chosen = oneIfAny(later.isEmpty() ? onlyPending(named) : named);
+    if (chosen.isEmpty()) {
+      return;
+    }
+    if (!force) {
+      confirmAsPatroni(chosen, later, new Prompt(out));
+    }
+    version.ifPresent(RestartCommand::number);
+    if (later.isEmpty()) {
+      restart(chosen, new RestartOrder(agents, conditions(), waiting));
+      return;
+    }
+    for (var member : chosen) {
+      if (force && member.json().has("scheduled_restart")) {
+        agents.delete(Optional.of(member.agent()), "/restart");
+      }
+    }
+    schedule(agents, chosen, later.get());
+  }
+
+  private void confirmAsPatroni(List<Member> chosen, Optional<String> later, Prompt prompt) {
+    var members = ChosenMembers.names(chosen);
+    var what =
+        later
+            .map(it -> "schedule restart of members %s at %s".formatted(members, it))
+            .orElse("restart members " + members);
+    if (!prompt.confirm("Are you sure you want to %s?".formatted(what))) {
+      throw new CliFailure("Aborted restart");
+    }
+    var question = "Restart if the PostgreSQL version is less than provided (e.g. 9.5.2) ";
+    version = version.or(() -> Optional.of(prompt.text(question, "")).filter(it -> !it.isEmpty()));
+  }
+
   /**
    * Stops at the first member that does not come back: the cause may be the same on all. Only one
    * that was unreachable before, or that the conditions exclude, is passed over.
+   *
+   * @throws CliFailure when it stops before the last member
    */
   private List<Member> restart(List<Member> chosen, RestartOrder order) {
     var done = new ArrayList<Member>();
     for (var member : chosen) {
       var passedOver = new AtomicBoolean(member.isSilent() || member.isWitness());
       done.addAll(
-          EachMember.order(
-              "restart",
+          send(
               List.of(member),
               it -> {
                 var reply = order.carryOut(it);
                 passedOver.compareAndSet(false, reply.text().startsWith(RestartPolicy.NOT_MET));
                 return reply;
-              },
-              spec.commandLine()));
-      if (!done.contains(member) && !passedOver.get()) {
-        break;
+              }));
+      if (!done.contains(member) && !passedOver.get() && !member.equals(chosen.getLast())) {
+        EachMember.requireAll("restarted", chosen, done);
       }
     }
     return done;
   }
 
-  private void schedule(AgentClient agents, List<Member> chosen, String at) {
+  private List<Member> schedule(AgentClient agents, List<Member> chosen, String at) {
     var body = conditions();
     body.put("schedule", at);
-    var done =
-        EachMember.order(
-            "restart",
-            chosen,
-            it -> agents.post(Optional.of(it.agent()), "/restart", body),
-            spec.commandLine());
-    EachMember.requireAll("scheduled", chosen, done);
+    return send(chosen, it -> agents.post(Optional.of(it.agent()), "/restart", body));
+  }
+
+  private List<Member> send(List<Member> members, Function<Member, AgentClient.Reply> request) {
+    var preposition = Dialect.of(spec).isPatroni() ? "on" : "for";
+    return EachMember.order(
+        "restart",
+        members,
+        request,
+        (member, reply) ->
+            "Success: restart%s %s member %s"
+                .formatted(reply.status() == 202 ? " scheduled" : "", preposition, member.name()),
+        spec.commandLine());
   }
 
   /** For a later restart it does not count what waits or runs by now: the agents look then. */
   private List<Member> chosen(AgentClient agents, ClusterReport cluster, boolean now) {
     var olderThan = version.map(RestartCommand::number).filter(_ -> now);
-    var chosen =
-        ChosenMembers.of(cluster, names, role).stream()
-            .filter(it -> !now || !pending || it.json().path("pending_restart").asBoolean())
-            .filter(it -> olderThan.isEmpty() || isOlder(agents, it, olderThan.get()))
-            .toList();
-    return any && !chosen.isEmpty()
-        ? List.of(chosen.get(ThreadLocalRandom.current().nextInt(chosen.size())))
-        : chosen;
+    var named = ChosenMembers.of(cluster, names, role);
+    if (named.isEmpty()) {
+      spec.commandLine().getOut().println("Nothing to restart: no member has that role");
+    }
+    var older =
+        only(
+            now ? onlyPending(named) : named,
+            it -> olderThan.isEmpty() || isOlder(agents, it, olderThan.get()),
+            "runs an older version than " + version.orElse(""));
+    return oneIfAny(older);
+  }
+
+  private List<Member> onlyPending(List<Member> members) {
+    return only(
+        members,
+        it -> !pending || it.json().path("pending_restart").asBoolean(),
+        "has a pending restart");
+  }
+
+  /** Prints the condition if it excludes the last member. */
+  private List<Member> only(List<Member> members, Predicate<Member> test, String condition) {
+    var left = members.stream().filter(test).toList();
+    if (left.isEmpty() && !members.isEmpty()) {
+      spec.commandLine().getOut().println("Nothing to restart: no member " + condition);
+    }
+    return left;
+  }
+
+  private List<Member> oneIfAny(List<Member> members) {
+    return any && !members.isEmpty()
+        ? List.of(members.get(ThreadLocalRandom.current().nextInt(members.size())))
+        : members;
   }
 
   private static boolean isOlder(AgentClient agents, Member member, int version) {

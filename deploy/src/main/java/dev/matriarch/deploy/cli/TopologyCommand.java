@@ -2,6 +2,7 @@ package dev.matriarch.deploy.cli;
 
 import dev.matriarch.deploy.cli.client.AgentClient;
 import dev.matriarch.deploy.cli.client.Connection;
+import dev.matriarch.deploy.cli.client.Dialect;
 import dev.matriarch.deploy.cli.client.TargetCluster;
 import dev.matriarch.deploy.cli.table.MemberListing;
 import dev.matriarch.deploy.cli.table.OutputFormat;
@@ -43,7 +44,7 @@ public final class TopologyCommand implements Callable<Integer> {
     var lines = new ArrayList<String>();
     lines.add(
         MemberListing.topology(cluster).render(OutputFormat.PRETTY, MemberListing.title(cluster)));
-    lines.addAll(MemberListing.footer(cluster));
+    lines.addAll(MemberListing.footer(cluster, Dialect.of(spec)));
     return String.join("\n", lines);
   }
 }

@@ -3,6 +3,7 @@ package dev.matriarch.deploy.cli;
 import dev.matriarch.deploy.cli.client.AgentClient;
 import dev.matriarch.deploy.cli.client.ClusterReport.Member;
 import dev.matriarch.deploy.cli.client.Connection;
+import dev.matriarch.deploy.cli.client.Dialect;
 import dev.matriarch.deploy.cli.client.TargetCluster;
 import dev.matriarch.protocol.postgres.ServerVersion;
 import java.util.ArrayList;
@@ -33,27 +34,32 @@ public final class VersionCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     var out = spec.commandLine().getOut();
-    out.println("matriarch " + Version.current());
-    if (scopes.isEmpty() && !TargetCluster.global(spec).isGiven() && !connection.isGiven()) {
+    var isPatroni = Dialect.of(spec).isPatroni();
+    out.println((isPatroni ? "patronictl version " : "matriarch ") + Version.current());
+    var isNamed = TargetCluster.global(spec).isGiven() || connection.isGiven();
+    if (scopes.isEmpty() && (isPatroni || !isNamed)) {
       return 0;
     }
+    if (isPatroni) {
+      out.println();
+    }
+    var form = isPatroni ? "Patroni %s PostgreSQL %s" : "agent %s, PostgreSQL %s";
     try (var agents = TargetCluster.agents(connection, spec)) {
       TargetCluster.cluster(agents, scopes).members().stream()
           .filter(member -> members.isEmpty() || members.contains(member.name()))
-          .forEach(member -> out.println(member.name() + ": " + versions(agents, member)));
+          .forEach(member -> out.println(member.name() + ": " + versions(agents, member, form)));
     }
     return 0;
   }
 
-  private static String versions(AgentClient agents, Member member) {
+  private static String versions(AgentClient agents, Member member, String form) {
     return Optional.of(member.text("api_url"))
         .filter(it -> !it.isEmpty())
         .flatMap(it -> agents.status(Connection.address(it)))
         .map(status ->
-            "agent %s, PostgreSQL %s"
-                .formatted(
-                    status.path("patroni").path("version").asText("unknown"),
-                    postgres(status.path("server_version").asInt())))
+            form.formatted(
+                status.path("patroni").path("version").asText("unknown"),
+                postgres(status.path("server_version").asInt())))
         .orElse("does not answer");
   }
 

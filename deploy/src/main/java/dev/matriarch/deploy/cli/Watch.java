@@ -56,11 +56,15 @@ final class Watch {
 
   private static void print(PrintWriter out, boolean timestamp, String text) {
     if (timestamp) {
-      out.println(LocalDateTime.now(ZoneId.systemDefault()).format(TIME));
+      out.println(now());
     }
     if (!text.isEmpty()) {
       out.println(text);
     }
     out.flush();
+  }
+
+  static String now() {
+    return LocalDateTime.now(ZoneId.systemDefault()).format(TIME);
   }
 }

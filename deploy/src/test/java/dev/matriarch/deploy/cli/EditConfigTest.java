@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.deploy.cli.client.AgentClient;
 import dev.matriarch.deploy.cli.client.CliFailure;
+import dev.matriarch.deploy.cli.client.Dialect;
 import dev.matriarch.deploy.cli.client.TargetCluster;
 import dev.matriarch.deploy.cli.settings.Editor;
 import dev.matriarch.deploy.cli.settings.SettingsDialog;
@@ -73,7 +74,8 @@ final class EditConfigTest {
   private void edit(RecordedAgent agent, String editor) {
     try (var agents = new AgentClient(List.of(URI.create(agent.url())))) {
       var settings = TargetCluster.settings(agents, List.of("main"));
-      new SettingsDialog(agents, new PrintWriter(told, true), settings, false, true)
+      new SettingsDialog(
+              agents, Dialect.MATRIARCH, new PrintWriter(told, true), settings, false, true)
           .edit(new Editor(editor));
     }
   }

@@ -1,16 +1,21 @@
 package dev.matriarch.deploy.cli;
 
 import dev.matriarch.deploy.Matriarch;
+import dev.matriarch.deploy.cli.client.Dialect;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 
 /** What a command line printed, and its exit status. */
 record Invoked(int status, String out, String err) {
   static Invoked run(String... arguments) {
+    return run(Dialect.MATRIARCH, arguments);
+  }
+
+  static Invoked run(Dialect dialect, String... arguments) {
     var out = new StringWriter();
     var err = new StringWriter();
     var status =
-        Matriarch.commandLine()
+        Matriarch.commandLine(dialect)
             .setOut(new PrintWriter(out, true))
             .setErr(new PrintWriter(err, true))
             .execute(arguments);

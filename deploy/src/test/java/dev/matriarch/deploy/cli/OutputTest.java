@@ -148,6 +148,7 @@ final class OutputTest {
                 http://127.0.0.1:1/cluster: connection refused
                 %s/cluster: HTTP status 503
                 %s/cluster: the answer is no JSON; is this an agent?
+              Use --url http://HOST:PORT to ask the agent of another member.
               """
                   .formatted(broken.url(), noAgent.url()));
     }
@@ -228,7 +229,7 @@ final class OutputTest {
   }
 
   @Test
-  void aCommandOfPatroniThatIsMissingSaysSoAndSuggestsNoFailover() {
+  void aCommandOfPatroniThatIsMissingSaysSoAndOthersGetASuggestion() {
     var ours = Matriarch.commandLine().getSubcommands().keySet();
     var missing =
         Stream.of("reload", "restart", "remove", "pause", "resume", "query", "demote-cluster")
@@ -242,7 +243,9 @@ final class OutputTest {
           assertThat(answer.err())
               .startsWith("Error: there is no command '%s' here: ".formatted(it));
         });
-    assertThat(Invoked.run("failovr").err()).doesNotContain("mean");
+    assertThat(Invoked.run("swichover").err()).contains("Did you mean 'switchover'?");
+    assertThat(Invoked.run("status").err()).contains("Did you mean 'list'?");
+    assertThat(Invoked.run("db1.yml").err()).contains("Did you mean 'run db1.yml'?");
     assertThat(Invoked.run("relaod", "--force").err())
         .doesNotContain("over")
         .doesNotContain("prep");

@@ -2,6 +2,8 @@ package dev.matriarch.deploy.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.deploy.cli.client.Dialect;
+import dev.matriarch.protocol.operator.RestartPolicy;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -61,7 +63,7 @@ final class RestartTest {
                 "/cluster", leads(1),
                 "/patroni", STATUS,
                 "/restart", "restarted successfully",
-                "/reinitialize", "reinitialize started",
+                "/reinitialize", "reinitialize started\nthe old data directory is kept",
                 "/switchover", "Successfully switched over to \"db2\""));
     said.putAll(other);
     var agent = RecordedAgent.start(said);
@@ -303,7 +305,9 @@ final class RestartTest {
       assertThat(invoked.out())
           .endsWith(
               """
+              db2: the old data directory is kept
               Success: reinitialize for member db2
+              db3: the old data directory is kept
               Success: reinitialize for member db3
               db2 streams again
               db3 streams again
@@ -312,9 +316,54 @@ final class RestartTest {
       run(agent, "reinit", "main", "db2");
       assertThat(agent.posted())
           .containsExactly(
-              "/reinitialize {\"force\":true}",
-              "/reinitialize {\"force\":true}",
-              "/reinitialize {}");
+              "/reinitialize {\"details\":true,\"force\":true}",
+              "/reinitialize {\"details\":true,\"force\":true}",
+              "/reinitialize {\"details\":true}");
+    }
+  }
+
+  @Test
+  void aConditionThatExcludesAllMembersIsNamed() throws IOException {
+    try (var agent = agent(Map.of())) {
+      assertThat(run(agent, "restart", "--pg-version", "15.17").out())
+          .endsWith("Nothing to restart: no member runs an older version than 15.17\n");
+      assertThat(run(agent, "restart", "--pending", "db3").out())
+          .endsWith("Nothing to restart: no member has a pending restart\n");
+    }
+  }
+
+  private static Invoked patronictl(RecordedAgent agent, String words) {
+    return Invoked.run(Dialect.PATRONICTL, (words + " --url " + agent.url()).split(" ", -1));
+  }
+
+  @Test
+  void patronictlSkipsUnknownMembersButNeverTheNameOfAnotherCluster() throws IOException {
+    try (var agent = agent(Map.of())) {
+      assertThat(patronictl(agent, "restart other db2 --force").status()).isEqualTo(1);
+      assertThat(agent.posted()).isEmpty();
+
+      var invoked = patronictl(agent, "restart main db9 db1 -r master --force");
+
+      assertThat(invoked.out()).endsWith("Success: restart on member db1\n");
+      assertThat(invoked.err()).isEqualTo("warning: skipping db9: not a reachable primary\n");
+    }
+  }
+
+  @Test
+  void patronictlFailsOnlyIfItLeavesMembersUntried() throws IOException {
+    try (var agent = agent(Map.of("/restart", "503 PostgreSQL did not start again"))) {
+      assertThat(patronictl(agent, "restart main db2 --force").status()).isZero();
+      assertThat(patronictl(agent, "restart main --force").status()).isEqualTo(1);
+      assertThat(agent.posted()).hasSize(2);
+    }
+  }
+
+  @Test
+  void patronictlOffersToCancelARunningCopy() throws IOException {
+    try (var agent = agent(Map.of("/reinitialize", "503 " + RestartPolicy.COPYING))) {
+      type("y\ny\n");
+      assertThat(patronictl(agent, "reinit main db2").out()).contains("Do you want to cancel it");
+      assertThat(agent.posted()).hasSize(2).last().asString().contains("force");
     }
   }
 }

@@ -89,7 +89,7 @@ final class SwitchoverDialogTest {
     answers("db3", "n");
     assertThat(run("failover").err()).contains("Error: Aborting failover");
     answers();
-    assertThat(run("failover", "--candidate", "db2").err()).contains("nobody answers");
+    assertThat(run("failover", "--candidate", "db2").err()).contains("could not read an answer");
     assertThat(agent.posted()).isEmpty();
   }
 

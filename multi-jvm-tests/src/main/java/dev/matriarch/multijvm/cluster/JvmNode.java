@@ -209,16 +209,14 @@ public final class JvmNode {
   }
 
   /**
-   * Runs a command with this node's configuration, as an operator does who knows Patroni, and gives
-   * what it says.
+   * Runs a command with this node's configuration, and returns its output.
    *
    * @throws IllegalStateException if it fails
    */
   public String operate(String command, String... options) {
-    var program = Path.of(program()).resolveSibling("patronictl").toString();
     var words = new ArrayList<String>();
     place.namespace().ifPresent(it -> words.addAll(List.of("ip", "netns", "exec", it)));
-    words.addAll(List.of(program, "-c", file.toString(), command));
+    words.addAll(List.of(program(), "-c", file.toString(), command));
     words.addAll(List.of(options));
     var prepared = prepared(words);
     prepared.environment().put("PGPASSWORD", NodeFile.PASSWORD);

@@ -131,6 +131,15 @@ public final class EtcdStore implements Store {
     etcd.watch(prefix, bell);
   }
 
+  /** Deletes all keys of the cluster. */
+  public void deleteAll() throws StoreException {
+    try {
+      etcd.deleteAll(prefix);
+    } catch (EtcdException e) {
+      throw failure(e);
+    }
+  }
+
   private static long revision(JsonNode answer) {
     return answer.path("header").path("revision").asLong();
   }

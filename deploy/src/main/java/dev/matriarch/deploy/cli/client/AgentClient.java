@@ -17,11 +17,13 @@ import java.nio.channels.UnresolvedAddressException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedSet;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
@@ -32,8 +34,11 @@ import javax.net.ssl.SSLHandshakeException;
  * others in the order in which they became known, from the start or from an answer.
  */
 public final class AgentClient implements AutoCloseable {
-  private static final Duration CONNECT = Duration.ofSeconds(2);
+  /** After this the next agent is asked. */
   private static final Duration ANSWER = Duration.ofSeconds(5);
+
+  /** For a second attempt: on a busy host the first TLS handshake of a new JVM takes seconds. */
+  private static final Duration PATIENT = Duration.ofSeconds(20);
 
   /** Longer than agents wait for each other. */
   private static final Duration OUTCOME = Duration.ofMinutes(2);
@@ -42,6 +47,7 @@ public final class AgentClient implements AutoCloseable {
   private final ObjectMapper json = new ObjectMapper();
   private final SequencedSet<URI> known;
   private final Access access;
+  private final Supplier<List<URI>> registered;
 
   public AgentClient(List<URI> addresses) {
     this(addresses, new Access(Optional.empty(), Optional.empty(), Optional.empty()));
@@ -58,10 +64,20 @@ public final class AgentClient implements AutoCloseable {
       Optional<String> authorization, Optional<SSLContext> tls, Optional<String> reason) {}
 
   public AgentClient(List<URI> addresses, Access access) {
+    this(addresses, access, List::of);
+  }
+
+  /**
+   * With a source of further addresses.
+   *
+   * @param registered is asked only when no known agent answers
+   */
+  AgentClient(List<URI> addresses, Access access, Supplier<List<URI>> registered) {
+    this.registered = registered;
     this.access = access;
     this.known = new LinkedHashSet<>(addresses);
     var builder =
-        HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(CONNECT);
+        HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(PATIENT);
     access.tls().ifPresent(builder::sslContext);
     http = builder.build();
   }
@@ -73,7 +89,7 @@ public final class AgentClient implements AutoCloseable {
   private sealed interface Answer {
     record Said(JsonNode body) implements Answer {}
 
-    record Silent(String why) implements Answer {}
+    record Silent(String why, boolean timedOut) implements Answer {}
   }
 
   /**
@@ -222,6 +238,9 @@ public final class AgentClient implements AutoCloseable {
         throw new CliFailure("interrupted");
       }
     }
+    if (known.addAll(registered.get())) {
+      return events();
+    }
     throw nobody(silent);
   }
 
@@ -232,41 +251,71 @@ public final class AgentClient implements AutoCloseable {
 
   private static CliFailure nobody(List<String> silent) {
     return new CliFailure(
-        silent.stream().collect(Collectors.joining("\n", "no agent answers:\n", "")));
+        silent.stream()
+            .collect(
+                Collectors.joining(
+                    "\n",
+                    "no agent answers:\n",
+                    "\nUse --url http://HOST:PORT to ask the agent of another member.")));
   }
 
   private JsonNode first(String path) {
-    var silent = new ArrayList<String>();
-    for (var agent : List.copyOf(known)) {
-      switch (ask(agent, path)) {
+    var silent = new LinkedHashMap<URI, Answer.Silent>();
+    return firstOf(List.copyOf(known), path, ANSWER, silent)
+        .or(() ->
+            firstOf(
+                registered.get().stream().filter(it -> !known.contains(it)).toList(),
+                path,
+                ANSWER,
+                silent))
+        .or(() -> firstOf(timedOut(silent), path, PATIENT, silent))
+        .orElseThrow(() ->
+            nobody(
+                silent.entrySet().stream()
+                    .map(it -> "  %s: %s".formatted(it.getKey().resolve(path), it.getValue().why()))
+                    .toList()));
+  }
+
+  private static List<URI> timedOut(Map<URI, Answer.Silent> silent) {
+    return silent.entrySet().stream()
+        .filter(it -> it.getValue().timedOut())
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  /** Adds those that do not answer to {@code silent}. */
+  private Optional<JsonNode> firstOf(
+      List<URI> agents, String path, Duration timeout, Map<URI, Answer.Silent> silent) {
+    for (var agent : agents) {
+      switch (ask(agent, path, timeout)) {
         case Answer.Said(var body) -> {
           known.addFirst(agent);
-          return body;
+          return Optional.of(body);
         }
-        case Answer.Silent(var why) -> silent.add("  " + agent.resolve(path) + ": " + why);
+        case Answer.Silent why -> silent.put(agent, why);
       }
     }
-    throw nobody(silent);
+    return Optional.empty();
   }
 
   private Optional<JsonNode> said(URI agent, String path) {
-    return switch (ask(agent, path)) {
+    return switch (ask(agent, path, ANSWER)) {
       case Answer.Said(var body) -> Optional.of(body);
       case Answer.Silent _ -> Optional.empty();
     };
   }
 
-  private Answer ask(URI agent, String path) {
-    var request = HttpRequest.newBuilder(agent.resolve(path)).timeout(ANSWER).build();
+  private Answer ask(URI agent, String path, Duration timeout) {
+    var request = HttpRequest.newBuilder(agent.resolve(path)).timeout(timeout).build();
     try {
       var response = http.send(request, BodyHandlers.ofString());
       return response.statusCode() == 200
           ? new Answer.Said(json.readTree(response.body()))
-          : new Answer.Silent("HTTP status " + response.statusCode());
+          : new Answer.Silent("HTTP status " + response.statusCode(), false);
     } catch (JsonProcessingException noJson) {
-      return new Answer.Silent("the answer is no JSON; is this an agent?");
+      return new Answer.Silent("the answer is no JSON; is this an agent?", false);
     } catch (IOException failure) {
-      return new Answer.Silent(reason(failure, ANSWER));
+      return new Answer.Silent(reason(failure, timeout), failure instanceof HttpTimeoutException);
     } catch (InterruptedException stop) {
       Thread.currentThread().interrupt();
       throw new CliFailure("interrupted");
@@ -275,7 +324,8 @@ public final class AgentClient implements AutoCloseable {
 
   private static String reason(IOException failure, Duration patience) {
     if (failure instanceof HttpConnectTimeoutException) {
-      return "no connection within " + CONNECT.toSeconds() + " s";
+      return "no connection within %d s"
+          .formatted(Math.min(PATIENT.toSeconds(), patience.toSeconds()));
     }
     if (failure instanceof HttpTimeoutException) {
       return "no answer within " + patience.toSeconds() + " s";

@@ -7,4 +7,8 @@ public final class CliFailure extends RuntimeException {
   public CliFailure(String message) {
     super(message);
   }
+
+  public CliFailure(String message, Throwable cause) {
+    super(message, cause);
+  }
 }

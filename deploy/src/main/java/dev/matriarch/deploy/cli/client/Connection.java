@@ -91,6 +91,13 @@ public class Connection {
         .addresses();
   }
 
+  /** The agents that are registered in etcd, if the file names one and no --url is given. */
+  List<URI> registered(Map<String, String> environment) {
+    return urls.isEmpty()
+        ? files(environment).stream().flatMap(it -> it.registered().stream()).distinct().toList()
+        : List.of();
+  }
+
   /** What to say to an operator who relies on something that is not there; empty: nothing. */
   Optional<String> notice() {
     return store.map(

@@ -1,6 +1,7 @@
 package dev.matriarch.deploy.cli.client;
 
 import dev.matriarch.config.pem.PemContext;
+import dev.matriarch.config.section.EtcdSection;
 import dev.matriarch.config.source.ConfigurationSource;
 import dev.matriarch.config.yaml.Findings;
 import dev.matriarch.config.yaml.Problem;
@@ -8,6 +9,8 @@ import dev.matriarch.config.yaml.Section;
 import dev.matriarch.config.yaml.YamlValue;
 import dev.matriarch.config.yaml.YamlValue.Mapping;
 import dev.matriarch.config.yaml.YamlValue.Scalar;
+import dev.matriarch.persistence.store.EtcdStore;
+import dev.matriarch.persistence.store.StoreException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -46,11 +49,14 @@ record KnownAgent(ConfigurationSource source, Section root) {
   }
 
   /**
-   * Its own, and the hosts of the other members with the same port.
+   * Its own, and the hosts of the other members with the same port; none if it only names etcd.
    *
    * @throws CliFailure when it tells none
    */
   List<URI> addresses() {
+    if (own().isEmpty() && EtcdSection.rules(root)) {
+      return List.of();
+    }
     var own =
         own()
             .orElseThrow(() ->
@@ -69,6 +75,31 @@ record KnownAgent(ConfigurationSource source, Section root) {
       }
     }
     return List.copyOf(found);
+  }
+
+  /**
+   * The agents that have a key in etcd; none if the file names no etcd, or that does not answer.
+   */
+  List<URI> registered() {
+    var etcd =
+        text("scope")
+            .filter(_ -> EtcdSection.rules(root))
+            .flatMap(scope -> EtcdSection.read(root, Optional.of(scope)));
+    if (etcd.isEmpty()) {
+      return List.of();
+    }
+    try (var store = new EtcdStore(etcd.get())) {
+      return store.read().members().values().stream()
+          .map(it -> it.status().apiUrl())
+          .filter(it -> !it.isEmpty())
+          .map(Connection::address)
+          .toList();
+    } catch (StoreException e) {
+      if (own().isEmpty()) {
+        throw new CliFailure("could not read the members from etcd: " + e.getMessage());
+      }
+      return List.of();
+    }
   }
 
   /** What an agent wants to see before it changes something. */

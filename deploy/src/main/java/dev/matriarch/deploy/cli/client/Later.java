@@ -1,7 +1,14 @@
 package dev.matriarch.deploy.cli.client;
 
+import static java.time.temporal.ChronoUnit.MINUTES;
+
 import dev.matriarch.protocol.operator.request.ScheduledTime;
+import java.io.PrintWriter;
+import java.time.DateTimeException;
 import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
 import java.util.Optional;
 import picocli.CommandLine.Option;
 
@@ -11,7 +18,7 @@ public final class Later {
       names = "--scheduled",
       paramLabel = "TIME",
       description = "Do it at this time, as 2027-03-14T02:00+01:00; without it now.")
-  private String scheduled = "now";
+  private Optional<String> scheduled = Optional.empty();
 
   /**
    * ISO 8601 with zone; empty: now.
@@ -19,10 +26,42 @@ public final class Later {
    * @throws CliFailure when it is something else
    */
   public Optional<String> at() {
-    return switch (ScheduledTime.parse(scheduled, Instant.now())) {
+    return at(scheduled.orElse("now"));
+  }
+
+  private static Optional<String> at(String text) {
+    return switch (ScheduledTime.parse(text, Instant.now())) {
       case ScheduledTime.Now() -> Optional.empty();
       case ScheduledTime.Later(var at) -> Optional.of(at);
       case ScheduledTime.Wrong(_, var why) -> throw new CliFailure("--scheduled: " + why);
     };
+  }
+
+  /**
+   * As {@link #at()} for {@code patronictl}: it asks for a missing time, reads one without a zone
+   * as local time, and leaves it to the agent to refuse one in the past.
+   *
+   * @param question with {@code %s} for an example
+   */
+  public Optional<String> asked(
+      String question, boolean force, ClusterReport cluster, PrintWriter out) {
+    var example = LocalDateTime.now(ZoneId.systemDefault()).plusHours(1).truncatedTo(MINUTES);
+    var text =
+        scheduled.orElseGet(
+            () -> force ? "now" : new Prompt(out).text(question.formatted(example), "now"));
+    var at = inLocalZone(text).or(() -> text.isEmpty() ? Optional.empty() : at(text));
+    if (at.isPresent() && cluster.paused()) {
+      throw new CliFailure("nothing can be scheduled while the cluster is paused");
+    }
+    return at;
+  }
+
+  private static Optional<String> inLocalZone(String text) {
+    try {
+      var time = ZonedDateTime.parse(text, ScheduledTime.WRITTEN.withZone(ZoneId.systemDefault()));
+      return Optional.of(ScheduledTime.SHOWN.format(time));
+    } catch (DateTimeException otherForm) {
+      return Optional.empty();
+    }
   }
 }

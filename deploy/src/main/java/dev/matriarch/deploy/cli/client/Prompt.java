@@ -1,9 +1,8 @@
 package dev.matriarch.deploy.cli.client;
 
-import java.io.BufferedReader;
+import java.io.ByteArrayOutputStream;
 import java.io.Console;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.io.PrintWriter;
 import java.nio.charset.Charset;
 import java.util.Locale;
@@ -12,8 +11,6 @@ import java.util.Optional;
 /** Asks the operator, on the terminal or wherever the input comes from. */
 public final class Prompt {
   private final PrintWriter out;
-  private final BufferedReader in =
-      new BufferedReader(new InputStreamReader(System.in, Charset.defaultCharset()));
 
   public Prompt(PrintWriter out) {
     this.out = out;
@@ -27,6 +24,11 @@ public final class Prompt {
   public String text(String question, String otherwise) {
     var answer = line("%s [%s]: ".formatted(question, otherwise));
     return answer.isEmpty() ? otherwise : answer;
+  }
+
+  /** A text without a default. */
+  public String text(String question) {
+    return line(question + ": ");
   }
 
   /** Yes or no; an empty line means no. */
@@ -51,19 +53,25 @@ public final class Prompt {
         .map(it ->
             Optional.ofNullable(it.readPassword("%s", question))
                 .map(String::new)
-                .orElseThrow(() -> new CliFailure("nobody answers")))
+                .orElseThrow(() -> new CliFailure("could not read the password")))
         .orElseGet(() -> line(question));
   }
 
+  /** Reads no further than the end of the line: piped answers to later prompts follow it. */
   private String line(String question) {
     out.print(question);
     out.flush();
     try {
-      var answer = in.readLine();
-      if (answer == null) {
-        throw new CliFailure("nobody answers; use --force to go without questions");
+      var answer = new ByteArrayOutputStream();
+      var next = System.in.read();
+      if (next < 0) {
+        throw new CliFailure(
+            "could not read an answer from standard input. Use --force to skip the questions.");
       }
-      return answer.strip();
+      for (; next >= 0 && next != '\n'; next = System.in.read()) {
+        answer.write(next);
+      }
+      return answer.toString(Charset.defaultCharset()).strip();
     } catch (IOException failure) {
       throw new CliFailure("cannot read the answer: " + failure);
     }

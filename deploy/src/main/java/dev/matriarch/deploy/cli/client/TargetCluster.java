@@ -24,7 +24,8 @@ public final class TargetCluster {
             given.authorization(environment),
             given.tls(environment, own.isInsecure() || global(command).isInsecure()),
             own.reason());
-    return new AgentClient(given.addresses(environment), access);
+    return new AgentClient(
+        given.addresses(environment), access, () -> given.registered(environment));
   }
 
   /**

@@ -1,6 +1,7 @@
 package dev.matriarch.deploy.cli.pause;
 
 import dev.matriarch.deploy.cli.client.Connection;
+import dev.matriarch.deploy.cli.client.Dialect;
 import dev.matriarch.deploy.cli.client.OrderConnection;
 import dev.matriarch.deploy.cli.client.TargetCluster;
 import java.util.ArrayList;
@@ -35,7 +36,8 @@ abstract sealed class PauseOrder implements Callable<Integer> permits PauseComma
   @Override
   public Integer call() {
     try (var agents = TargetCluster.agents(connection, spec)) {
-      new PauseSwitch(agents, spec.commandLine().getOut(), on).turn(scopes, waits);
+      new PauseSwitch(agents, Dialect.of(spec), spec.commandLine().getOut(), on)
+          .turn(scopes, waits);
     }
     return 0;
   }

@@ -4,6 +4,7 @@ import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.deploy.cli.client.AgentClient;
 import dev.matriarch.deploy.cli.client.CliFailure;
 import dev.matriarch.deploy.cli.client.ClusterReport.Member;
+import dev.matriarch.deploy.cli.client.Dialect;
 import dev.matriarch.deploy.cli.client.TargetCluster;
 import dev.matriarch.deploy.cli.restart.Waiting;
 import java.io.PrintWriter;
@@ -16,7 +17,7 @@ import java.util.Optional;
  *
  * @param on what it is to be
  */
-record PauseSwitch(AgentClient agents, PrintWriter out, boolean on) {
+record PauseSwitch(AgentClient agents, Dialect dialect, PrintWriter out, boolean on) {
 
   /**
    * Turns it.
@@ -39,6 +40,11 @@ record PauseSwitch(AgentClient agents, PrintWriter out, boolean on) {
     if (reply.status() != 200) {
       throw new CliFailure("%s (status %d)".formatted(reply.text(), reply.status()));
     }
+    if (waits && dialect.isPatroni()) {
+      out.println(
+          "'%s' request sent, waiting until it is recognized by all nodes"
+              .formatted(on ? "pause" : "resume"));
+    }
     if (waits) {
       var waiting = new Waiting(out, Optional.empty());
       for (var member : agents.cluster().members()) {
@@ -51,9 +57,13 @@ record PauseSwitch(AgentClient agents, PrintWriter out, boolean on) {
       }
     }
     out.println(
-        on
-            ? "Success: the cluster is paused. `matriarch resume` ends that"
-            : "Success: the cluster goes on");
+        switch (dialect) {
+          case PATRONICTL -> "Success: cluster management is " + (on ? "paused" : "resumed");
+          case MATRIARCH ->
+              on
+                  ? "Success: the cluster is paused. `matriarch resume` ends that"
+                  : "Success: the cluster goes on";
+        });
   }
 
   private Optional<String> notKnownTo(Member member) {

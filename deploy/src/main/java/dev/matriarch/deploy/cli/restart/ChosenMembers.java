@@ -3,11 +3,15 @@ package dev.matriarch.deploy.cli.restart;
 import dev.matriarch.deploy.cli.client.CliFailure;
 import dev.matriarch.deploy.cli.client.ClusterReport;
 import dev.matriarch.deploy.cli.client.ClusterReport.Member;
+import java.io.PrintWriter;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import picocli.CommandLine.TypeConversionException;
 
 /** The members that a command is for. */
 public final class ChosenMembers {
@@ -19,6 +23,17 @@ public final class ChosenMembers {
     STANDBY_LEADER,
     REPLICA,
     STANDBY;
+
+    /** Also accepts the spellings of Patroni 3, {@code master} and {@code standby-leader}. */
+    public static Role parse(String word) {
+      var name = word.toUpperCase(Locale.ROOT).replace('-', '_').replace("MASTER", "PRIMARY");
+      return Stream.of(values())
+          .filter(it -> it.name().equals(name))
+          .findFirst()
+          .orElseThrow(() ->
+              new TypeConversionException(
+                  "expected one of %s but was '%s'".formatted(List.of(values()), word)));
+    }
 
     boolean has(Member member) {
       return switch (this) {
@@ -77,6 +92,41 @@ public final class ChosenMembers {
       throw new CliFailure("say which members: " + names(cluster.members()));
     }
     return of(cluster, words, Role.ANY);
+  }
+
+  /**
+   * As {@code patronictl} chooses. Unreachable members are left out, as their keys in etcd would
+   * have expired, and a name that does not match is an error only if none does.
+   *
+   * @param eligible what the command requires of a member
+   */
+  public static List<Member> asPatroni(
+      ClusterReport cluster,
+      List<String> words,
+      Role role,
+      Predicate<Member> eligible,
+      PrintWriter err) {
+    // A first word that is not the cluster's name may be that of another cluster: never skip it.
+    var names =
+        !words.isEmpty() && words.getFirst().equals(cluster.scope())
+            ? words.subList(1, words.size())
+            : withoutScope(cluster, words);
+    var chosen =
+        cluster.members().stream()
+            .filter(it -> !it.isSilent() && eligible.test(it) && role.has(it))
+            .filter(it -> names.isEmpty() || names.contains(it.name()))
+            .sorted(Comparator.comparing(Member::leads))
+            .toList();
+    var kind = role == Role.ANY ? "member" : role.name().toLowerCase(Locale.ROOT);
+    if (chosen.isEmpty()) {
+      throw new CliFailure(
+          "no reachable %s %s"
+              .formatted(kind, names.isEmpty() ? "in the cluster" : "among " + names));
+    }
+    names.stream()
+        .filter(name -> chosen.stream().noneMatch(it -> it.name().equals(name)))
+        .forEach(it -> err.println("warning: skipping %s: not a reachable %s".formatted(it, kind)));
+    return chosen;
   }
 
   private static List<String> withoutScope(ClusterReport cluster, List<String> words) {

@@ -3,6 +3,7 @@ package dev.matriarch.deploy.cli.settings;
 import dev.matriarch.config.dynamic.MergePatch;
 import dev.matriarch.deploy.cli.client.CliFailure;
 import dev.matriarch.deploy.cli.client.Connection;
+import dev.matriarch.deploy.cli.client.Dialect;
 import dev.matriarch.deploy.cli.client.OrderConnection;
 import dev.matriarch.deploy.cli.client.TargetCluster;
 import java.io.IOException;
@@ -75,9 +76,15 @@ public final class EditConfigCommand implements Callable<Integer> {
     var out = spec.commandLine().getOut();
     try (var agents = TargetCluster.agents(connection, spec)) {
       var current = TargetCluster.settings(agents, scopes);
-      var dialog = new SettingsDialog(agents, out, current, quiet, force);
+      var dialect = Dialect.of(spec);
+      var dialog = new SettingsDialog(agents, dialect, out, current, quiet, force);
+      var isPiped = applied.equals(Optional.of("-")) || replacing.equals(Optional.of("-"));
       if (settings.isEmpty() && parameters.isEmpty() && applied.isEmpty() && replacing.isEmpty()) {
         dialog.edit(Editor.of(System.getenv()));
+      } else if (isPiped && !force && dialect.isPatroni()) {
+        if (dialog.show(changed(current))) {
+          out.println("Use --force option to apply changes");
+        }
       } else {
         dialog.change(changed(current));
       }

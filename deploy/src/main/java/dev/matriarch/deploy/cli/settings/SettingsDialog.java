@@ -4,6 +4,7 @@ import dev.matriarch.config.dynamic.MergePatch;
 import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.deploy.cli.client.AgentClient;
 import dev.matriarch.deploy.cli.client.CliFailure;
+import dev.matriarch.deploy.cli.client.Dialect;
 import dev.matriarch.deploy.cli.client.Prompt;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -20,6 +21,7 @@ import java.util.Map;
  */
 public record SettingsDialog(
     AgentClient agents,
+    Dialect dialect,
     PrintWriter out,
     Map<String, Object> current,
     boolean quiet,
@@ -64,15 +66,13 @@ public record SettingsDialog(
    * @throws CliFailure when the operator or the agents do not want them
    */
   public void change(Map<String, Object> wanted) {
-    var differences = LineDiff.of(SettingsText.write(current), SettingsText.write(wanted));
-    if (differences.isEmpty()) {
-      out.println("Not changed");
+    if (!show(wanted)) {
       return;
     }
-    if (!quiet) {
-      differences.forEach(out::println);
-    }
     if (!force && !new Prompt(out).confirm("Apply these changes?")) {
+      if (dialect.isPatroni()) {
+        return;
+      }
       throw new CliFailure("Aborting, nothing was changed");
     }
     var reply = agents.configure(wanted, SettingsChange.version(current));
@@ -81,5 +81,17 @@ public record SettingsDialog(
       case 400 -> throw new CliFailure("the agents refuse these settings:\n" + reply.text());
       default -> throw new CliFailure("%s (status %d)".formatted(reply.text(), reply.status()));
     }
+  }
+
+  /** Prints the difference; false if there is none. */
+  boolean show(Map<String, Object> wanted) {
+    var differences = LineDiff.of(SettingsText.write(current), SettingsText.write(wanted));
+    if (differences.isEmpty() && !(quiet && dialect.isPatroni())) {
+      out.println("Not changed");
+    }
+    if (!quiet) {
+      differences.forEach(out::println);
+    }
+    return !differences.isEmpty();
   }
 }

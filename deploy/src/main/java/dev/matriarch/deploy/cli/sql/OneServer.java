@@ -34,9 +34,7 @@ public final class OneServer {
    * @throws CliFailure when none does
    */
   public List<Member> in(ClusterReport cluster, Role otherwise) {
-    if (role.isPresent() && member.isPresent()) {
-      throw new CliFailure("--role and --member exclude each other: leave one out");
-    }
+    requireOneOption();
     var fitting =
         ChosenMembers.of(cluster, member.stream().toList(), role(otherwise)).stream()
             .filter(it -> !it.text("host").isEmpty())
@@ -51,5 +49,17 @@ public final class OneServer {
                           cluster.scope(), role(otherwise).name().toLowerCase(Locale.ROOT))));
     }
     return fitting;
+  }
+
+  public void requireOneOption() {
+    if (role.isPresent() && member.isPresent()) {
+      throw new CliFailure("--role and --member exclude each other: leave one out");
+    }
+  }
+
+  public String describe(Role otherwise) {
+    return member
+        .map(it -> "member " + it)
+        .orElse("role " + role(otherwise).name().toLowerCase(Locale.ROOT));
   }
 }

@@ -65,7 +65,7 @@ public record SqlLogin(String user, String database, Optional<String> password) 
       }
       return rows;
     } catch (SQLException failure) {
-      throw new CliFailure(failure.getMessage() + hint(failure));
+      throw new CliFailure(failure.getMessage() + hint(failure), failure);
     }
   }
 

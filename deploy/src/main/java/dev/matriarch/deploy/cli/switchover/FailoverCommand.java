@@ -1,6 +1,7 @@
 package dev.matriarch.deploy.cli.switchover;
 
 import dev.matriarch.deploy.cli.client.Connection;
+import dev.matriarch.deploy.cli.client.Dialect;
 import dev.matriarch.deploy.cli.client.OrderConnection;
 import dev.matriarch.deploy.cli.client.TargetCluster;
 import java.util.ArrayList;
@@ -42,8 +43,8 @@ public final class FailoverCommand implements Callable<Integer> {
   public Integer call() {
     var out = spec.commandLine().getOut();
     try (var agents = TargetCluster.agents(connection, spec)) {
-      new SwitchoverDialog(SwitchoverDialog.Action.FAILOVER, agents, out, force)
-          .run(scopes, Optional.empty(), candidate, Optional.empty());
+      new SwitchoverDialog(SwitchoverDialog.Action.FAILOVER, agents, Dialect.of(spec), out, force)
+          .run(scopes, Optional.empty(), candidate, _ -> Optional.empty());
     }
     return 0;
   }

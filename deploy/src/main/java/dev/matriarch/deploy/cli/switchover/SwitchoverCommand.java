@@ -1,6 +1,8 @@
 package dev.matriarch.deploy.cli.switchover;
 
+import dev.matriarch.deploy.cli.client.ClusterReport;
 import dev.matriarch.deploy.cli.client.Connection;
+import dev.matriarch.deploy.cli.client.Dialect;
 import dev.matriarch.deploy.cli.client.Later;
 import dev.matriarch.deploy.cli.client.OrderConnection;
 import dev.matriarch.deploy.cli.client.TargetCluster;
@@ -8,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Function;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -48,10 +51,14 @@ public final class SwitchoverCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    var later = schedule.at();
+    var dialect = Dialect.of(spec);
     var out = spec.commandLine().getOut();
+    var given = dialect.isPatroni() ? Optional.<String>empty() : schedule.at();
+    var question = "When should the switchover take place (e.g. %s ) ";
+    Function<ClusterReport, Optional<String>> later =
+        cluster -> dialect.isPatroni() ? schedule.asked(question, force, cluster, out) : given;
     try (var agents = TargetCluster.agents(connection, spec)) {
-      new SwitchoverDialog(SwitchoverDialog.Action.SWITCHOVER, agents, out, force)
+      new SwitchoverDialog(SwitchoverDialog.Action.SWITCHOVER, agents, dialect, out, force)
           .run(scopes, leader, candidate, later);
     }
     return 0;

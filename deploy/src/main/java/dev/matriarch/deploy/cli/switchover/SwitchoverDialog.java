@@ -4,6 +4,7 @@ import dev.matriarch.deploy.cli.client.AgentClient;
 import dev.matriarch.deploy.cli.client.CliFailure;
 import dev.matriarch.deploy.cli.client.ClusterReport;
 import dev.matriarch.deploy.cli.client.Connection;
+import dev.matriarch.deploy.cli.client.Dialect;
 import dev.matriarch.deploy.cli.client.Prompt;
 import dev.matriarch.deploy.cli.client.TargetCluster;
 import dev.matriarch.deploy.cli.table.MemberListing;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * What {@code switchover} and {@code failover} have in common: the questions, the order, and the
@@ -39,13 +41,16 @@ final class SwitchoverDialog {
 
   private final Action action;
   private final AgentClient agents;
+  private final Dialect dialect;
   private final PrintWriter out;
   private final boolean force;
   private final Prompt questions;
 
-  SwitchoverDialog(Action action, AgentClient agents, PrintWriter out, boolean force) {
+  SwitchoverDialog(
+      Action action, AgentClient agents, Dialect dialect, PrintWriter out, boolean force) {
     this.action = action;
     this.agents = agents;
+    this.dialect = dialect;
     this.out = out;
     this.force = force;
     questions = new Prompt(out);
@@ -54,17 +59,17 @@ final class SwitchoverDialog {
   /**
    * Asks what is missing, has it done, and shows what has become of it.
    *
-   * @param later when it is to be done, ISO 8601 with zone; empty: now
+   * @param time gives the time, ISO 8601 with zone; empty: now. It may ask for it.
    * @throws CliFailure when it is not done
    */
   void run(
       List<String> scopes,
       Optional<String> leader,
       Optional<String> candidate,
-      Optional<String> later) {
+      Function<ClusterReport, Optional<String>> time) {
     var cluster = TargetCluster.cluster(agents, scopes);
     out.println("Current cluster topology");
-    MemberListing.print(cluster, out);
+    MemberListing.print(cluster, dialect, out);
     var leading = cluster.members().stream().filter(ClusterReport.Member::leads).findFirst();
     var present = leading.map(ClusterReport.Member::name);
     var body = new LinkedHashMap<String, String>();
@@ -73,6 +78,7 @@ final class SwitchoverDialog {
     }
     var chosen = candidate(cluster, candidate, present);
     chosen.ifPresent(it -> body.put("candidate", it));
+    var later = time.apply(cluster);
     later.ifPresent(it -> body.put("scheduled_at", it));
     confirm(cluster, present, chosen, later);
     var executor =
@@ -81,19 +87,25 @@ final class SwitchoverDialog {
             .map(it -> it.text("api_url"))
             .filter(url -> !url.isEmpty())
             .map(Connection::address);
-    send(executor, body);
-    MemberListing.print(TargetCluster.cluster(agents, scopes), out);
+    if (send(executor, body)) {
+      MemberListing.print(TargetCluster.cluster(agents, scopes), dialect, out);
+    }
   }
 
-  private void send(Optional<URI> executor, Map<String, String> body) {
+  private boolean send(Optional<URI> executor, Map<String, String> body) {
     var reply = agents.post(executor, "/" + action, body);
     if (reply.status() != 200 && reply.status() != 202) {
       var title = action == Action.SWITCHOVER ? "Switchover" : "Failover";
-      throw new CliFailure(
-          "%s failed, details: %d, %s".formatted(title, reply.status(), reply.text()));
+      var failure = "%s failed, details: %d, %s".formatted(title, reply.status(), reply.text());
+      if (!dialect.isPatroni()) {
+        throw new CliFailure(failure);
+      }
+      out.println(failure);
+      return false;
     }
     out.println(
         "%s %s".formatted(LocalDateTime.now(ZoneId.systemDefault()).format(TIME), reply.text()));
+    return true;
   }
 
   private String leader(ClusterReport cluster, Optional<String> named, Optional<String> present) {
@@ -158,7 +170,7 @@ final class SwitchoverDialog {
     require(
         "Are you sure you want to %s cluster %s%s%s?"
             .formatted(
-                action,
+                later.isPresent() && dialect.isPatroni() ? "schedule switchover of" : action,
                 cluster.scope(),
                 later.map(" at %s"::formatted).orElse(""),
                 leader.map(", demoting current leader %s"::formatted).orElse("")));

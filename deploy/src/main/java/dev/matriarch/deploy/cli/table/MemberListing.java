@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.IntNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import dev.matriarch.deploy.cli.client.ClusterReport;
 import dev.matriarch.deploy.cli.client.ClusterReport.Member;
+import dev.matriarch.deploy.cli.client.Dialect;
 import dev.matriarch.protocol.model.Endpoint;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -14,12 +15,14 @@ import java.util.List;
 import java.util.Locale;
 import java.util.SequencedMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The rows of {@code list} and {@code topology}: columns, names and rounding of patronictl. */
 public final class MemberListing {
   private static final int POSTGRESQL_PORT = 5432;
   private static final int REASON_LENGTH_MAX = 50;
   private static final double MEGABYTE = 1024.0 * 1024;
+  private static final String OLD_LAG = "Lag in MB";
   private static final List<String> OPTIONAL =
       List.of("Pending restart", "Pending restart reason", "Scheduled restart", "Tags");
 
@@ -43,11 +46,27 @@ public final class MemberListing {
     return listing.rows(rows, extended);
   }
 
+  /** As {@link #list}, and with the key by which Patroni up to 4.0 reports the lag. */
+  public static Table withOldLag(ClusterReport cluster, boolean extended, OutputFormat format) {
+    var table = list(cluster, extended, format);
+    for (var index = 0; index < table.rows().size(); index++) {
+      var member = cluster.members().get(index);
+      copy(member, "lag", table.rows().get(index), OLD_LAG); // "unknown" stays a text
+      lag(member, "lag", table.rows().get(index), OLD_LAG);
+    }
+    return new Table(
+        Stream.concat(table.columns().stream(), Stream.of(OLD_LAG)).toList(), table.rows());
+  }
+
   /** As {@code list} does, for an operator who is about to change something. */
   public static void print(ClusterReport cluster, PrintWriter out) {
+    print(cluster, Dialect.MATRIARCH, out);
+  }
+
+  public static void print(ClusterReport cluster, Dialect dialect, PrintWriter out) {
     out.println(
         list(cluster, false, OutputFormat.PRETTY).render(OutputFormat.PRETTY, title(cluster)));
-    footer(cluster).forEach(out::println);
+    footer(cluster, dialect).forEach(out::println);
   }
 
   /** Members below the ones that they replicate from. */
@@ -183,7 +202,7 @@ public final class MemberListing {
   }
 
   /** What is told below the table; empty when there is nothing special. */
-  public static List<String> footer(ClusterReport cluster) {
+  public static List<String> footer(ClusterReport cluster, Dialect dialect) {
     var lines = new ArrayList<String>();
     if (cluster.paused()) {
       lines.add(" Maintenance mode: on");
@@ -195,11 +214,21 @@ public final class MemberListing {
           planned.from().ifPresent(from -> lines.add("%24s: %s".formatted("from", from)));
           planned.to().ifPresent(to -> lines.add("%24s: %s".formatted("to", to)));
         });
+    // Scripts read the last line, and search the output for names of members.
+    if (!dialect.isPatroni()) {
+      lines.addAll(warnings(cluster));
+      cluster.ifLeaderLost().ifPresent(it -> lines.add(" " + it));
+    }
+    return lines;
+  }
+
+  /** What is wrong or takes long; empty in a healthy cluster. */
+  public static List<String> warnings(ClusterReport cluster) {
+    var lines = new ArrayList<String>();
     cluster.members().stream()
         .flatMap(member -> MemberNotes.of(member).stream())
         .forEach(note -> lines.add(" " + note));
     lines.addAll(attendance(cluster.members()));
-    cluster.ifLeaderLost().ifPresent(it -> lines.add(" " + it));
     return lines;
   }
 

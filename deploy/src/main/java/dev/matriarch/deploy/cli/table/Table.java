@@ -20,13 +20,17 @@ import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
  * Rows with named columns, printable in every {@link OutputFormat}. An absent cell is printed as
  * nothing; the formats for programs leave it out.
+ *
+ * @param keepsEmpty whether JSON and YAML have the cells with an empty text
  */
-public record Table(List<String> columns, List<SequencedMap<String, JsonNode>> rows) {
+public record Table(
+    List<String> columns, List<SequencedMap<String, JsonNode>> rows, boolean keepsEmpty) {
   private static final Set<String> RIGHT =
       Set.of("TL", "LSN", "Receive LSN", "Receive Lag", "Replay LSN", "Replay Lag");
 
@@ -62,6 +66,21 @@ public record Table(List<String> columns, List<SequencedMap<String, JsonNode>> r
     public void writeArrayValueSeparator(JsonGenerator out) throws IOException {
       out.writeRaw(", ");
     }
+  }
+
+  public Table(List<String> columns, List<SequencedMap<String, JsonNode>> rows) {
+    this(columns, rows, false);
+  }
+
+  /** A table in which each row has every column, with the value that the function gives it. */
+  public Table withEveryCell(Function<Optional<JsonNode>, JsonNode> value) {
+    var filled = new ArrayList<SequencedMap<String, JsonNode>>();
+    for (var row : rows) {
+      var cells = new LinkedHashMap<String, JsonNode>();
+      columns.forEach(it -> cells.put(it, value.apply(Optional.ofNullable(row.get(it)))));
+      filled.add(cells);
+    }
+    return new Table(columns, filled, true);
   }
 
   /**
@@ -129,7 +148,7 @@ public record Table(List<String> columns, List<SequencedMap<String, JsonNode>> r
       var element = new LinkedHashMap<String, JsonNode>();
       for (var column : columns) {
         var value = row.get(column);
-        if (value != null && !(value.isTextual() && value.asText().isEmpty())) {
+        if (value != null && (keepsEmpty || !(value.isTextual() && value.asText().isEmpty()))) {
           element.put(column, value);
         }
       }

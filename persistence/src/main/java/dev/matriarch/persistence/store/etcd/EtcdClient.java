@@ -70,6 +70,11 @@ public final class EtcdClient implements AutoCloseable {
     return answer;
   }
 
+  /** Deletes all keys that begin with a text; a slash is its end. */
+  public void deleteAll(String prefix) throws EtcdException {
+    call("/v3/kv/deleterange", new Range(prefix).question(), false);
+  }
+
   private JsonNode call(String path, JsonNode question, boolean repeatable) throws EtcdException {
     var silent = new LinkedHashMap<URI, String>();
     for (var member : members.inOrder()) {

@@ -85,3 +85,15 @@ groups:
         annotations:
           summary: "{{ $labels.scope }}: another member was elected"
           manual: metrics.md#how-long-a-fail-over-took
+      - alert: MatriarchCertificateExpiresSoon
+        expr: matriarch_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.scope }}: a certificate in {{ $labels.file }} of {{ $labels.name }} expires within 14 days"
+          manual: tls.md#renew-a-certificate
+      - alert: MatriarchCertificateExpiring
+        expr: matriarch_certificate_expiry_timestamp_seconds - time() < 86400
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.scope }}: a certificate in {{ $labels.file }} of {{ $labels.name }} expires within a day, or has expired"
+          manual: tls.md#renew-a-certificate

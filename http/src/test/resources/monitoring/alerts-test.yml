@@ -57,3 +57,19 @@ tests:
         exp_alerts:
           - exp_labels: {scope: lost, severity: info}
             exp_annotations: {summary: 'lost: another member was elected', manual: 'metrics.md#how-long-a-fail-over-took'}
+  - interval: 1m
+    input_series:
+      - {series: 'matriarch_certificate_expiry_timestamp_seconds{scope="well", name="a", file="cluster.tls.cafile"}', values: 1209900x10}
+      - {series: 'matriarch_certificate_expiry_timestamp_seconds{scope="well", name="b", file="restapi.certfile"}', values: 86700x10}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: MatriarchCertificateExpiresSoon
+        exp_alerts:
+          - exp_labels: {scope: well, name: b, file: restapi.certfile, severity: warning}
+            exp_annotations: {summary: 'well: a certificate in restapi.certfile of b expires within 14 days', manual: 'tls.md#renew-a-certificate'}
+      - {eval_time: 1m, alertname: MatriarchCertificateExpiring}
+      - eval_time: 8m
+        alertname: MatriarchCertificateExpiring
+        exp_alerts:
+          - exp_labels: {scope: well, name: b, file: restapi.certfile, severity: critical}
+            exp_annotations: {summary: 'well: a certificate in restapi.certfile of b expires within a day, or has expired', manual: 'tls.md#renew-a-certificate'}

@@ -18,6 +18,7 @@ import dev.matriarch.config.takeover.Takeover;
 import dev.matriarch.deploy.callback.Callbacks;
 import dev.matriarch.deploy.cli.Version;
 import dev.matriarch.deploy.tls.AgentTls;
+import dev.matriarch.deploy.tls.Expiry;
 import dev.matriarch.http.RestServer;
 import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Identity;
@@ -38,6 +39,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -46,6 +48,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.BootstrapSetup;
 import org.apache.pekko.actor.setup.ActorSystemSetup;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -94,7 +98,12 @@ final class Agent {
     callbacks = new Callbacks(file, view::get);
     restart =
         new AgentRestart(
-            launcher, settings.cluster().dataDir(), view::get, this::ask, this::isIdle);
+            launcher,
+            settings.cluster().dataDir(),
+            view::get,
+            this::ask,
+            this::isIdle,
+            this::fileSwitchesTls);
     founding = DynamicSettingsReader.read(settings.bootstrap().dcs()).settings();
     var query =
         settings
@@ -304,7 +313,16 @@ final class Agent {
         this::ask,
         this::reload,
         restart::request,
-        settings.store().map(_ -> desk));
+        settings.store().map(_ -> desk),
+        this::certificates,
+        new AgentDoctor(file, tls, view::get, this::dynamic, guardian())::request);
+  }
+
+  private Map<String, Instant> certificates() {
+    return Stream.concat(
+            tls.stream().flatMap(it -> it.credentials().expiries().stream()),
+            file.restExpiries().stream())
+        .collect(Collectors.toMap(Expiry::key, Expiry::at));
   }
 
   private CompletionStage<OperatorAnswer> ask(OperatorRequest request) {
@@ -318,6 +336,11 @@ final class Agent {
         .map(system -> AskPattern.ask(system, message::apply, timeout, system.scheduler()))
         .orElseGet(
             () -> CompletableFuture.failedStage(new IllegalStateException("no actor system")));
+  }
+
+  private boolean fileSwitchesTls() {
+    return AgentFile.read(file.source()) instanceof AgentFile.Usable next
+        && next.tls().isPresent() != tls.isPresent();
   }
 
   private boolean isIdle() {

@@ -47,23 +47,27 @@ final class AgentRestart {
   private final Supplier<Optional<NodeView>> view;
   private final Function<OperatorRequest, CompletionStage<OperatorAnswer>> operator;
   private final BooleanSupplier isIdle;
+  private final BooleanSupplier switchesTls;
   private final AtomicBoolean inProgress = new AtomicBoolean();
 
   /**
    * @param stateDir {@code cluster.data_dir}
    * @param isIdle whether PostgreSQL can be left alone right now; may block
+   * @param switchesTls whether the file turns {@code cluster.tls} on or off; may block
    */
   AgentRestart(
       Optional<Launcher> launcher,
       Path stateDir,
       Supplier<Optional<NodeView>> view,
       Function<OperatorRequest, CompletionStage<OperatorAnswer>> operator,
-      BooleanSupplier isIdle) {
+      BooleanSupplier isIdle,
+      BooleanSupplier switchesTls) {
     this.launcher = launcher;
     this.pauseMarker = stateDir.resolve("paused-for-restart");
     this.view = view;
     this.operator = operator;
     this.isIdle = isIdle;
+    this.switchesTls = switchesTls;
   }
 
   /** Returns at once. The answer is {@code DONE} just before the process is replaced. */
@@ -101,6 +105,11 @@ final class AgentRestart {
     var problem = with.validate();
     if (problem.isPresent()) {
       return problem.get();
+    }
+    if (view.get().filter(AgentRestartRules::mustStayReachable).isPresent()
+        && switchesTls.getAsBoolean()) {
+      return "cluster.tls was added or removed, so the other agents could not reach this one after"
+          + " its restart. Change the files of all members, then run `matriarch apply-tls`.";
     }
     var needed = RESTART_TAKES.plus(now().minus(began).multipliedBy(2));
     var reason = view.get().flatMap(it -> AgentRestartRules.reasonToPause(it, now(), needed));

@@ -75,6 +75,7 @@ import picocli.CommandLine.Spec;
       EditConfigCommand.class,
       RecoverMajorityCommand.class,
       ExplainCommand.class,
+      DoctorCommand.class,
       VersionCommand.class,
       DsnCommand.class,
       QueryCommand.class,

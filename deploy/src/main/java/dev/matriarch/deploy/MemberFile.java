@@ -8,6 +8,7 @@ import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.config.settings.ReloadedSettings;
 import dev.matriarch.config.source.ConfigurationSource;
 import dev.matriarch.config.yaml.Problem;
+import dev.matriarch.deploy.tls.Expiry;
 import dev.matriarch.http.RestPort;
 import dev.matriarch.protocol.store.leaving.Attempt;
 import dev.matriarch.protocol.store.leaving.LeavingNote;
@@ -29,6 +30,7 @@ final class MemberFile implements Supplier<AgentSettings> {
 
   private final ConfigurationSource source;
   private final Latest<InForce> inForce;
+  private final Latest<List<Expiry>> restExpiries;
 
   /**
    * What it goes by.
@@ -49,6 +51,21 @@ final class MemberFile implements Supplier<AgentSettings> {
   MemberFile(ConfigurationSource source, AgentSettings settings, Optional<SSLContext> rest) {
     this.source = source;
     inForce = new Latest<>(new InForce(settings, exit(settings), rest));
+    restExpiries = new Latest<>(Expiry.of(settings.restApi()));
+  }
+
+  ConfigurationSource source() {
+    return source;
+  }
+
+  /** The settings in effect, without what a departure from etcd changes. */
+  AgentSettings asLoaded() {
+    return inForce.get().file();
+  }
+
+  /** Of the certificates that the REST API has loaded, which may be older than the files. */
+  List<Expiry> restExpiries() {
+    return restExpiries.get();
   }
 
   /** A file that names the members says itself who leads. */
@@ -110,6 +127,7 @@ final class MemberFile implements Supplier<AgentSettings> {
                 LOG.warn(
                     "{}: {} has changed, and counts from the agent's next start on", source, key));
         inForce.set(new InForce(reloaded.inForce(), now.exit(), rest));
+        restExpiries.set(Expiry.of(settings.restApi()));
         Logging.setLevels(settings.log());
         LOG.info(
             reloaded.inForce().equals(before)

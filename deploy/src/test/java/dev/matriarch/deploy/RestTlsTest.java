@@ -7,6 +7,7 @@ import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.pem.PemContext;
 import dev.matriarch.config.source.ConfigurationSource;
 import dev.matriarch.deploy.tls.Authority;
+import dev.matriarch.deploy.tls.Expiry;
 import dev.matriarch.http.RestServer;
 import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Identity;
@@ -143,8 +144,13 @@ final class RestTlsTest {
     write(port, "two.crt\n  keyfile: " + folder.resolve("one.key"));
     assertThat(file.readAgain()).isFalse();
     assertThat(ask(port, Optional.empty(), probe).by()).as("not its key").isEqualTo("CN=one");
+    assertThat(file.restExpiries())
+        .extracting(Expiry::key)
+        .containsExactly("restapi.certfile", "restapi.cafile");
+    var expiry = file.restExpiries().getFirst().at();
     write(port, "two.crt\n  keyfile: " + folder.resolve("two.key"));
     assertThat(file.readAgain()).isTrue();
+    assertThat(file.restExpiries().getFirst().at()).isAfter(expiry.plus(Duration.ofDays(80)));
     assertThat(ask(port, Optional.empty(), probe).by()).isEqualTo("CN=two");
     assertThat(ask(port, Optional.empty(), order).text()).contains(" 202 ");
     server.stop().toCompletableFuture().join();

@@ -5,10 +5,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** Whether a directory holds anything. */
-final class NonEmpty {
+public final class NonEmpty {
   private NonEmpty() {}
 
-  static boolean is(Path directory) throws IOException {
+  public static boolean is(Path directory) throws IOException {
     if (Files.notExists(directory)) {
       return false;
     }

@@ -38,6 +38,11 @@ public final class AgentTls implements SSLEngineProvider {
     warning = credentials.warning();
   }
 
+  /** What new connections use. */
+  public Credentials credentials() {
+    return inForce.credentials();
+  }
+
   /** For one actor system; while it lives the files are looked at. */
   public SSLEngineProviderSetup setup() {
     return SSLEngineProviderSetup.create(system -> {

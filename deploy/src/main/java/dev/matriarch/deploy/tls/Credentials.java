@@ -7,7 +7,6 @@ import dev.matriarch.config.yaml.Problem;
 import java.nio.file.Path;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,9 +24,6 @@ public record Credentials(
     List<X509Certificate> chain,
     List<X509Certificate> authorities,
     List<String> names) {
-
-  /** Whoever renews certificates by hand needs some days. */
-  private static final Duration RENEWAL = Duration.ofDays(14);
 
   /** What came of reading them. */
   public sealed interface Reading {}
@@ -60,30 +56,29 @@ public record Credentials(
     return PemContext.part(new PemContext.Named("cluster.tls." + name, file), part, problems);
   }
 
-  /** What an operator should do about the member's certificate, if anything. */
+  /** What an operator should do about the certificates, if anything. */
   public Optional<String> warning() {
-    var own = chain.getFirst();
-    var from = own.getNotBefore().toInstant();
-    var until = own.getNotAfter().toInstant();
-    var renewal = Duration.between(from, until).dividedBy(10);
-    if (renewal.compareTo(RENEWAL) > 0) {
-      renewal = RENEWAL;
-    }
-    var soon = until.minus(renewal).isBefore(Instant.now());
-    return trust()
-        .refusal(chain)
+    return withoutKey()
+        .refusalOf(withoutKey())
         .map("cluster.tls.certfile: other members refuse this one's certificate: %s."::formatted)
         .or(() ->
-            Optional.of("cluster.tls.certfile: the certificate expires at %s.".formatted(until))
-                .filter(_ -> soon));
+            expiries().stream()
+                .filter(it -> it.isDue(Instant.now()))
+                .map(it -> "%s: a certificate expires at %s.".formatted(it.key(), it.at()))
+                .findFirst());
+  }
+
+  public List<Expiry> expiries() {
+    return List.of(
+        Expiry.of("cluster.tls.certfile", chain), Expiry.of("cluster.tls.cafile", authorities));
+  }
+
+  public PublicCredentials withoutKey() {
+    return new PublicCredentials(chain, authorities, names);
   }
 
   SSLContext context() {
-    return PemContext.of(PemContext.keys(key, chain), trust());
-  }
-
-  private MemberTrust trust() {
-    return new MemberTrust(PemContext.trust(authorities), names);
+    return PemContext.of(PemContext.keys(key, chain), withoutKey().trust());
   }
 
   /** Never the key. */

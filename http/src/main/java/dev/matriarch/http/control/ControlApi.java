@@ -43,6 +43,7 @@ public final class ControlApi {
   private static final String RESTART_AGENT = "/restart-agent";
   private static final String REINITIALIZE = "/reinitialize";
   private static final String REMOVE = "/remove";
+  private static final String DOCTOR = "/doctor";
   private static final String RELOAD = "/reload";
   public static final String FAILSAFE = "/failsafe";
   private static final String LEAVE_STORE = "/leave-store";
@@ -59,6 +60,8 @@ public final class ControlApi {
       case SWITCHOVER, RESTART -> method.equals("POST") || method.equals("DELETE");
       case FAILOVER, REINITIALIZE, RELOAD, REMOVE, RESTART_AGENT, LEAVE_STORE ->
           method.equals("POST");
+      // It changes nothing, but its answer names weaknesses of the host.
+      case DOCTOR -> method.equals("POST");
       case FAILSAFE -> method.equals("POST") && sources.store().isPresent();
       case CONFIG -> method.equals("PATCH") || method.equals("PUT");
       default -> false;
@@ -81,6 +84,9 @@ public final class ControlApi {
     if (path.equals(RELOAD)) {
       sources.reload().run();
       return now(Answer.text(202, "reload scheduled"));
+    }
+    if (path.equals(DOCTOR)) {
+      return sources.doctor().get();
     }
     if (path.equals(RESTART_AGENT)) {
       return sources.restart().get().thenApply(ControlApi::scheduled);

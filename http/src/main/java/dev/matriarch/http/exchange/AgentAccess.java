@@ -8,6 +8,8 @@ import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.Progress;
 import dev.matriarch.protocol.store.state.StoreFacts;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -27,6 +29,8 @@ import java.util.function.Supplier;
  * @param reload has the member's file read again
  * @param restart restarts the agent; answers just before that, or with the reason why not
  * @param store what speaks to the store that keeps the lease; empty: the members elect their leader
+ * @param certificates when the loaded certificates expire, by the key that names their file
+ * @param doctor checks this host, which takes some seconds
  */
 public record AgentAccess(
     Identity identity,
@@ -37,7 +41,9 @@ public record AgentAccess(
     Function<OperatorRequest, CompletionStage<OperatorAnswer>> operator,
     Runnable reload,
     Supplier<CompletionStage<OperatorAnswer>> restart,
-    Optional<StoreDesk> store) {
+    Optional<StoreDesk> store,
+    Supplier<Map<String, Instant>> certificates,
+    Supplier<CompletionStage<Answer>> doctor) {
   /** Of a member that cannot restart itself, in a cluster that elects its leader. */
   public AgentAccess(
       Identity identity,
@@ -58,7 +64,9 @@ public record AgentAccess(
         () ->
             CompletableFuture.completedStage(
                 OperatorAnswer.notPossible("this agent cannot restart itself")),
-        Optional.empty());
+        Optional.empty(),
+        Map::of,
+        () -> CompletableFuture.completedStage(Answer.text(501, "this agent has no host checks")));
   }
 
   /** What others may ask of a node whose lease a store keeps. */

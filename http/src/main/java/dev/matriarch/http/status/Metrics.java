@@ -14,9 +14,11 @@ import dev.matriarch.protocol.status.Rehearsal;
 import dev.matriarch.protocol.store.state.StoreFacts;
 import java.math.BigDecimal;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -44,14 +46,18 @@ final class Metrics {
   }
 
   static String page(Identity identity, Optional<NodeSnapshot> picture) {
-    return page(identity, picture, Optional.empty());
+    return page(identity, picture, Optional.empty(), Map.of());
   }
 
   /**
    * @param store of a node whose lease a store keeps
+   * @param certificates when they expire, by the key that names their file
    */
   static String page(
-      Identity identity, Optional<NodeSnapshot> picture, Optional<StoreFacts> store) {
+      Identity identity,
+      Optional<NodeSnapshot> picture,
+      Optional<StoreFacts> store,
+      Map<String, Instant> certificates) {
     var metrics = new Metrics(identity, picture, store);
     metrics.head("patroni_version", "Version of the agent, two digits per part", "gauge");
     metrics.sample("patroni_version", metrics.labels, digits(identity.version()));
@@ -61,6 +67,7 @@ final class Metrics {
     metrics.addElection();
     metrics.addForecast();
     metrics.addFailovers();
+    metrics.addCertificates(certificates);
     return metrics.page.toString();
   }
 
@@ -253,6 +260,16 @@ final class Metrics {
                 "matriarch_failover_phase_ms",
                 with(Map.of("phase", phase.text())),
                 Long.toString(took.toMillis())));
+  }
+
+  private void addCertificates(Map<String, Instant> certificates) {
+    var name = "matriarch_certificate_expiry_timestamp_seconds";
+    if (!certificates.isEmpty()) {
+      head(name, "Epoch seconds when the first certificate of a loaded file expires", "gauge");
+    }
+    new TreeMap<>(certificates)
+        .forEach((key, at) ->
+            sample(name, with(Map.of("file", key)), Long.toString(at.getEpochSecond())));
   }
 
   private Map<String, String> kindOf(Failover it) {

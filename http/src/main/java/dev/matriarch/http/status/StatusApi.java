@@ -111,7 +111,9 @@ public final class StatusApi {
               .map(it -> Answer.json(200, StatusJson.failsafe(it)))
               .orElseGet(() -> Answer.text(BAD_GATEWAY, "failsafe mode is not enabled"));
       case "metrics" ->
-          Answer.metrics(Metrics.page(sources.identity(), picture, sources.storeFacts()));
+          Answer.metrics(
+              Metrics.page(
+                  sources.identity(), picture, sources.storeFacts(), sources.certificates().get()));
       case "liveness" ->
           Answer.statusOnly(HealthTable.isLive(picture, started, now, settings.get().ttl()));
       case "readiness" -> Answer.statusOnly(isReady(query, picture));

@@ -37,6 +37,12 @@ class AgentRestartPauseTest {
         .contains("the other members have no quorum without this agent");
   }
 
+  @Test
+  void onlyAPauseLetsAMemberOfAWorkingClusterChangeItsTransport() {
+    assertThat(AgentRestartRules.mustStayReachable(Views.replica().view())).isTrue();
+    assertThat(AgentRestartRules.mustStayReachable(Views.leader().pause().view())).isFalse();
+  }
+
   /** The new agent would end it. */
   @Test
   void anOperatorsPauseIsLeftAlone() {

@@ -33,7 +33,9 @@ class FailsafeApiTest {
         it.operator(),
         it.reload(),
         it.restart(),
-        Optional.of(desk));
+        Optional.of(desk),
+        it.certificates(),
+        it.doctor());
   }
 
   private String get(String path) {

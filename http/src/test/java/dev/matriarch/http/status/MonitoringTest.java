@@ -9,9 +9,12 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -39,7 +42,11 @@ class MonitoringTest {
     var views = Views.leader().failovers(Views.log(Views.won(5)));
     var there =
         (Metrics.page(Views.IDENTITY, views.picture())
-                + Metrics.page(Views.IDENTITY, Views.replica().picture()))
+                + Metrics.page(
+                    Views.IDENTITY,
+                    Views.replica().picture(),
+                    Optional.empty(),
+                    Map.of("restapi.certfile", Instant.EPOCH)))
             .lines()
             .filter(it -> it.startsWith("# TYPE "))
             .map(it -> it.split(" ", 4)[2])

@@ -38,6 +38,18 @@ public final class AgentRestartRules {
         .map(_ -> "the other members have no quorum without this agent");
   }
 
+  /**
+   * Whether the cluster relies on this agent coming back with a transport that the others can use.
+   * A paused cluster does not, nor one whose lease is in etcd, and an agent that knows no leader
+   * may need the restart to reach the others again.
+   */
+  public static boolean mustStayReachable(NodeView view) {
+    return !view.pause()
+        && view.leader().isPresent()
+        && view.everybody().size() > 1
+        && view.record().filter(ClusterRecord::isElected).isPresent();
+  }
+
   /** With etcd the backoff only starts when the lease has ended. */
   private static Duration timeUntilFailover(NodeView view, Duration now) {
     var lease = view.leaseUntil().minus(now);

@@ -197,7 +197,7 @@ public final class Watchdog {
   }
 
   /** What can be known without opening the device. */
-  private Optional<String> problem(Duration ttl) {
+  public Optional<String> problem(Duration ttl) {
     var device = settings.device();
     if (!Files.exists(device)) {
       return Optional.of("there is no device %s; load its driver".formatted(device));

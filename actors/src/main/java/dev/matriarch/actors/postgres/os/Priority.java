@@ -42,7 +42,19 @@ public final class Priority {
 
   private static final AtomicBoolean RAISED = new AtomicBoolean();
 
+  private static volatile List<String> refused = List.of();
+
   private Priority() {}
+
+  /** False with {@code MATRIARCH_NICE=0}. */
+  public static boolean isWanted() {
+    return NICE < 0;
+  }
+
+  /** What {@link #raise} could not do, each worded to follow "could not". */
+  public static List<String> refused() {
+    return refused;
+  }
 
   /** Raises the priority on the first call, and logs a warning if that is not permitted. */
   public static void raise() {
@@ -57,6 +69,7 @@ public final class Priority {
     if (PosixCalls.lockMemory() < 0) {
       missing.add("lock the agent's memory (requires CAP_IPC_LOCK)");
     }
+    refused = List.copyOf(missing);
     if (!missing.isEmpty()) {
       LOG.warn(
           "could not {}. An overloaded host can delay heartbeats and cause a failover. Use the"

@@ -244,6 +244,16 @@ public final class AgentClient implements AutoCloseable {
     throw nobody(silent);
   }
 
+  /** All addresses that were given or learned. */
+  public List<URI> addresses() {
+    return List.copyOf(known);
+  }
+
+  /** Asks this agent first from here on. */
+  public void prefer(URI agent) {
+    known.addFirst(agent);
+  }
+
   /** Another agent that can be asked. */
   public void learn(URI agent) {
     known.add(agent);

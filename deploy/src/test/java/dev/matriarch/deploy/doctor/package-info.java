@@ -1,0 +1,4 @@
+@NullMarked
+package dev.matriarch.deploy.doctor;
+
+import org.jspecify.annotations.NullMarked;

@@ -27,6 +27,7 @@ import dev.matriarch.deploy.cli.sql.DsnCommand;
 import dev.matriarch.deploy.cli.switchover.FailoverCommand;
 import dev.matriarch.deploy.cli.switchover.SwitchoverCommand;
 import dev.matriarch.deploy.cli.top.TopCommand;
+import dev.matriarch.deploy.cli.transport.ApplyTlsCommand;
 import dev.matriarch.deploy.demo.DemoCheckCommand;
 import dev.matriarch.deploy.demo.DemoScreenCommand;
 import dev.matriarch.deploy.setup.CertificateCommand;
@@ -64,6 +65,7 @@ import picocli.CommandLine.Spec;
       FailoverCommand.class,
       RestartCommand.class,
       RestartAgentCommand.class,
+      ApplyTlsCommand.class,
       ReinitCommand.class,
       RemoveCommand.class,
       LeaveStoreCommand.class,

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.matriarch.deploy.cli.transport;
+
+import org.jspecify.annotations.NullMarked;

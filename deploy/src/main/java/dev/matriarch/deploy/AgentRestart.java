@@ -101,15 +101,15 @@ final class AgentRestart {
   /** Returns only if the agent is not restarted, with the reason. */
   private String restart(Launcher with, CompletableFuture<OperatorAnswer> answer)
       throws IOException, InterruptedException {
-    var began = now();
-    var problem = with.validate();
-    if (problem.isPresent()) {
-      return problem.get();
-    }
     if (view.get().filter(AgentRestartRules::mustStayReachable).isPresent()
         && switchesTls.getAsBoolean()) {
       return "cluster.tls was added or removed, so the other agents could not reach this one after"
           + " its restart. Change the files of all members, then run `matriarch apply-tls`.";
+    }
+    var began = now();
+    var problem = with.validate();
+    if (problem.isPresent()) {
+      return problem.get();
     }
     var needed = RESTART_TAKES.plus(now().minus(began).multipliedBy(2));
     var reason = view.get().flatMap(it -> AgentRestartRules.reasonToPause(it, now(), needed));

@@ -44,7 +44,8 @@ public record Diagnosis(List<Finding> findings) {
   public String render(OutputFormat format, boolean verbose) {
     return format == OutputFormat.PRETTY
         ? text(verbose)
-        : new Table(COLUMNS, findings.stream().map(Diagnosis::row).toList()).render(format, "");
+        : new Table(COLUMNS, findings.stream().map(Diagnosis::row).toList(), true)
+            .render(format, "");
   }
 
   private static SequencedMap<String, JsonNode> row(Finding it) {

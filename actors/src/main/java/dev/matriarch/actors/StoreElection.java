@@ -61,6 +61,9 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
   private static final Logger LOG = LoggerFactory.getLogger(StoreElection.class);
   private static final Duration TICK_EVERY = Duration.ofMillis(100);
 
+  private static final Duration FIRST_CHECK = Duration.ofSeconds(5);
+  private static final Duration CHECK_EVERY = Duration.ofSeconds(30);
+
   /** What this actor reacts to. */
   sealed interface Command {}
 
@@ -85,6 +88,8 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
   private record Answered(long wish, OperatorAnswer answer) implements Command {}
 
   private record Wake() implements Command {}
+
+  private record CheckMembers() implements Command {}
 
   /** Something has ended on another thread; it counts from when it is heard of. */
   private record Ended(Function<Duration, StoreInput> input) implements Command {}
@@ -143,6 +148,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
     var behavior =
         Behaviors.<Command>withTimers(timers -> {
           timers.startTimerWithFixedDelay(new Wake(), TICK_EVERY);
+          timers.startTimerWithFixedDelay(new CheckMembers(), FIRST_CHECK, CHECK_EVERY);
           return Behaviors.setup(
               context -> new StoreElection(context, machine, store, calls, desk, listeners, exit));
         });
@@ -184,6 +190,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
   private Behavior<Command> on(Command command) {
     switch (command) {
       case Wake() -> take(new StoreInput.Tick(now()));
+      case CheckMembers() -> checkMembers();
       case Ended(var input) -> take(input.apply(now()));
       case Asked(Election.Request request) -> take(input(request));
       case Asked(var other) -> LOG.warn("not for a store: {}", other);
@@ -214,6 +221,15 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
       }
     }
     return this;
+  }
+
+  /** A member that cannot be called is logged now, not only when a failover depends on it. */
+  private void checkMembers() {
+    var apis = new HashMap<NodeId, String>();
+    heard.forEach((node, status) -> apis.put(node, status.apiUrl()));
+    apis.remove(machine.self());
+    BlockingWork.start(
+        "member-check", () -> calls.ask(apis), _ -> {}, e -> LOG.error("could not call the members", e));
   }
 
   private StoreInput input(Election.Request request) {

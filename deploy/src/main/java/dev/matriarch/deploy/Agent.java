@@ -147,7 +147,7 @@ final class Agent {
             settings
                 .store()
                 .filter(_ -> !exit.isOver())
-                .flatMap(it -> EtcdLease.obstacle(it, settings.name(), settings.restApi().url()));
+                .flatMap(it -> EtcdLease.obstacle(it, settings));
         if (obstacle.isPresent()) {
           yield cannotStart(obstacle.get());
         }
@@ -211,7 +211,7 @@ final class Agent {
   private boolean oneLife() {
     ending.set(Node.Ending.FAILED);
     file.beginLife();
-    var store = file.get().store().<Node.Keeper>map(it -> new EtcdLease(it, desk));
+    var store = file.get().store().<Node.Keeper>map(it -> new EtcdLease(it, desk, file));
     var parts = new Node.Parts(file, guardian(), Version.current(), view, ending, store);
     ActorSystem<Node.Command> system;
     try {

@@ -82,6 +82,7 @@ sealed interface AgentFile {
             problems.addAll(found);
           }
         });
+    all.addAll(MemberTls.of(settings).warnings());
     return problems.isEmpty()
         ? new Usable(settings, tls, rest, List.copyOf(all))
         : new Refused(List.copyOf(problems), List.copyOf(all));
@@ -89,11 +90,7 @@ sealed interface AgentFile {
 
   private static PemContext.Reading rest(RestApiSettings.Tls files) {
     return PemContext.read(
-        Optional.of(
-            new PemContext.Own(
-                new PemContext.Named("restapi.certfile", files.certFile()),
-                new PemContext.Named("restapi.keyfile", files.keyFile()),
-                files.keyPassword())),
+        Optional.of(MemberTls.own(files)),
         files.caFile().map(it -> new PemContext.Named("restapi.cafile", it)));
   }
 }

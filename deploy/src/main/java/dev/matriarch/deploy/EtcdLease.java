@@ -9,7 +9,6 @@ import dev.matriarch.http.ApiClient;
 import dev.matriarch.http.PeerCalls;
 import dev.matriarch.persistence.store.EtcdStore;
 import dev.matriarch.persistence.store.StoreException;
-import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.BootstrapConfig;
 import dev.matriarch.protocol.store.StoreMachine;
 import dev.matriarch.protocol.store.state.StoreState;
@@ -19,7 +18,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 
 /** Leadership of a cluster whose lease etcd keeps. */
-record EtcdLease(EtcdSettings etcd, StoreDesk desk) implements Node.Keeper {
+record EtcdLease(EtcdSettings etcd, StoreDesk desk, MemberFile file) implements Node.Keeper {
   @Override
   public Behavior<Object> begin(
       AgentSettings settings, Node.Listeners listeners, ActorRef<StoreState> exit) {
@@ -31,7 +30,7 @@ record EtcdLease(EtcdSettings etcd, StoreDesk desk) implements Node.Keeper {
     return StoreElection.create(
         machine,
         new EtcdStore(etcd),
-        new PeerCalls(new ApiClient(), settings.restApi().authentication()),
+        new PeerCalls(new ApiClient(file::memberTls), () -> file.get().restApi().authentication()),
         desk,
         listeners,
         exit);
@@ -41,12 +40,14 @@ record EtcdLease(EtcdSettings etcd, StoreDesk desk) implements Node.Keeper {
    * Why an agent must not begin: two of one name would take each other's keys for their own. Etcd
    * that does not answer keeps nobody from beginning.
    */
-  static Optional<String> obstacle(EtcdSettings etcd, NodeId name, String ownApi) {
+  static Optional<String> obstacle(EtcdSettings etcd, AgentSettings settings) {
+    var name = settings.name();
+    var tls = MemberTls.of(settings);
     try (var store = new EtcdStore(etcd);
-        var client = new ApiClient()) {
+        var client = new ApiClient(tls::context)) {
       return Optional.ofNullable(store.read().members().get(name))
           .map(it -> it.status().apiUrl())
-          .filter(it -> !it.equals(ownApi))
+          .filter(it -> !it.equals(settings.restApi().url()))
           .filter(it -> !new PeerCalls(client).ask(Map.of(name, it)).isEmpty())
           .map(it ->
               ("another agent is '%s' already, and answers at %s: give each member a name of its"

@@ -31,6 +31,7 @@ final class MemberFile implements Supplier<AgentSettings> {
   private final ConfigurationSource source;
   private final Latest<InForce> inForce;
   private final Latest<List<Expiry>> restExpiries;
+  private final Latest<MemberTls> memberTls;
 
   /**
    * What it goes by.
@@ -52,6 +53,7 @@ final class MemberFile implements Supplier<AgentSettings> {
     this.source = source;
     inForce = new Latest<>(new InForce(settings, exit(settings), rest));
     restExpiries = new Latest<>(Expiry.of(settings.restApi()));
+    memberTls = new Latest<>(MemberTls.of(settings));
   }
 
   ConfigurationSource source() {
@@ -94,6 +96,11 @@ final class MemberFile implements Supplier<AgentSettings> {
     return inForce.get().exit().flatMap(LeavingNote::beside);
   }
 
+  /** For calls to the REST APIs of other members; empty: Java's defaults. */
+  Optional<SSLContext> memberTls() {
+    return memberTls.get().context();
+  }
+
   RestPort restPort() {
     var now = inForce.get();
     return new RestPort(now.settings().restApi(), now.rest());
@@ -128,6 +135,7 @@ final class MemberFile implements Supplier<AgentSettings> {
                     "{}: {} has changed, and counts from the agent's next start on", source, key));
         inForce.set(new InForce(reloaded.inForce(), now.exit(), rest));
         restExpiries.set(Expiry.of(settings.restApi()));
+        memberTls.set(MemberTls.of(reloaded.inForce()));
         Logging.setLevels(settings.log());
         LOG.info(
             reloaded.inForce().equals(before)

@@ -4,7 +4,9 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import dev.matriarch.config.settings.RestApiSettings.Login;
+import java.net.InetAddress;
 import java.net.URI;
+import java.net.UnknownHostException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -15,6 +17,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
 
 /**
  * Asks agents, Patroni's ones too, over their REST API. One try, at most {@link #TIMEOUT} in all.
@@ -37,12 +41,53 @@ public final class ApiClient implements AutoCloseable {
     record Unreachable(String reason) implements Reply {}
   }
 
-  private final HttpClient client =
-      HttpClient.newBuilder()
-          .version(HttpClient.Version.HTTP_1_1)
-          .connectTimeout(TIMEOUT)
-          .followRedirects(HttpClient.Redirect.NEVER)
-          .build();
+  /** Finds the address of a host name; may block. */
+  interface Resolver {
+    InetAddress address(String host) throws UnknownHostException;
+  }
+
+  private record Client(HttpClient http, Optional<SSLContext> tls) {}
+
+  private final Supplier<Optional<SSLContext>> tls;
+  private final Resolver resolver;
+  private Client client;
+
+  /** With Java's default trust store, and without a client certificate. */
+  public ApiClient() {
+    this(Optional::empty);
+  }
+
+  /**
+   * @param tls is asked before each call, so that a reload takes effect; empty: Java's defaults
+   */
+  public ApiClient(Supplier<Optional<SSLContext>> tls) {
+    this(tls, InetAddress::getByName);
+  }
+
+  ApiClient(Supplier<Optional<SSLContext>> tls, Resolver resolver) {
+    this.tls = tls;
+    this.resolver = resolver;
+    client = newClient(tls.get());
+  }
+
+  private static Client newClient(Optional<SSLContext> tls) {
+    var builder =
+        HttpClient.newBuilder()
+            .version(HttpClient.Version.HTTP_1_1)
+            .connectTimeout(TIMEOUT)
+            .followRedirects(HttpClient.Redirect.NEVER);
+    tls.ifPresent(builder::sslContext);
+    return new Client(builder.build(), tls);
+  }
+
+  private synchronized HttpClient http() {
+    var wanted = tls.get();
+    if (!wanted.equals(client.tls())) {
+      client.http().shutdown();
+      client = newClient(wanted);
+    }
+    return client.http();
+  }
 
   /**
    * What an agent says of itself.
@@ -68,32 +113,55 @@ public final class ApiClient implements AutoCloseable {
   public CompletableFuture<Reply> post(
       URI apiUrl, String path, String json, Optional<Login> login) {
     var request =
-        HttpRequest.newBuilder(apiUrl.resolve(path))
-            .timeout(TIMEOUT)
+        HttpRequest.newBuilder()
             .header("Content-Type", "application/json")
             .POST(HttpRequest.BodyPublishers.ofString(json));
     login.ifPresent(it -> request.header("Authorization", BasicAuth.header(it)));
-    return send(request.build());
+    return send(apiUrl.resolve(path), request);
   }
 
   @Override
-  public void close() {
-    client.shutdownNow();
+  public synchronized void close() {
+    client.http().shutdownNow();
   }
 
   private CompletableFuture<Reply> get(URI uri) {
-    return send(HttpRequest.newBuilder(uri).timeout(TIMEOUT).GET().build());
+    return send(uri, HttpRequest.newBuilder().GET());
   }
 
-  private CompletableFuture<Reply> send(HttpRequest request) {
-    var uri = request.uri();
+  private CompletableFuture<Reply> send(URI uri, HttpRequest.Builder request) {
     var body = BodyHandlers.limiting(BodyHandlers.ofString(StandardCharsets.UTF_8), BODY_BYTES_MAX);
-    return client
-        .sendAsync(request, body)
+    var target =
+        uri.getHost() != null
+            ? CompletableFuture.completedFuture(uri)
+            : CompletableFuture.supplyAsync(() -> byAddress(uri), Thread::startVirtualThread);
+    return target
+        .thenCompose(it -> http().sendAsync(request.uri(it).timeout(TIMEOUT).build(), body))
         .thenApply(ApiClient::reply)
         // The client's own time-out ends with the head of the answer.
         .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
         .exceptionally(failure -> new Reply.Unreachable(reason(uri, failure)));
+  }
+
+  /** Java's HTTP client rejects a host name with an underscore, which containers often have. */
+  private URI byAddress(URI uri) {
+    var authority = Optional.ofNullable(uri.getAuthority()).orElse("");
+    var host = authority.replaceFirst(":\\d+$", "");
+    try {
+      if (host.isEmpty()) {
+        throw new UnknownHostException("the URL has no host");
+      }
+      var address = resolver.address(host).getHostAddress();
+      return URI.create(
+          "%s://%s%s%s"
+              .formatted(
+                  uri.getScheme(),
+                  address.contains(":") ? "[" + address + "]" : address,
+                  authority.substring(host.length()),
+                  uri.getRawPath()));
+    } catch (UnknownHostException e) {
+      throw new CompletionException(e);
+    }
   }
 
   private static Reply reply(HttpResponse<String> response) {

@@ -11,6 +11,7 @@ import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.store.state.PeerAnswer;
 import java.net.URI;
+import java.net.URISyntaxException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -20,27 +21,36 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Asks each member for {@code GET /patroni}, all at once. */
 public final class PeerCalls implements MemberCalls {
+  private static final Logger LOG = LoggerFactory.getLogger(PeerCalls.class);
   private static final Duration PATIENCE = Duration.ofSeconds(1);
   private static final Set<String> PRIMARY = Set.of("primary", "master", "promoted");
 
   private final ApiClient client;
-  private final Optional<Login> login;
+  private final Supplier<Optional<Login>> login;
+
+  /** The last failure of each kind of call to each member, so that it is logged once. */
+  private final Map<String, String> failures = new ConcurrentHashMap<>();
 
   /** Of which nobody wants to see a login. */
   public PeerCalls(ApiClient client) {
-    this(client, Optional.empty());
+    this(client, Optional::empty);
   }
 
   /**
    * @param login that all members want to see from who changes something
    */
-  public PeerCalls(ApiClient client, Optional<Login> login) {
+  public PeerCalls(ApiClient client, Supplier<Optional<Login>> login) {
     this.client = client;
     this.login = login;
   }
@@ -48,7 +58,8 @@ public final class PeerCalls implements MemberCalls {
   @Override
   public Map<NodeId, PeerAnswer> ask(Map<NodeId, String> apis) {
     var replies = new HashMap<NodeId, CompletableFuture<ApiClient.Reply>>();
-    apis.forEach((node, api) -> uri(api).ifPresent(it -> replies.put(node, client.patroni(it))));
+    apis.forEach(
+        (node, api) -> replies.put(node, call(node, api, "GET /patroni", client::patroni)));
     var end = System.nanoTime() + PATIENCE.toNanos();
     var answers = new HashMap<NodeId, PeerAnswer>();
     replies.forEach((node, reply) -> {
@@ -63,7 +74,8 @@ public final class PeerCalls implements MemberCalls {
   public Set<NodeId> letGoOn(Map<NodeId, String> apis, LeaderNote leader) {
     var note = Json.write(note(leader));
     var replies = new HashMap<NodeId, CompletableFuture<ApiClient.Reply>>();
-    apis.forEach((node, api) -> uri(api).ifPresent(it -> replies.put(node, tell(it, note))));
+    apis.forEach(
+        (node, api) -> replies.put(node, call(node, api, "POST /failsafe", it -> tell(it, note))));
     var agreed = new HashSet<NodeId>();
     replies.forEach((node, reply) -> {
       if (reply.join() instanceof ApiClient.Reply.NotJson(var code, var text)
@@ -78,10 +90,10 @@ public final class PeerCalls implements MemberCalls {
   /** Who was not reached is asked once more. */
   private CompletableFuture<ApiClient.Reply> tell(URI api, String note) {
     return client
-        .post(api, "/failsafe", note, login)
+        .post(api, "/failsafe", note, login.get())
         .thenCompose(reply ->
             reply instanceof ApiClient.Reply.Unreachable
-                ? client.post(api, "/failsafe", note, login)
+                ? client.post(api, "/failsafe", note, login.get())
                 : CompletableFuture.completedFuture(reply));
   }
 
@@ -98,12 +110,45 @@ public final class PeerCalls implements MemberCalls {
     return note;
   }
 
-  private static Optional<URI> uri(String api) {
+  private CompletableFuture<ApiClient.Reply> call(
+      NodeId node,
+      String api,
+      String request,
+      Function<URI, CompletableFuture<ApiClient.Reply>> send) {
+    CompletableFuture<ApiClient.Reply> reply;
     try {
-      return Optional.of(URI.create(api)).filter(it -> it.getHost() != null);
-    } catch (IllegalArgumentException _) {
-      return Optional.empty();
+      reply = send.apply(new URI(api));
+    } catch (URISyntaxException e) {
+      reply = CompletableFuture.completedFuture(new ApiClient.Reply.Unreachable(e.toString()));
     }
+    return reply.thenApply(it -> {
+      log("%s on member %s".formatted(request, node), failure(it));
+      return it;
+    });
+  }
+
+  private void log(String call, Optional<String> failure) {
+    if (failure.isEmpty()) {
+      if (failures.remove(call) != null) {
+        LOG.info("{} succeeds again", call);
+      }
+    } else if (!failure.get().equals(failures.put(call, failure.get()))) {
+      LOG.warn("{} failed: {}", call, failure.get());
+    }
+  }
+
+  private static Optional<String> failure(ApiClient.Reply reply) {
+    return switch (reply) {
+      case ApiClient.Reply.Answered _ -> Optional.empty();
+      case ApiClient.Reply.NotJson(var code, var text) ->
+          Optional.of("HTTP status %d, %.200s".formatted(code, text.lines().findFirst().orElse("")))
+              .filter(_ -> code != 200);
+      case ApiClient.Reply.Unreachable(var reason) ->
+          Optional.of(
+              reason.contains("SSL")
+                  ? reason + ". Check ctl.cacert (or restapi.cafile), ctl.certfile and ctl.keyfile."
+                  : reason);
+    };
   }
 
   private static ApiClient.Reply await(CompletableFuture<ApiClient.Reply> reply, long endNs) {

@@ -19,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class PeerCallsTest {
@@ -133,7 +134,7 @@ class PeerCallsTest {
             "http://10.0.0.1:8008/patroni",
             Map.of("b", new Lsn(7)));
     try (var client = new ApiClient()) {
-      var calls = new PeerCalls(client, Optional.of(new Login("u", "p")));
+      var calls = new PeerCalls(client, () -> Optional.of(new Login("u", "p")));
 
       assertThat(calls.letGoOn(Map.of(new NodeId("b"), api), note)).containsOnly(new NodeId("b"));
       assertThat(calls.letGoOn(Map.of(new NodeId("b"), api), note)).isEmpty();
@@ -172,6 +173,30 @@ class PeerCallsTest {
       assertThat(answers).containsOnlyKeys(new NodeId("there"));
     } finally {
       server.stop(0);
+    }
+  }
+
+  @Test
+  void aMemberWhoseHostNameHasAnUnderscoreIsAskedByItsAddress() throws Exception {
+    var resolved = new CopyOnWriteArrayList<String>();
+    ApiClient.Resolver resolver =
+        host -> {
+          resolved.add(host);
+          return InetAddress.getLoopbackAddress();
+        };
+    try (var server = LiveServer.start(Views.replica().view());
+        var client = new ApiClient(Optional::empty, resolver)) {
+      var member = new NodeId("db2");
+      var api = "http://pg_1:%d/patroni".formatted(server.port());
+
+      var calls = new PeerCalls(client);
+      var apis = Map.of(member, api, new NodeId("without"), "");
+
+      // A server's first answer may take longer than a call waits.
+      var answered = IntStream.range(0, 20).anyMatch(_ -> calls.ask(apis).containsKey(member));
+
+      assertThat(answered).isTrue();
+      assertThat(resolved).containsOnly("pg_1");
     }
   }
 }

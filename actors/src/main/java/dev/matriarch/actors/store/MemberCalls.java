@@ -5,7 +5,7 @@ import dev.matriarch.protocol.store.state.PeerAnswer;
 import java.util.Map;
 import java.util.Set;
 
-/** Asks other members, ours and Patroni's, by their REST APIs. */
+/** Asks other members, ours and Patroni's, by their REST APIs, and logs what fails. */
 public interface MemberCalls {
   /**
    * Blocks for a second at most.

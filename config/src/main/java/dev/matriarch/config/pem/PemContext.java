@@ -32,7 +32,12 @@ public final class PemContext {
    *
    * @param password of the key, if it has one
    */
-  public record Own(Named certificate, Named key, Optional<String> password) {}
+  public record Own(Named certificate, Named key, Optional<String> password) {
+    @Override
+    public String toString() {
+      return "Own[certificate=%s, key=%s]".formatted(certificate, key);
+    }
+  }
 
   /** What came of reading them. */
   public sealed interface Reading {}

@@ -1,5 +1,6 @@
 package dev.matriarch.config.section;
 
+import dev.matriarch.config.pem.ClientTls;
 import dev.matriarch.config.settings.AllowedHost;
 import dev.matriarch.config.settings.RestApiSettings;
 import dev.matriarch.config.settings.RestApiSettings.Allowlist;
@@ -33,6 +34,7 @@ public final class RestApiSection {
   private final Map<String, String> extraHeaders;
   private final ServerTokens serverTokens;
   private final boolean ui;
+  private final ClientTls client;
 
   public RestApiSection(Section root, Findings findings) {
     var section = root.sectionOrEmpty("restapi");
@@ -68,6 +70,7 @@ public final class RestApiSection {
                 })
             .orElse(ServerTokens.ORIGINAL);
     ui = section.flag("ui").orElse(true);
+    client = ClientTls.of(root);
     section.finish(IgnoredKeys.RESTAPI);
   }
 
@@ -81,7 +84,8 @@ public final class RestApiSection {
         tls,
         extraHeaders,
         serverTokens,
-        ui);
+        ui,
+        client);
   }
 
   private static Optional<Login> login(Section section) {

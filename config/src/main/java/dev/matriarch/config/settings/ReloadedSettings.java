@@ -92,7 +92,8 @@ public record ReloadedSettings(AgentSettings inForce, List<String> forNextStart)
         file.tls(),
         file.httpExtraHeaders(),
         file.serverTokens(),
-        file.ui());
+        file.ui(),
+        file.client());
   }
 
   private static PostgresSettings postgresql(PostgresSettings before, PostgresSettings file) {

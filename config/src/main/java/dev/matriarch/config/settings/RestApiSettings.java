@@ -1,5 +1,6 @@
 package dev.matriarch.config.settings;
 
+import dev.matriarch.config.pem.ClientTls;
 import dev.matriarch.protocol.model.Endpoint;
 import java.nio.file.Path;
 import java.util.List;
@@ -15,6 +16,7 @@ import java.util.Optional;
  * @param httpExtraHeaders added to every answer that has headers
  * @param serverTokens what the {@code Server} header tells
  * @param ui whether there is a page for people at {@code /ui}
+ * @param client how the REST APIs of other members are called
  */
 public record RestApiSettings(
     Endpoint listen,
@@ -24,7 +26,30 @@ public record RestApiSettings(
     Optional<Tls> tls,
     Map<String, String> httpExtraHeaders,
     ServerTokens serverTokens,
-    boolean ui) {
+    boolean ui,
+    ClientTls client) {
+
+  /** Without a {@code ctl} section. */
+  public RestApiSettings(
+      Endpoint listen,
+      Endpoint connectAddress,
+      Optional<Login> authentication,
+      Allowlist allowlist,
+      Optional<Tls> tls,
+      Map<String, String> httpExtraHeaders,
+      ServerTokens serverTokens,
+      boolean ui) {
+    this(
+        listen,
+        connectAddress,
+        authentication,
+        allowlist,
+        tls,
+        httpExtraHeaders,
+        serverTokens,
+        ui,
+        ClientTls.DEFAULT);
+  }
 
   /** Where the others find it. */
   public String url() {

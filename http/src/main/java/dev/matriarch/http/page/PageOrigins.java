@@ -69,7 +69,10 @@ public record PageOrigins(Supplier<Optional<NodeView>> views) {
     return host.equals("localhost")
         || host.startsWith("[")
         || host.matches("[0-9.]+")
-        || all().stream().anyMatch(it -> host.equalsIgnoreCase(URI.create(it).getHost()));
+        || // URI.getHost() is null for a name with an underscore.
+        all().stream()
+            .map(it -> it.replaceAll("^\\w+://|:\\d+$", ""))
+            .anyMatch(host::equalsIgnoreCase);
   }
 
   private static Optional<String> header(HttpRequest request, String name) {

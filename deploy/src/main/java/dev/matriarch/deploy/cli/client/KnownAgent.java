@@ -1,5 +1,6 @@
 package dev.matriarch.deploy.cli.client;
 
+import dev.matriarch.config.pem.ClientTls;
 import dev.matriarch.config.pem.PemContext;
 import dev.matriarch.config.section.EtcdSection;
 import dev.matriarch.config.source.ConfigurationSource;
@@ -13,7 +14,6 @@ import dev.matriarch.persistence.store.EtcdStore;
 import dev.matriarch.persistence.store.StoreException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.Base64;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -123,27 +123,15 @@ record KnownAgent(ConfigurationSource source, Section root) {
    * @throws CliFailure when a file cannot be used
    */
   Optional<SSLContext> tls(boolean insecureByHand) {
-    var certificate = pem("ctl.certfile");
-    var authority = pem("ctl.cacert").or(() -> pem("restapi.cafile"));
-    var trustsAll =
-        insecureByHand
-            || text("ctl.insecure").filter(it -> it.matches("(?i)true|on|yes|1")).isPresent();
-    if (!trustsAll && certificate.isEmpty() && authority.isEmpty()) {
-      return Optional.empty();
-    }
-    var own =
-        certificate.map(it ->
-            new PemContext.Own(it, pem("ctl.keyfile").orElse(it), text("ctl.keyfile_password")));
-    return Optional.of(
-        usable(
-            trustsAll
-                ? PemContext.read(own, Optional.empty(), new AnyCertificate())
-                : PemContext.read(own, authority, PemContext.trustOfJava())));
+    var configured = ClientTls.of(root);
+    return Optional.of(insecureByHand ? configured.withoutVerification() : configured)
+        .filter(it -> !it.equals(ClientTls.DEFAULT))
+        .map(it -> usable(it.read()));
   }
 
   /** Without any configuration. */
   static SSLContext anyCertificate() {
-    return usable(PemContext.read(Optional.empty(), Optional.empty(), new AnyCertificate()));
+    return usable(ClientTls.DEFAULT.withoutVerification().read());
   }
 
   private static SSLContext usable(PemContext.Reading reading) {
@@ -151,10 +139,6 @@ record KnownAgent(ConfigurationSource source, Section root) {
       case PemContext.Usable(var context) -> context;
       case PemContext.Unusable(var problems) -> throw new CliFailure(text(problems));
     };
-  }
-
-  private Optional<PemContext.Named> pem(String key) {
-    return text(key).map(it -> new PemContext.Named(key, Path.of(it)));
   }
 
   private Optional<String> text(String path) {

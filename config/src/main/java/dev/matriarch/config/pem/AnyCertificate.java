@@ -1,4 +1,4 @@
-package dev.matriarch.deploy.cli.client;
+package dev.matriarch.config.pem;
 
 import java.net.Socket;
 import java.security.cert.X509Certificate;

@@ -1,6 +1,7 @@
 package dev.matriarch.persistence.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.store.key.StatusKey;
@@ -134,6 +135,36 @@ class EtcdFailureTest {
             }
             return bell.tryAcquire();
           });
+    }
+  }
+
+  /** As after a restore: the cluster ID is the same, and the term starts again. */
+  @Test
+  void anEtcdThatLostItsHistoryIsNamedAsRestored() throws IOException {
+    try (var single = EtcdServers.start(1);
+        var store = new EtcdStore(single.settings())) {
+      EtcdServers.await("the first election", () -> failure(store).isEmpty());
+      single.kill(0);
+      single.startAgain(0); // for a higher term
+      EtcdServers.await("a read", () -> failure(store).isEmpty());
+
+      single.kill(0);
+      single.startEmpty(0);
+
+      EtcdServers.await(
+          "the refusal",
+          () -> failure(store).filter(it -> it.contains("restored from a backup")).isPresent());
+      assertThatThrownBy(() -> store.grant(Duration.ofSeconds(5)))
+          .hasMessageContaining("restart all agents");
+    }
+  }
+
+  private static Optional<String> failure(EtcdStore store) {
+    try {
+      var _ = store.read();
+      return Optional.empty();
+    } catch (StoreException e) {
+      return Optional.of(e.toString());
     }
   }
 }

@@ -248,6 +248,13 @@ final class EtcdServers implements AutoCloseable {
     awaitAnswer();
   }
 
+  /** Starts a member that was killed with an empty data directory, and the same name and URLs. */
+  void startEmpty(int member) throws IOException {
+    var name = members.get(member).name();
+    Files.move(folder.resolve(name), folder.resolve(name + ".old"));
+    startAgain(member);
+  }
+
   private String logs() {
     return members.stream()
         .map(it -> {

@@ -89,7 +89,8 @@ final class AnswerReader {
       return "it speaks TLS: write 'protocol: https' below etcd3";
     }
     if (status == 404) {
-      return "it has no such page (404): the client port of etcd 3.4 or later is needed";
+      return "it has no JSON gateway (404): use the client port of etcd 3.4 or later; if etcd 3.4"
+          + " is started with --config-file, set 'enable-grpc-gateway: true' in that file";
     }
     var line = text.strip().lines().findFirst().orElse("nothing");
     return "status %d, '%s'"

@@ -11,6 +11,22 @@ import java.util.Optional;
 final class Epochs {
   private Optional<String> cluster = Optional.empty();
   private long newest;
+  private boolean restored;
+
+  /** The highest term that has been seen. */
+  synchronized long newest() {
+    return newest;
+  }
+
+  /**
+   * Takes note of a linearizable read. A member that is cut off cannot answer one, so a term below
+   * one that was seen before means that etcd was restored: it keeps its cluster ID then.
+   *
+   * @param before {@link #newest} when the read was sent
+   */
+  synchronized void read(JsonNode header, long before) {
+    restored = header.path("raft_term").asLong() < before;
+  }
 
   /**
    * Takes note of what an answer says of its sender.
@@ -29,6 +45,12 @@ final class Epochs {
               + " in the file, or restart the agent if etcd was made anew or restored"));
     }
     var epoch = header.path("raft_term").asLong();
+    if (epoch < newest && restored) {
+      return Optional.of(
+          ("it was restored from a backup or created again (its term is %d, and was %d): restart"
+                  + " all agents of this cluster")
+              .formatted(epoch, newest));
+    }
     if (epoch < newest) {
       return Optional.of(
           "it is cut off from the other members of etcd: it knows leader %d of %d"

@@ -21,6 +21,7 @@ import org.slf4j.LoggerFactory;
 public final class EtcdClient implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(EtcdClient.class);
 
+  private static final String READ = "/v3/kv/range";
   private static final Duration PATIENCE = Duration.ofSeconds(1);
   private static final Duration PATIENCE_AT_FIRST = Duration.ofSeconds(5);
   private static final Duration LOOK_EVERY = Duration.ofMinutes(5);
@@ -59,7 +60,7 @@ public final class EtcdClient implements AutoCloseable {
 
   /** All keys that begin with a text, at one revision; a slash is its end. */
   public JsonNode read(String prefix) throws EtcdException {
-    var answer = ask("/v3/kv/range", new Range(prefix).question());
+    var answer = ask(READ, new Range(prefix).question());
     var newest = 0L;
     for (var key : answer.path("kvs")) {
       newest = Math.max(newest, key.path("mod_revision").asLong());
@@ -77,10 +78,14 @@ public final class EtcdClient implements AutoCloseable {
 
   private JsonNode call(String path, JsonNode question, boolean repeatable) throws EtcdException {
     var silent = new LinkedHashMap<URI, String>();
+    var term = epochs.newest();
     for (var member : members.inOrder()) {
       var untouched = false;
       switch (session.ask(member, path, question, met ? PATIENCE : PATIENCE_AT_FIRST)) {
         case Answer.Done(var content) -> {
+          if (path.equals(READ)) {
+            epochs.read(content.path("header"), term);
+          }
           var objection = epochs.objection(content.path("header"));
           if (objection.isEmpty()) {
             answered(member, silent);

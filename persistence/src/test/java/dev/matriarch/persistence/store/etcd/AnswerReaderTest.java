@@ -57,4 +57,11 @@ class AnswerReaderTest {
     assertThat(read(400, "Client sent an HTTP request to an HTTPS server.\n"))
         .isEqualTo(new Answer.Unable("it speaks TLS: write 'protocol: https' below etcd3", false));
   }
+
+  @Test
+  void aMissingGatewayNamesTheSettingThatEnablesIt() {
+    assertThat(read(404, "404 page not found\n"))
+        .isInstanceOfSatisfying(
+            Answer.Unable.class, it -> assertThat(it.text()).contains("enable-grpc-gateway: true"));
+  }
 }

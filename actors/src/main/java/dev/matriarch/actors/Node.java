@@ -27,6 +27,7 @@ import dev.matriarch.protocol.record.BootstrapConfig;
 import dev.matriarch.protocol.status.Failover;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.Silence;
+import dev.matriarch.protocol.status.StoreReport;
 import dev.matriarch.protocol.store.key.StoreWrite;
 import dev.matriarch.protocol.store.leaving.Attempt;
 import dev.matriarch.protocol.store.leaving.LeavingNote;
@@ -147,6 +148,7 @@ public final class Node {
    * @param silent gets who was there and is silent, for operators
    * @param operator carries out what operators have asked of the leader
    * @param view has the newest picture of this node
+   * @param store gets what is shown about etcd
    */
   public record Listeners(
       ActorRef<ElectionView> leads,
@@ -154,7 +156,8 @@ public final class Node {
       ActorRef<Members.Heard> hears,
       Latest<SortedMap<NodeId, Silence>> silent,
       ActorRef<Ask> operator,
-      Latest<Optional<NodeView>> view) {}
+      Latest<Optional<NodeView>> view,
+      Latest<Optional<StoreReport>> store) {}
 
   /** Whom the rest of the node speaks to about leadership and the other members. */
   private record Leadership(
@@ -186,7 +189,8 @@ public final class Node {
             context.messageAdapter(Members.Heard.class, Hears::new),
             silent,
             context.getSelf().narrow(),
-            parts.view());
+            parts.view(),
+            new Latest<>(Optional.empty()));
     var leadership =
         parts
             .store()
@@ -216,6 +220,7 @@ public final class Node {
             election,
             told,
             silent,
+            listeners.store(),
             parts.view(),
             scheduled);
     var knowledge =

@@ -29,6 +29,7 @@ import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.Rehearsal;
 import dev.matriarch.protocol.status.Silence;
+import dev.matriarch.protocol.status.StoreReport;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -67,6 +68,7 @@ final class StatusPublisher {
   private final ActorRef<Election.Command> election;
   private final ActorRef<Members.Command> members;
   private final Latest<SortedMap<NodeId, Silence>> silent;
+  private final Latest<Optional<StoreReport>> store;
   private final Latest<Optional<NodeView>> published;
   private final Latest<Optional<ScheduledRestart>> scheduled;
   private Optional<LocalPostgres> toldElection = Optional.empty();
@@ -84,6 +86,7 @@ final class StatusPublisher {
       ActorRef<Election.Command> election,
       ActorRef<Members.Command> members,
       Latest<SortedMap<NodeId, Silence>> silent,
+      Latest<Optional<StoreReport>> store,
       Latest<Optional<NodeView>> published,
       Latest<Optional<ScheduledRestart>> scheduled) {
     this.settings = settings;
@@ -92,6 +95,7 @@ final class StatusPublisher {
     this.election = election;
     this.members = members;
     this.silent = silent;
+    this.store = store;
     this.published = published;
     this.scheduled = scheduled;
   }
@@ -180,7 +184,8 @@ final class StatusPublisher {
                 now.plus(dynamic.loopWait()),
                 decision.text(),
                 knowledge.writes().status(),
-                knowledge.failovers().log())));
+                knowledge.failovers().log(),
+                store.get())));
   }
 
   /** What the REST API answers from. */

@@ -6,6 +6,7 @@ import dev.matriarch.actors.store.FailoverWatch;
 import dev.matriarch.actors.store.LeaderNote;
 import dev.matriarch.actors.store.MemberCalls;
 import dev.matriarch.actors.store.StoreDesk;
+import dev.matriarch.actors.store.StoreFailures;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.persistence.store.Store;
 import dev.matriarch.persistence.store.StoreException;
@@ -21,6 +22,7 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.slot.SlotNames;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.Silence;
+import dev.matriarch.protocol.status.StoreReport;
 import dev.matriarch.protocol.store.StoreMachine;
 import dev.matriarch.protocol.store.StoreTiming;
 import dev.matriarch.protocol.store.key.FailoverKey;
@@ -30,6 +32,7 @@ import dev.matriarch.protocol.store.state.FailsafeAnswer;
 import dev.matriarch.protocol.store.state.StoreCall;
 import dev.matriarch.protocol.store.state.StoreEffect;
 import dev.matriarch.protocol.store.state.StoreInput;
+import dev.matriarch.protocol.store.state.StoreRole;
 import dev.matriarch.protocol.store.state.StoreState;
 import java.time.Duration;
 import java.time.Instant;
@@ -103,6 +106,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
   private StoreMachine machine;
   private StoreState state = StoreState.started();
   private final FailoverWatch failovers = new FailoverWatch();
+  private final StoreFailures failures = new StoreFailures();
   private Optional<ElectionView> shown = Optional.empty();
   private SortedMap<NodeId, MemberStatus> heard = new TreeMap<>();
   private Map<String, Object> timedBy;
@@ -213,6 +217,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
             e -> LOG.error("a write that leads out of the store", e));
       }
       case End() -> {
+        listeners.store().set(Optional.empty());
         return Behaviors.stopped();
       }
       case Answered(var wish, var answer) -> {
@@ -248,6 +253,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
   }
 
   private void take(StoreInput input) {
+    failures.after(input).ifPresent(failures.current().isPresent() ? LOG::warn : LOG::info);
     var before = state;
     var step = machine.step(state, input);
     state = step.state();
@@ -258,6 +264,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
     }
     exit.tell(state);
     var view = machine.outlook(state, now());
+    listeners.store().set(Optional.of(new StoreReport(failures.current(), waiting())));
     failovers.look(state, view.lease(), now()).ifPresent(listeners.wins()::tell);
     if (!shown.equals(Optional.of(view))) {
       shown = Optional.of(view);
@@ -269,6 +276,11 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
         .wish(state, now())
         .filter(it -> it.modified() != wishInHand)
         .ifPresent(it -> carryOut(it.modified(), it.value().orElseThrow()));
+  }
+
+  private Optional<String> waiting() {
+    return Optional.of(state.because())
+        .filter(it -> state.role() instanceof StoreRole.Following && !it.isEmpty());
   }
 
   private void carryOut(long wish, FailoverKey order) {

@@ -142,7 +142,13 @@ final class StoreExit extends AbstractBehavior<StoreExit.Command> {
   /** Has it hear what the store says of leadership. */
   static Node.Listeners hearingStore(ActorRef<Object> exit, Node.Listeners node) {
     return new Node.Listeners(
-        exit.narrow(), exit.narrow(), exit.narrow(), node.silent(), node.operator(), node.view());
+        exit.narrow(),
+        exit.narrow(),
+        exit.narrow(),
+        node.silent(),
+        node.operator(),
+        node.view(),
+        node.store());
   }
 
   /** As above, of the own election. */
@@ -154,7 +160,8 @@ final class StoreExit extends AbstractBehavior<StoreExit.Command> {
         passingOn(context, exit, Heard::new),
         new Latest<>(node.silent().get()),
         node.operator(),
-        node.view());
+        node.view(),
+        node.store());
   }
 
   private static <T> ActorRef<T> passingOn(

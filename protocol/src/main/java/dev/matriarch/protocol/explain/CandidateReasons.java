@@ -35,6 +35,7 @@ final class CandidateReasons {
     status.ability().map(Ability::reasons).ifPresent(obstacles::addAll);
     data(scene, status).ifPresent(obstacles::add);
     lag(scene, status).ifPresent(obstacles::add);
+    scene.storeObstacle().filter(_ -> scene.isSelf(node)).ifPresent(obstacles::add);
     alone(scene, node).or(scene::tooFewReachable).ifPresent(obstacles::add);
     RehearsalReasons.own(scene, status)
         .map(it -> "it " + it)

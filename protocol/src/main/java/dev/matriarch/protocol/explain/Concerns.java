@@ -47,10 +47,13 @@ final class Concerns {
     if (leader.isEmpty()) {
       add(
           Weight.ALARM,
-          "Nobody leads" + scene.tooFew().map(it -> ": " + it).orElse(""),
+          "Nobody leads" + scene.storeFailure().or(scene::tooFew).map(it -> ": " + it).orElse(""),
           "It takes a few seconds after a failure. If it lasts: matriarch explain");
       return;
     }
+    scene
+        .storeFailure()
+        .ifPresent(it -> add(Weight.WARNING, it, "Check etcd: a failover needs it"));
     var status = leader.flatMap(scene::status);
     status
         .filter(it -> !ExplanationFacts.isPrimary(it) && !scene.view().pause())

@@ -11,6 +11,7 @@ import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
+import dev.matriarch.protocol.status.StoreReport;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
@@ -54,6 +55,17 @@ record ExplanationFacts(
 
   Optional<SyncSet> set() {
     return record().flatMap(ClusterRecord::sync);
+  }
+
+  /** Why this node's calls to etcd fail. */
+  Optional<String> storeFailure() {
+    return view.store().flatMap(StoreReport::failure);
+  }
+
+  /** Why this node could not take the leader key in etcd now. */
+  Optional<String> storeObstacle() {
+    return storeFailure()
+        .or(() -> view.store().filter(_ -> leader.isEmpty()).flatMap(StoreReport::waiting));
   }
 
   /** Why no candidate could be elected: too few members are reachable, or can be fenced. */

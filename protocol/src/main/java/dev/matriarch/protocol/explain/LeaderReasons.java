@@ -32,7 +32,8 @@ final class LeaderReasons {
                         .formatted(it.role().text(), it.state().text()))
             .orElse("; what its PostgreSQL does has not been heard");
     var commits = scene.status(node).flatMap(MemberStatus::trouble).map(it -> "; " + it);
-    return how + postgres + commits.orElse("");
+    var store = scene.storeFailure().filter(_ -> scene.isSelf(node)).map(it -> "; " + it);
+    return how + postgres + commits.orElse("") + store.orElse("");
   }
 
   private static String whyItDoesNot(ExplanationFacts scene, NodeId node) {

@@ -24,10 +24,20 @@ public final class Outage {
   }
 
   private static String why(NodeView view, Limits limits, Duration now) {
+    var scene = ExplanationFacts.of(view, limits, now);
+    var self = view.self().node();
+    // Whether the others can take the key in etcd is known only to them.
+    if (scene.storeObstacle().isPresent()) {
+      return scene
+          .storeFailure()
+          .orElseGet(() ->
+              "%s cannot take the leader key: %s"
+                  .formatted(self, CandidateReasons.of(scene, self).because()));
+    }
     if (view.record().isEmpty()) {
       return "the cluster is not founded yet";
     }
-    var tooFew = ExplanationFacts.of(view, limits, now).tooFew();
+    var tooFew = scene.tooFew();
     if (tooFew.isPresent()) {
       return tooFew.get();
     }

@@ -33,6 +33,7 @@ import java.util.TreeSet;
  * @param decision the last decision and its reason
  * @param writePath how commits fare here while this node leads
  * @param failovers those that this node won
+ * @param store absent: the members elect their leader
  */
 public record NodeView(
     String scope,
@@ -51,7 +52,48 @@ public record NodeView(
     Duration nextDecisionBy,
     String decision,
     WritePathStatus writePath,
-    FailoverLog failovers) {
+    FailoverLog failovers,
+    Optional<StoreReport> store) {
+
+  /** In a cluster that elects its leader. */
+  public NodeView(
+      String scope,
+      MemberStatus self,
+      InstanceDetail detail,
+      boolean holdsLease,
+      Duration leaseUntil,
+      Optional<NodeId> leader,
+      Optional<Position> lost,
+      SortedMap<NodeId, MemberStatus> members,
+      SortedMap<NodeId, Silence> silent,
+      List<NodeId> configured,
+      Optional<ClusterRecord> record,
+      Optional<Instant> lastQuorumContact,
+      DynamicSettings settings,
+      Duration nextDecisionBy,
+      String decision,
+      WritePathStatus writePath,
+      FailoverLog failovers) {
+    this(
+        scope,
+        self,
+        detail,
+        holdsLease,
+        leaseUntil,
+        leader,
+        lost,
+        members,
+        silent,
+        configured,
+        record,
+        lastQuorumContact,
+        settings,
+        nextDecisionBy,
+        decision,
+        writePath,
+        failovers,
+        Optional.empty());
+  }
 
   public NodeView withLeaseUntil(Duration until) {
     return new NodeView(
@@ -71,7 +113,8 @@ public record NodeView(
         nextDecisionBy,
         decision,
         writePath,
-        failovers);
+        failovers,
+        store);
   }
 
   /** All that are configured, heard, or have a vote. */

@@ -257,7 +257,7 @@ final class Race {
   }
 
   private String reason() {
-    var last = view.memory().led().map(it -> it.name()).orElse("");
+    var last = view.memory().led().map(it -> it.name()).orElse("the last leader");
     if (!isFounded()) {
       return "a new cluster";
     }

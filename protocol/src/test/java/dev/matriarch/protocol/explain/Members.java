@@ -23,6 +23,7 @@ import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.Rehearsal;
 import dev.matriarch.protocol.status.Silence;
+import dev.matriarch.protocol.status.StoreReport;
 import dev.matriarch.protocol.status.WritePathStatus;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.time.Duration;
@@ -84,6 +85,7 @@ final class Members {
   long end = END;
   List<NodeId> all = List.of(A, B, C);
   InstanceDetail detail = InstanceDetail.NONE;
+  Optional<StoreReport> store = Optional.empty();
 
   /** a leads, b and c stream and have everything. */
   static Members healthy() {
@@ -171,7 +173,8 @@ final class Members {
         NOW,
         "stay",
         WritePathStatus.WELL,
-        FailoverLog.EMPTY);
+        FailoverLog.EMPTY,
+        store);
   }
 
   /** One member: a standby that streams and has everything, unless told otherwise. */

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.protocol.explain.Members.One;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.status.StoreReport;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -40,5 +41,18 @@ class OutageTest {
     var fresh = healthy().silent(C);
     fresh.founded = false;
     assertThat(reason(fresh)).isEqualTo("the cluster is not founded yet; nothing is heard of c");
+  }
+
+  @Test
+  void withEtcdTheReasonIsItsFailureOrWhatThisNodeWaitsFor() {
+    var members = healthy();
+    var waiting = Optional.of("the last leader's lease may not have ended");
+
+    members.store = Optional.of(new StoreReport(Optional.empty(), waiting));
+    assertThat(reason(members))
+        .isEqualTo("a cannot take the leader key: the last leader's lease may not have ended");
+
+    members.store = Optional.of(new StoreReport(Optional.of("etcd is full"), waiting));
+    assertThat(reason(members)).isEqualTo("etcd is full");
   }
 }

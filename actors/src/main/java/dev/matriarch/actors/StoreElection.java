@@ -16,6 +16,7 @@ import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.operator.ResumePolicy;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -45,6 +46,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
@@ -78,6 +80,9 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
 
   /** From the rest of the node. */
   private record Asked(Election.Command request) implements Command {}
+
+  /** The member that {@link ResumePolicy} names has answered. */
+  private record Checked(Election.Change change) implements Command {}
 
   private record Told(Members.Command message) implements Command {}
 
@@ -196,6 +201,8 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
       case Wake() -> take(new StoreInput.Tick(now()));
       case CheckMembers() -> checkMembers();
       case Ended(var input) -> take(input.apply(now()));
+      case Asked(Election.Change change) -> propose(change);
+      case Checked(var change) -> take(input(change));
       case Asked(Election.Request request) -> take(input(request));
       case Asked(var other) -> LOG.warn("not for a store: {}", other);
       case Told(Members.Publish(var status)) -> take(new StoreInput.Announce(now(), status));
@@ -234,7 +241,41 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
     heard.forEach((node, status) -> apis.put(node, status.apiUrl()));
     apis.remove(machine.self());
     BlockingWork.start(
-        "member-check", () -> calls.ask(apis), _ -> {}, e -> LOG.error("could not call the members", e));
+        "member-check",
+        () -> calls.ask(apis),
+        _ -> {},
+        e -> LOG.error("could not call the members", e));
+  }
+
+  /** The keys of an agent that has stopped stay for a whole lease, so it is asked directly. */
+  private void propose(Election.Change request) {
+    var needed =
+        state
+            .memory()
+            .flatMap(it -> ResumePolicy.needs(machine.self(), it.keys(), request.change()));
+    if (needed.isEmpty()) {
+      take(input(request));
+      return;
+    }
+    var member = needed.get();
+    var api =
+        Optional.ofNullable(heard.get(member))
+            .map(it -> Map.of(member, it.apiUrl()))
+            .orElse(Map.of());
+    var refusal = new ElectionEffect.Verdict.Refused(ResumePolicy.refusal(member));
+    var self = getContext().getSelf();
+    BlockingWork.start(
+        "resume-check",
+        // Twice, because the first call to a member may be slow.
+        () -> IntStream.range(0, 2).anyMatch(_ -> calls.ask(api).containsKey(member)),
+        answered -> {
+          if (answered) {
+            self.tell(new Checked(request));
+          } else {
+            request.replyTo().tell(refusal);
+          }
+        },
+        _ -> request.replyTo().tell(refusal));
   }
 
   private StoreInput input(Election.Request request) {

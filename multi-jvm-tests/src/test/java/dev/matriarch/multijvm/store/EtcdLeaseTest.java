@@ -196,6 +196,31 @@ class EtcdLeaseTest {
     }
   }
 
+  @Test
+  void resumeIsRefusedWhileThePrimaryRunsWithoutItsAgent() {
+    var leader = cluster.awaitWhole();
+    var other = cluster.others(leader).getFirst();
+    configure("{\"pause\": true}");
+    cluster.await(
+        "the primary may outlive its lease",
+        PATIENCE,
+        () -> leader.rest().get("/patroni").body().contains("\"unbound\": true"));
+    var _ = leader.stop(PATIENCE);
+
+    var refused = other.rest().patch("/config", "{\"pause\": null}", ANSWER);
+    leader.start();
+    cluster.awaitWhole();
+    var accepted = other.rest().patch("/config", "{\"pause\": null}", ANSWER);
+
+    assertThat(refused.status()).isEqualTo(409);
+    assertThat(refused.body()).contains("the agent of %s is unreachable".formatted(leader));
+    assertThat(accepted.status()).as(accepted.body()).isEqualTo(200);
+    cluster.await(
+        "the primary is bound to its lease again",
+        PATIENCE,
+        () -> !leader.rest().get("/patroni").body().matches("(?s).*\"(pause|unbound)\": true.*"));
+  }
+
   private boolean namesAll(String members) {
     return cluster.nodes().stream().allMatch(it -> members.contains("\"" + it.name() + "\""));
   }

@@ -1,0 +1,37 @@
+package dev.matriarch.protocol.operator;
+
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.store.key.StatusKey;
+import dev.matriarch.protocol.store.key.StoreKeys;
+import java.util.Optional;
+
+/**
+ * When the end of a pause is refused where etcd holds the leader lease. A primary that may run
+ * without a lease blocks every other member until its own agent reports that it has one again, so
+ * without that agent the cluster would be resumed and have no failover.
+ */
+public final class ResumePolicy {
+  private ResumePolicy() {}
+
+  /** The other member whose agent must answer before {@code change} is made; empty: none. */
+  public static Optional<NodeId> needs(NodeId self, StoreKeys keys, RecordChange change) {
+    var resumes =
+        change instanceof RecordChange.Configure configure
+            && keys.config().value().filter(ClusterRecord::isPause).isPresent()
+            && !ClusterRecord.isPause(configure.config());
+    return keys.status()
+        .value()
+        .flatMap(StatusKey::unbound)
+        .filter(it -> resumes && !it.equals(self));
+  }
+
+  /** For the operator, if that agent does not answer. */
+  public static String refusal(NodeId member) {
+    return ("the agent of %s is unreachable, and its PostgreSQL may still run as primary. Start"
+            + " that agent, or if its PostgreSQL is down, run `matriarch failover --candidate"
+            + " NAME`")
+        .formatted(member);
+  }
+}

@@ -118,21 +118,20 @@ final class StatusPublisher {
     if (knowledge.isInMaintenance()) {
       return own.inMaintenance();
     }
-    return isBystander(knowledge) ? own.asBystander() : own;
+    return unsupportedSetting(knowledge).map(own::asBystander).orElse(own);
   }
 
   /**
    * Where a store keeps the lease, this agent neither leads a cluster that asks for what it does
    * not do there, nor is it waited for.
    */
-  private static boolean isBystander(NodeState knowledge) {
+  private static Optional<String> unsupportedSetting(NodeState knowledge) {
     return knowledge
         .election()
         .lease()
         .known()
         .filter(it -> !it.isElected())
-        .filter(it -> ALIEN.stream().anyMatch(it.config()::containsKey))
-        .isPresent();
+        .flatMap(it -> ALIEN.stream().filter(it.config()::containsKey).sorted().findFirst());
   }
 
   // --- for the others and the REST API

@@ -68,6 +68,9 @@ final class CandidateReasons {
     if (status.tags().mayLead()) {
       return Optional.empty();
     }
+    if (status.tags().imposedBecause().isPresent()) {
+      return status.tags().imposedBecause();
+    }
     return Optional.of(
         Boolean.TRUE.equals(status.tags().values().get("nofailover"))
             ? "its tag nofailover is set"

@@ -75,7 +75,7 @@ final class SynchronousReasons {
     }
     if (status.tags().syncPriority() <= 0) {
       return Boolean.TRUE.equals(status.tags().values().get("nosync"))
-          ? "its tag nosync is set"
+          ? status.tags().imposedBecause().orElse("its tag nosync is set")
           : "its tag sync_priority is %d".formatted(status.tags().syncPriority());
     }
     if (!IncarnationName.canName(status.node())) {

@@ -3,6 +3,7 @@ package dev.matriarch.protocol.model;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * A member's {@code tags}: what it may be used for.
@@ -11,6 +12,8 @@ import java.util.Map;
  */
 public record Tags(Map<String, Object> values) {
   public static final Tags NONE = new Tags(Map.of());
+
+  private static final String UNSUPPORTED = "unsupported_setting";
 
   public Tags {
     values = OrderedCopy.map(values);
@@ -24,11 +27,27 @@ public record Tags(Map<String, Object> values) {
     return new Tags(all);
   }
 
-  /** Of a member that neither leads nor counts for commits, and serves readers. */
-  public Tags asBystander() {
+  /**
+   * Of a member that neither leads nor counts for commits, and serves readers.
+   *
+   * @param setting the key of the dynamic configuration that its agent does not support with etcd
+   */
+  public Tags asBystander(String setting) {
     var all = new HashMap<>(values);
-    all.putAll(Map.of("nofailover", true, "nosync", true));
+    all.putAll(Map.of("nofailover", true, "nosync", true, UNSUPPORTED, setting));
     return new Tags(all);
+  }
+
+  /** Why the agent itself has set {@code nofailover} and {@code nosync}; empty: it has not. */
+  @JsonIgnore
+  public Optional<String> imposedBecause() {
+    if (!is("nofailover") || !is("nosync")) {
+      return Optional.empty();
+    }
+    return is("maintenance")
+        ? Optional.of("it is in maintenance")
+        : Optional.ofNullable(values.get(UNSUPPORTED))
+            .map("the dynamic configuration has '%s', which is not supported with etcd"::formatted);
   }
 
   /** Never becomes primary: {@code nofailover: true}, or a {@code failover_priority} below 1. */

@@ -59,9 +59,7 @@ public final class SwitchoverPolicy {
     }
     return status
         .filter(it -> !it.tags().mayLead())
-        .map(it ->
-            OperatorAnswer.notPossible(
-                noGood(Kind.FAILOVER, "%s must not lead, by its tags".formatted(it.node()))));
+        .map(it -> OperatorAnswer.notPossible(noGood(Kind.FAILOVER, barred(it))));
   }
 
   private static Verdict named(Kind kind, NodeId candidate, SwitchoverView view) {
@@ -115,7 +113,7 @@ public final class SwitchoverPolicy {
   private static Optional<String> objection(MemberStatus member, SwitchoverView view) {
     var node = member.node();
     if (!member.tags().mayLead()) {
-      return Optional.of("%s must not lead, by its tags".formatted(node));
+      return Optional.of(barred(member));
     }
     if (member.postgres().isEmpty()) {
       return Optional.of("%s is a witness".formatted(node));
@@ -134,6 +132,13 @@ public final class SwitchoverPolicy {
                 : "%s lacks %d bytes of WAL, maximum_lag_on_failover is %d"
                     .formatted(node, lag, view.lagMaxBytes()))
         : Optional.empty();
+  }
+
+  private static String barred(MemberStatus member) {
+    return "%s must not lead%s"
+        .formatted(
+            member.node(),
+            member.tags().imposedBecause().map(": "::concat).orElse(", by its tags"));
   }
 
   private static String noGood(Kind kind, String why) {

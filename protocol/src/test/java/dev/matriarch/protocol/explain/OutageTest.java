@@ -10,8 +10,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.protocol.explain.Members.One;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.status.StoreReport;
 import dev.matriarch.protocol.sync.SyncPolicy;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -54,5 +56,20 @@ class OutageTest {
 
     members.store = Optional.of(new StoreReport(Optional.of("etcd is full"), waiting));
     assertThat(reason(members)).isEqualTo("etcd is full");
+  }
+
+  @Test
+  void tagsThatTheAgentHasSetAreExplainedByTheirCause() {
+    var members =
+        healthy()
+            .hears(new One(A).tags(Map.of("nofailover", true)))
+            .hears(new One(B).tags(Tags.NONE.asBystander("slots").values()))
+            .hears(new One(C).tags(Tags.NONE.inMaintenance().values()));
+
+    assertThat(reason(members))
+        .isEqualTo(
+            "a cannot lead: its tag nofailover is set; b cannot lead: the dynamic configuration has"
+                + " 'slots', which is not supported with etcd; c cannot lead: it is in"
+                + " maintenance");
   }
 }

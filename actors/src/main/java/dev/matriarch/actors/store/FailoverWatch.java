@@ -39,6 +39,7 @@ public final class FailoverWatch {
         if (!leads) {
           leads = true;
           return record.history().stream()
+              .filter(_ -> record.systemIdentifier().isPresent()) // a bootstrap is no failover
               .filter(it -> it.timeline() == record.timeline() && it.at().isEmpty())
               .findFirst()
               .map(it -> won(ballot.term(), it, isReleased(state), now));

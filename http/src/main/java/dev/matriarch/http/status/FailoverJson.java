@@ -26,12 +26,15 @@ final class FailoverJson {
     var history = view.record().map(ClusterRecord::history).orElse(List.of());
     var rows = new ArrayList<Map<String, Object>>();
     var before = Optional.<HistoryEntry>empty();
+    // A lease may be lost during the bootstrap. An entry gets its time once there is a primary.
+    var bootstrapping = !history.isEmpty() && history.getFirst().isBootstrap();
     for (var entry : history) {
-      if (before.isPresent()) { // the first timeline has no leader before it
+      if (before.isPresent() && !bootstrapping && !entry.isBootstrap()) {
         var own = Optional.ofNullable(won.get(entry.term()));
         rows.add(row(entry, before.get(), entry.course().or(() -> own)));
       }
       before = Optional.of(entry);
+      bootstrapping = bootstrapping && entry.at().isEmpty();
     }
     return rows.subList(Math.max(0, rows.size() - FailoverLog.KEPT_MAX), rows.size());
   }

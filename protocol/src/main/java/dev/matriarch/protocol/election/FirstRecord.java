@@ -190,7 +190,7 @@ final class FirstRecord {
   /** As the history tells it. */
   private static String reason(ClusterRecord adopted, ElectionRole.Purpose.Lead purpose) {
     if (adopted.elected().isEmpty() && adopted.systemIdentifier().isEmpty()) {
-      return "a new cluster";
+      return HistoryEntry.BOOTSTRAP;
     }
     if (MajorityRecovery.isBegunBy(adopted)) {
       return "recovered after the loss of a majority, commits may be lost";

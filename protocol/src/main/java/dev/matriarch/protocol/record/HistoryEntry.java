@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.record;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
@@ -29,6 +30,9 @@ public record HistoryEntry(
     Optional<Integer> parent,
     @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Lsn> parentEnd,
     @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<FailoverSummary> course) {
+  /** The reason of an election before which the cluster had no data. */
+  public static final String BOOTSTRAP = "a new cluster";
+
   /** With an unknown parent. */
   public HistoryEntry(
       long term, int timeline, Lsn fork, NodeId leader, Optional<String> at, String reason) {
@@ -45,6 +49,11 @@ public record HistoryEntry(
       String reason,
       Optional<Integer> parent) {
     this(term, timeline, fork, leader, at, reason, parent, Optional.empty(), Optional.empty());
+  }
+
+  @JsonIgnore
+  public boolean isBootstrap() {
+    return reason.equals(BOOTSTRAP);
   }
 
   public HistoryEntry withFork(Lsn newFork, String newAt) {

@@ -183,7 +183,7 @@ public record FailoverClock(Duration lastSign, Optional<Attempt> attempt, Option
     return after
         .voter()
         .record()
-        .filter(record -> record.history().size() > 1)
+        .filter(record -> record.history().size() > 1 && record.systemIdentifier().isPresent())
         .filter(record -> record.history().getLast().term() == record.term())
         .map(record -> failover(it, record, now));
   }

@@ -4,6 +4,7 @@ import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.store.key.FailoverKey;
 import dev.matriarch.protocol.store.key.HistoryRow;
 import dev.matriarch.protocol.store.key.StatusKey;
@@ -259,7 +260,7 @@ final class Race {
   private String reason() {
     var last = view.memory().led().map(it -> it.name()).orElse("the last leader");
     if (!isFounded()) {
-      return "a new cluster";
+      return HistoryEntry.BOOTSTRAP;
     }
     return view.memory().released() ? last + " has given up" : "the lease of the leader has ended";
   }

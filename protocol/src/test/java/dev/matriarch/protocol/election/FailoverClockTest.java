@@ -13,11 +13,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionRole;
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.Version;
 import dev.matriarch.protocol.status.Failover;
 import dev.matriarch.protocol.status.FailoverPhase;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -159,6 +165,34 @@ class FailoverClockTest {
     assertThat(bench.ballot().isAbove(first)).isTrue();
     bench.hears(promise(B, bench.ballot(), bench.state.voter().accepted()));
     bench.hears(new ElectionMessage.Accepted(B, store(B), new Version(bench.ballot(), 1)));
+    assertThat(bench.state.standing()).isInstanceOf(ElectionRole.Leading.class);
+    assertThat(bench.won).isEmpty();
+  }
+
+  @Test
+  void aSecondElectionDuringTheBootstrapIsNoFailover() {
+    var first = new HistoryEntry(5, 1, Lsn.ZERO, A, Optional.empty(), HistoryEntry.BOOTSTRAP);
+    var record =
+        new ClusterRecord(
+            5,
+            Optional.of(A),
+            Optional.of(A),
+            1,
+            Bench.voters(),
+            Optional.empty(),
+            Optional.empty(),
+            List.of(first),
+            Bench.TTL_MS,
+            Optional.empty(),
+            Map.of());
+    var bench = new Bench(Bench.stored(Bench.value(ballot(5, A), 1, record)));
+    later(bench, 60_000)
+        .reports(Bench.local(Optional.empty(), Optional.of(new Position(1, new Lsn(100)))));
+
+    bench.stands();
+    bench.hears(promise(B, bench.ballot(), Optional.empty()));
+    bench.hears(new ElectionMessage.Accepted(B, store(B), new Version(bench.ballot(), 1)));
+
     assertThat(bench.state.standing()).isInstanceOf(ElectionRole.Leading.class);
     assertThat(bench.won).isEmpty();
   }

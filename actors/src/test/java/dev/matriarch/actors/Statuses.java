@@ -45,7 +45,7 @@ public final class Statuses {
   }
 
   /** As above, of one that has lost its connection. */
-  static MemberStatus cutOff(Incarnation data, Endpoint postgres, String received) {
+  public static MemberStatus cutOff(Incarnation data, Endpoint postgres, String received) {
     return status(
         data.node(),
         Optional.of(postgres),

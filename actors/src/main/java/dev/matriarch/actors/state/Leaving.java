@@ -8,12 +8,12 @@ import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
-import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.SuccessorRules;
 import dev.matriarch.protocol.sync.SyncSetExit;
 import dev.matriarch.protocol.sync.SyncSetExit.Verdict;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,31 +28,25 @@ final class Leaving {
   private boolean over;
 
   /** As of when the stop began: nobody streams any more once PostgreSQL is down. */
-  private Optional<NodeId> heir = Optional.empty();
+  private Set<NodeId> streamed = Set.of();
 
   /** Whether a stop that was asked for has not to wait, or no more. */
   boolean isOver() {
     return over;
   }
 
-  /** The member that streams and holds the most. */
   Optional<NodeId> successor(NodeState knowledge) {
-    var streaming = streaming(knowledge);
-    return knowledge.tasks().isStopping() ? streaming.or(() -> heir) : streaming;
-  }
-
-  private static Optional<NodeId> streaming(NodeState knowledge) {
-    return SuccessorRules.best(
+    return SuccessorRules.atShutdown(
         knowledge.self(),
         knowledge.members().all().values(),
-        MemberStatus::streams,
-        SuccessorRules.BY_OWN_WORD);
+        knowledge.tasks().isStopping() ? streamed : Set.of(),
+        knowledge.election().lease().known().flatMap(ClusterRecord::sync));
   }
 
   /** It is about to be decided what to do. */
   void turns(NodeState knowledge, Duration now) {
     if (!knowledge.tasks().isStopping()) {
-      heir = streaming(knowledge);
+      streamed = knowledge.members().streaming();
     } else if (!over) {
       judge(knowledge, now);
     }

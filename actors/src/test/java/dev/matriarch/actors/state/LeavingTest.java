@@ -2,15 +2,19 @@ package dev.matriarch.actors.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.actors.Statuses;
 import dev.matriarch.actors.postgres.Observation;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /** A standby that is to stop while commits wait for it. */
@@ -37,5 +41,38 @@ class LeavingTest {
     assertThat(state.view(later).stopping()).isFalse();
     state.turns(later);
     assertThat(state.view(later).stopping()).as("it has waited for long enough").isTrue();
+  }
+
+  @Test
+  void aLeaderThatStopsPrefersItsSynchronousStandby() {
+    var asynchronous = new Incarnation(new NodeId("b"), 2);
+    var synchronous = new Incarnation(new NodeId("c"), 3);
+    var at = new Endpoint("127.0.0.1", 1);
+    var sync = Optional.of(new SyncSet(Set.of(ME, synchronous), 2));
+    Hears.lease(
+        state,
+        new LeaseView.Mine(
+            Ballot.NONE, NOW.plusSeconds(5), NodeStateTest.record(3).withSync(sync)));
+    var ahead = Statuses.streaming(asynchronous, at, "0/10");
+    state.heard(
+        new TreeMap<>(
+            Map.of(
+                ahead.node(),
+                ahead,
+                synchronous.node(),
+                Statuses.streaming(synchronous, at, "0/9"))));
+    state.turns(NOW);
+    state.stops();
+    state.turns(NOW);
+
+    assertThat(state.view(NOW).successor()).contains(synchronous.node());
+
+    state.heard(
+        new TreeMap<>(
+            Map.of(
+                ahead.node(), ahead, synchronous.node(), Statuses.cutOff(synchronous, at, "0/9"))));
+    assertThat(state.view(NOW).successor())
+        .as("it is the first to report the end of the stream")
+        .contains(synchronous.node());
   }
 }

@@ -2,9 +2,11 @@ package dev.matriarch.protocol.status;
 
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.record.SyncSet;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /** Who should lead next in place of a leader that goes, by what is known of the others. */
@@ -14,6 +16,26 @@ public final class SuccessorRules {
       Comparator.comparing(it -> it.newest().orElse(Lsn.ZERO));
 
   private SuccessorRules() {}
+
+  /**
+   * The successor of a leader that stops cleanly. It sends all WAL to every standby first, so the
+   * synchronous ones, which the operator chose, are preferred whatever they last reported.
+   *
+   * @param streamed who streamed when the stop began: standbys report its end at different times
+   */
+  public static Optional<NodeId> atShutdown(
+      NodeId leader,
+      Collection<MemberStatus> members,
+      Set<NodeId> streamed,
+      Optional<SyncSet> sync) {
+    return best(
+        leader,
+        members,
+        it -> it.streams() || streamed.contains(it.node()),
+        Comparator.comparing((MemberStatus it) -> it.inability().isEmpty())
+            .thenComparing(it -> sync.filter(it::isIn).isPresent())
+            .thenComparing(BY_OWN_WORD));
+  }
 
   /**
    * The one with the most WAL; of equals the one with the higher priority, then the first by name.

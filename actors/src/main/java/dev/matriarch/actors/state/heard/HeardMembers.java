@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
  * What the other members say of themselves.
@@ -67,6 +68,11 @@ public record HeardMembers(
     heard.retainAll(configured);
     return heard.size() > configured.size() / 2
         && all.values().stream().allMatch(it -> it.cluster().isEmpty());
+  }
+
+  /** The members that report that they stream. */
+  public Set<NodeId> streaming() {
+    return all.values().stream().filter(MemberStatus::streams).map(MemberStatus::node).collect(Collectors.toSet());
   }
 
   public Optional<MemberStatus> of(NodeId node) {

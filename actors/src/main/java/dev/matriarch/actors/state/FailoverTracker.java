@@ -4,7 +4,6 @@ import dev.matriarch.actors.postgres.Observation;
 import dev.matriarch.actors.postgres.Observation.Seen;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
-import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Outcome;
@@ -14,7 +13,6 @@ import dev.matriarch.protocol.status.Failover.State;
 import dev.matriarch.protocol.status.FailoverLog;
 import dev.matriarch.protocol.status.FailoverPhase;
 import dev.matriarch.protocol.status.Heartbeats;
-import dev.matriarch.protocol.sync.IncarnationName;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Optional;
@@ -115,21 +113,12 @@ public final class FailoverTracker {
   private void primary(NodeState knowledge, InstanceStatus status, Duration now) {
     promoted(now);
     var it = open.orElseThrow();
-    if (status.walSenders().stream().anyMatch(sender -> isReplica(knowledge, sender))) {
+    if (status.walSenders().stream()
+        .anyMatch(sender -> knowledge.members().servedBy(sender).isPresent())) {
       close(it.reached(FailoverPhase.ATTACHED, State.COMPLETE, now));
     } else if (now.minus(it.reachedAt()).compareTo(REPLICA_WITHIN) >= 0) {
       close(it.ended(State.WITHOUT_REPLICA));
     }
-  }
-
-  /** A backup streams too, under the name of its program. */
-  private static boolean isReplica(NodeState knowledge, InstanceStatus.WalSender sender) {
-    var name = sender.applicationName();
-    if (name.isBlank() || !sender.state().equals("streaming")) {
-      return false;
-    }
-    var node = IncarnationName.parse(name).map(it -> it.node()).orElseGet(() -> new NodeId(name));
-    return knowledge.members().all().containsKey(node);
   }
 
   private void close(Failover done) {

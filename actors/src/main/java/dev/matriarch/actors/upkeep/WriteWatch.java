@@ -1,6 +1,7 @@
 package dev.matriarch.actors.upkeep;
 
 import dev.matriarch.actors.postgres.Observation;
+import dev.matriarch.actors.postgres.Observation.Seen;
 import dev.matriarch.actors.postgres.sql.WalSpace;
 import dev.matriarch.actors.postgres.sql.WriteProbe;
 import dev.matriarch.actors.postgres.sql.WriteProbe.Answer;
@@ -17,12 +18,13 @@ import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.WalDiskState;
 import dev.matriarch.protocol.postgres.WritePath;
 import dev.matriarch.protocol.postgres.WritePath.Fault;
-import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.WritePathStatus;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -86,6 +88,9 @@ public final class WriteWatch {
   private Optional<Lsn> flushed = Optional.empty();
 
   private RecentStandbys streamers = RecentStandbys.NONE;
+
+  /** How much WAL each of them had flushed, by {@code pg_stat_replication}. */
+  private final Map<NodeId, Lsn> confirmed = new HashMap<>();
 
   /** Where the WAL ended when that was last seen. */
   private Optional<Lsn> end = Optional.empty();
@@ -167,16 +172,26 @@ public final class WriteWatch {
   private void remember(NodeState knowledge, Instance instance, boolean leads, Duration now) {
     if (!leads) {
       streamers = RecentStandbys.NONE;
+      confirmed.clear();
       end = Optional.empty();
       return;
     }
     end = knowledge.postgres().observed().flatMap(Observation::flushed).or(() -> end);
-    var streaming =
-        knowledge.members().all().values().stream()
-            .filter(MemberStatus::streams)
-            .map(MemberStatus::node)
-            .collect(Collectors.toSet());
+    var streaming = new HashSet<>(knowledge.members().streaming());
+    if (knowledge.postgres().observed().map(Observation::seen).orElse(null)
+        instanceof Seen.Up(var status, _)) {
+      for (var sender : status.walSenders()) {
+        knowledge
+            .members()
+            .servedBy(sender)
+            .ifPresent(node -> {
+              streaming.add(node);
+              sender.flushed().ifPresent(it -> confirmed.put(node, it));
+            });
+      }
+    }
     streamers = streamers.after(streaming, instance instanceof Instance.Primary, now);
+    confirmed.keySet().retainAll(streamers.nodes());
   }
 
   /**
@@ -396,6 +411,7 @@ public final class WriteWatch {
             knowledge.self(),
             end,
             streamers.nodes(),
+            confirmed,
             knowledge.election().lease().known().flatMap(it -> it.sync()),
             knowledge.dynamic().maximumLagOnFailoverBytes(),
             room));

@@ -19,6 +19,7 @@ import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.node.state.WritePathVerdict;
 import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.WritePath.Fault;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.Incarnation;
@@ -26,6 +27,8 @@ import dev.matriarch.protocol.record.SyncSet;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -184,6 +187,40 @@ class WriteWatchTest {
       knowledge.saw(seen, false, now);
       look();
     }
+  }
+
+  /** With etcd a standby's own report may be older than its connection, and far behind. */
+  @Test
+  void aStandbyThatOnlyThePrimaryHasSeenStreamingTakesOver() {
+    Hears.lease(knowledge, new LeaseView.Vacant(Optional.empty()));
+    look();
+    var record = NodeStateTest.record(3).withConfig(Map.of("primary_start_timeout", 0), 5_000);
+    Hears.lease(knowledge, new LeaseView.Mine(Ballot.NONE, now.plusSeconds(60), record));
+    knowledge.heard(new TreeMap<>(Map.of(B.node(), Statuses.cutOff(B, SOMEWHERE, "0/9"))));
+    var end = Lsn.parse("1/0");
+    var at = Optional.of(end);
+    var sender =
+        new InstanceStatus.WalSender(
+            "replicator", "b", Optional.empty(), "streaming", "async", 0, at, at, at, at);
+    var primary = new InstanceStatus.Primary(3, end, end);
+    see(
+        new Seen.Up(
+            new InstanceStatus(
+                "7000000000000000001",
+                150_000,
+                Instant.EPOCH,
+                primary,
+                List.of(),
+                List.of(sender),
+                List.of()),
+            false));
+    measured(ROOM);
+
+    see(DOWN);
+    measured(ROOM);
+
+    assertThat(verdict())
+        .isEqualTo(new WritePathVerdict.Leave(B.node(), "PostgreSQL is down", true));
   }
 
   private void see(Seen seen) {

@@ -3,7 +3,9 @@ package dev.matriarch.actors.state.heard;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.sync.IncarnationName;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -72,7 +74,20 @@ public record HeardMembers(
 
   /** The members that report that they stream. */
   public Set<NodeId> streaming() {
-    return all.values().stream().filter(MemberStatus::streams).map(MemberStatus::node).collect(Collectors.toSet());
+    return all.values().stream()
+        .filter(MemberStatus::streams)
+        .map(MemberStatus::node)
+        .collect(Collectors.toSet());
+  }
+
+  /** The member that streams from this WAL sender. A backup does so under its program's name. */
+  public Optional<NodeId> servedBy(InstanceStatus.WalSender sender) {
+    var name = sender.applicationName();
+    if (name.isBlank() || !sender.state().equals("streaming")) {
+      return Optional.empty();
+    }
+    var node = IncarnationName.parse(name).map(it -> it.node()).orElseGet(() -> new NodeId(name));
+    return Optional.of(node).filter(it -> all.containsKey(it));
   }
 
   public Optional<MemberStatus> of(NodeId node) {

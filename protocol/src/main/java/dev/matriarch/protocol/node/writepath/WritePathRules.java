@@ -23,8 +23,11 @@ import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.SuccessorRules;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Comparator;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * What a leader does whose PostgreSQL answers and does not commit, lets nobody in who would, or
@@ -325,17 +328,27 @@ public final class WritePathRules {
    *
    * @param written the end of the leader's WAL; empty: not known
    * @param streamed who streamed when PostgreSQL was last up
+   * @param confirmed how much WAL standbys had flushed by then, as the primary saw it. With etcd
+   *     their own reports are seconds old
    * @param sync the record's synchronous set: without it {@code lagMaxBytes} counts
    */
   public record Wanted(
       NodeId self,
       Optional<Lsn> written,
       Set<NodeId> streamed,
+      Map<NodeId, Lsn> confirmed,
       Optional<SyncSet> sync,
       long lagMaxBytes,
       boolean room) {
     public Wanted {
       streamed = OrderedCopy.set(streamed);
+      confirmed = OrderedCopy.map(confirmed);
+    }
+
+    private Optional<Lsn> heldBy(MemberStatus member) {
+      return Stream.concat(
+              member.newest().stream(), Stream.ofNullable(confirmed.get(member.node())))
+          .max(Lsn::compareTo);
     }
   }
 
@@ -349,7 +362,7 @@ public final class WritePathRules {
                 && it.inability().isEmpty()
                 && (!wanted.room() || it.ability().filter(Ability::roomForWal).isPresent())
                 && holdsEnough(it, wanted),
-        SuccessorRules.BY_OWN_WORD);
+        Comparator.comparing(it -> wanted.heldBy(it).orElse(Lsn.ZERO)));
   }
 
   /**
@@ -382,7 +395,7 @@ public final class WritePathRules {
         .orElseGet(() ->
             wanted
                 .written()
-                .flatMap(end -> member.newest().map(held -> end.bytes() - held.bytes()))
+                .flatMap(end -> wanted.heldBy(member).map(held -> end.bytes() - held.bytes()))
                 .filter(lag -> lag <= wanted.lagMaxBytes())
                 .isPresent());
   }

@@ -41,7 +41,7 @@ class SuccessorTest extends HaPolicySpace {
   void whoStreamedWhenPostgresWasLastUpCounts() {
     var wanted =
         new WritePathRules.Wanted(
-            ME, Optional.of(new Lsn(1000)), Set.of(OTHER), Optional.empty(), 100, false);
+            ME, Optional.of(new Lsn(1000)), Set.of(OTHER), Map.of(), Optional.empty(), 100, false);
     assertThat(WritePathRules.successor(List.of(silent(OTHER), silent(THIRD)), wanted))
         .contains(OTHER);
   }
@@ -67,7 +67,7 @@ class SuccessorTest extends HaPolicySpace {
     var set = new SyncSet(Set.of(new Incarnation(ME, 1), new Incarnation(THIRD, 1)), 2);
     var wanted =
         new WritePathRules.Wanted(
-            ME, Optional.of(new Lsn(1000)), Set.of(), Optional.of(set), 100, false);
+            ME, Optional.of(new Lsn(1000)), Set.of(), Map.of(), Optional.of(set), 100, false);
     assertThat(WritePathRules.successor(List.of(member(OTHER, 990), member(THIRD, 10)), wanted))
         .contains(THIRD);
   }
@@ -85,14 +85,15 @@ class SuccessorTest extends HaPolicySpace {
   }
 
   private static WritePathRules.Wanted after(Set<NodeId> streamed, Optional<SyncSet> sync) {
-    return new WritePathRules.Wanted(ME, Optional.of(new Lsn(1000)), streamed, sync, 100, false);
+    return new WritePathRules.Wanted(
+        ME, Optional.of(new Lsn(1000)), streamed, Map.of(), sync, 100, false);
   }
 
   private static Optional<NodeId> successor(boolean room, MemberStatus... members) {
     return WritePathRules.successor(
         List.of(members),
         new WritePathRules.Wanted(
-            ME, Optional.of(new Lsn(1000)), Set.of(), Optional.empty(), 100, room));
+            ME, Optional.of(new Lsn(1000)), Set.of(), Map.of(), Optional.empty(), 100, room));
   }
 
   private static MemberStatus member(NodeId node, long end) {

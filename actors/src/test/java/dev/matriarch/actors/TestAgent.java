@@ -60,6 +60,7 @@ public final class TestAgent {
             election.ref(),
             hub.ref,
             new Latest<>(new TreeMap<>()),
+            new Latest<>(Optional.empty()),
             view,
             scheduled);
     var knowledge =

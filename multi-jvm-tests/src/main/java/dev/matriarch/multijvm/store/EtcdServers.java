@@ -115,6 +115,17 @@ public final class EtcdServers {
         .anyMatch("etcd_server_is_leader 1"::equals);
   }
 
+  /** Raises or clears the alarm with which an etcd that is full refuses writes. */
+  public void setFull(int host, boolean full) {
+    var alarm =
+        "{\"action\": \"%s\", \"memberID\": 1, \"alarm\": \"NOSPACE\"}"
+            .formatted(full ? "ACTIVATE" : "DEACTIVATE");
+    var answer = new Rest(server(host).place()).post("/v3/maintenance/alarm", alarm, PATIENCE);
+    if (answer.status() != 200) {
+      throw new IllegalStateException("etcd refuses %s: %s".formatted(alarm, answer.body()));
+    }
+  }
+
   public void freeze(int host) {
     server(host).program().signal("STOP");
   }

@@ -1,0 +1,81 @@
+package dev.matriarch.multijvm.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.matriarch.multijvm.cluster.ClusterSettings;
+import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.Network;
+import dev.matriarch.multijvm.cluster.TestCluster;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+
+/** One agent in quorum mode with a long lease, and one etcd. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class SingleMemberEtcdTest {
+  private static final Duration TTL = Duration.ofSeconds(20);
+  private static final int HOST = 2;
+
+  private TestCluster cluster;
+  private EtcdServers etcd;
+
+  @BeforeAll
+  void start() {
+    assumeTrue(Network.isPossible(), "network namespaces need root and iproute2");
+    assumeTrue(EtcdServers.isPossible(), "there is no etcd here: apt-get install etcd-server");
+    cluster =
+        TestCluster.atSwitch(
+            "etcd-single", 1, ClusterSettings.small(TTL).with("synchronous_mode", "quorum"));
+    etcd = EtcdServers.start(List.of(HOST), cluster.network()::join, cluster.folder());
+    cluster.leaveLeaseTo(etcd.hosts());
+    cluster.startAll();
+  }
+
+  @AfterAll
+  void end() {
+    cluster.close();
+  }
+
+  @Test
+  void afterACleanStopItDoesNotWaitForItsOldLease() {
+    var node = cluster.awaitWhole();
+    awaitLine(node, 0, "commits wait for");
+    assertThat(node.stop(TestCluster.PATIENCE)).isZero();
+    var mark = node.logMark();
+
+    node.start();
+    cluster.awaitWhole();
+
+    assertThat(node.logSince(mark)).noneMatch(it -> it.contains("lease may not have ended"));
+  }
+
+  @Test
+  void theLogAndExplainReportAnEtcdThatIsFull() {
+    var node = cluster.awaitWhole();
+    var mark = node.logMark();
+
+    etcd.setFull(HOST, true);
+    try {
+      awaitLine(node, mark, "its database is full");
+      cluster.await(
+          "the cause in explain",
+          TestCluster.PATIENCE,
+          () -> node.rest().get("/explain").body().contains("its database is full"));
+    } finally {
+      etcd.setFull(HOST, false);
+    }
+
+    awaitLine(node, mark, "etcd is available again");
+  }
+
+  private void awaitLine(JvmNode node, int mark, String part) {
+    cluster.await(
+        part,
+        TestCluster.PATIENCE,
+        () -> node.logSince(mark).stream().anyMatch(it -> it.contains(part)));
+  }
+}

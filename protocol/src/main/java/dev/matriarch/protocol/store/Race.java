@@ -89,7 +89,11 @@ final class Race {
             : view.memory().signAt().plus(view.timing().loopWait());
     var isOwn = isRunning() && PauseRules.unbound(keys).equals(Optional.of(view.self()));
     if (mustWait() && !isOwn && view.now().compareTo(free) < 0) {
-      return new RaceVerdict.Wait(free, "the last leader's lease may not have ended");
+      return new RaceVerdict.Wait(
+          free,
+          wasLed()
+              ? "the last leader's lease may not have ended"
+              : "the bootstrap waits for loop_wait, in case another member has data");
     }
     if (backsOff(view.memory(), view.local(), view.timing(), view.now())) {
       return new RaceVerdict.Wait(
@@ -144,7 +148,10 @@ final class Race {
       return Optional.of("the store's keys cannot be read");
     }
     if (identifier.isPresent() && !identifier.equals(view.local().systemIdentifier())) {
-      return Optional.of("there are no data of this cluster here");
+      return Optional.of(
+          view.local().hasData().isEmpty()
+              ? "the data directory has not been examined yet"
+              : "there are no data of this cluster here");
     }
     if (identifier.isEmpty()
         && view.local().hasNothing()

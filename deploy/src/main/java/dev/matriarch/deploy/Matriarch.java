@@ -35,6 +35,7 @@ import dev.matriarch.deploy.setup.InitCommand;
 import dev.matriarch.deploy.setup.InstallCommand;
 import dev.matriarch.deploy.simulate.SimulateCommand;
 import java.io.PrintWriter;
+import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -51,43 +52,44 @@ import picocli.CommandLine.Spec;
     name = "matriarch",
     description = "PostgreSQL high availability without an external store.",
     mixinStandardHelpOptions = true,
-    versionProvider = Version.class,
-    subcommands = {
-      InitCommand.class,
-      InstallCommand.class,
-      CertificateCommand.class,
-      RunCommand.class,
-      ListCommand.class,
-      TopologyCommand.class,
-      TopCommand.class,
-      HistoryCommand.class,
-      SwitchoverCommand.class,
-      FailoverCommand.class,
-      RestartCommand.class,
-      RestartAgentCommand.class,
-      ApplyTlsCommand.class,
-      ReinitCommand.class,
-      RemoveCommand.class,
-      LeaveStoreCommand.class,
-      PauseCommand.class,
-      ResumeCommand.class,
-      MaintenanceCommand.class,
-      ReloadCommand.class,
-      ShowConfigCommand.class,
-      EditConfigCommand.class,
-      RecoverMajorityCommand.class,
-      ExplainCommand.class,
-      DoctorCommand.class,
-      VersionCommand.class,
-      DsnCommand.class,
-      QueryCommand.class,
-      FlushCommand.class,
-      PrepareCommand.class,
-      SimulateCommand.class,
-      DemoScreenCommand.class,
-      DemoCheckCommand.class
-    })
+    versionProvider = Version.class)
 public final class Matriarch implements Callable<Integer> {
+  private static final List<Class<?>> COMMANDS =
+      List.of(
+          InitCommand.class,
+          InstallCommand.class,
+          CertificateCommand.class,
+          RunCommand.class,
+          ListCommand.class,
+          TopologyCommand.class,
+          TopCommand.class,
+          HistoryCommand.class,
+          SwitchoverCommand.class,
+          FailoverCommand.class,
+          RestartCommand.class,
+          RestartAgentCommand.class,
+          ApplyTlsCommand.class,
+          ReinitCommand.class,
+          RemoveCommand.class,
+          LeaveStoreCommand.class,
+          PauseCommand.class,
+          ResumeCommand.class,
+          MaintenanceCommand.class,
+          ReloadCommand.class,
+          ShowConfigCommand.class,
+          EditConfigCommand.class,
+          RecoverMajorityCommand.class,
+          ExplainCommand.class,
+          DoctorCommand.class,
+          VersionCommand.class,
+          DsnCommand.class,
+          QueryCommand.class,
+          FlushCommand.class,
+          PrepareCommand.class,
+          SimulateCommand.class,
+          DemoScreenCommand.class,
+          DemoCheckCommand.class);
+
   @Mixin private final ConfigurationOptions configuration = new ConfigurationOptions();
 
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -108,10 +110,14 @@ public final class Matriarch implements Callable<Integer> {
   }
 
   public static CommandLine commandLine(Dialect dialect) {
+    return commandLine(dialect, COMMANDS);
+  }
+
+  private static CommandLine commandLine(Dialect dialect, List<Class<?>> commands) {
     var line = new CommandLine(new Matriarch()).setCommandName(dialect.program());
-    if (dialect.isPatroni()) {
-      line.getCommandSpec().removeSubcommand("remove");
-      line.addSubcommand(new RemoveClusterCommand());
+    for (var command : commands) {
+      var removesCluster = dialect.isPatroni() && command == RemoveCommand.class;
+      line.addSubcommand(removesCluster ? RemoveClusterCommand.class : command);
     }
     line.getCommandSpec().preprocessor(new FileArgument());
     // For "matriarch -c FILE list"; the commands take the same options behind their name.
@@ -126,6 +132,15 @@ public final class Matriarch implements Callable<Integer> {
         });
   }
 
+  /** Building a command's parser takes reflection, so only those that are named are built. */
+  private static List<Class<?>> needed(List<String> words) {
+    var named =
+        COMMANDS.stream()
+            .filter(it -> words.contains(it.getAnnotation(Command.class).name()))
+            .toList();
+    return named.isEmpty() || words.contains("--help") || words.contains("-h") ? COMMANDS : named;
+  }
+
   private static void explain(Exception failure, PrintWriter err) {
     if (failure instanceof CliFailure) {
       err.println("Error: " + failure.getMessage());
@@ -137,6 +152,6 @@ public final class Matriarch implements Callable<Integer> {
 
   public static void main(String[] args) {
     var dialect = Dialect.named(System.getProperty("matriarch.program", ""));
-    System.exit(commandLine(dialect).execute(args));
+    System.exit(commandLine(dialect, needed(List.of(args))).execute(args));
   }
 }

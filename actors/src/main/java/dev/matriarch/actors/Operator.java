@@ -287,12 +287,11 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   }
 
   private void configure(SettingsRequest request, Consumer<OperatorAnswer> reply) {
-    var current = view().flatMap(NodeView::record).map(ClusterRecord::config);
-    current.ifPresentOrElse(
-        it ->
-            new SettingsWork(with.host(), with.election())
-                .carryOut(getContext(), it, request, reply),
-        () -> reply.accept(notYet()));
+    var scheduler = getContext().getSystem().scheduler();
+    var work = new SettingsWork(with.host(), with.election(), with.view()::get, scheduler);
+    view()
+        .flatMap(NodeView::record)
+        .ifPresentOrElse(it -> work.carryOut(it, request, reply), () -> reply.accept(notYet()));
   }
 
   private void remove(NodeId member, Consumer<OperatorAnswer> reply) {

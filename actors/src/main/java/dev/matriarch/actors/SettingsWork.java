@@ -3,64 +3,129 @@ package dev.matriarch.actors;
 import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.StartCheck;
 import dev.matriarch.actors.postgres.os.BlockingWork;
+import dev.matriarch.actors.postgres.process.ParameterTrial;
+import dev.matriarch.actors.postgres.process.PostgresInstallation;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.SettingsChange;
-import dev.matriarch.protocol.election.state.ElectionEffect;
+import dev.matriarch.config.dynamic.SettingsReview;
+import dev.matriarch.protocol.election.state.ElectionEffect.Verdict;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
 import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
 import dev.matriarch.protocol.operator.request.SettingsRequest;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.status.NodeView;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.javadsl.ActorContext;
-import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.Scheduler;
+import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One change of the cluster's settings, where it is proposed: on the leader, or on any member while
- * there is none.
+ * One change of the dynamic configuration, where it is proposed: on the leader, or on any member
+ * while there is none.
  *
  * @param host asked what PostgreSQL would refuse; a witness has none
+ * @param view of this node; it shows a new record a moment after the election has stored it
  */
-record SettingsWork(Optional<PostgresHost> host, ActorRef<Election.Command> election) {
+record SettingsWork(
+    Optional<PostgresHost> host,
+    ActorRef<Election.Command> election,
+    Supplier<Optional<NodeView>> view,
+    Scheduler scheduler) {
   private static final Logger LOG = LoggerFactory.getLogger(SettingsWork.class);
 
+  /** Each further attempt follows a change by another client. */
+  private static final int ATTEMPTS_MAX = 16;
+
+  private static final Duration VERDICT_TIMEOUT = Duration.ofMinutes(1);
+  private static final Duration VIEW_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration LOOK_EVERY = Duration.ofMillis(5);
+
   /**
-   * Checks and proposes; takes a moment, on another thread.
+   * Checks and proposes, on another thread.
    *
-   * @param reply called once, from any thread
+   * @param reply called once, from that thread
    */
-  void carryOut(
-      ActorContext<?> context,
-      Map<String, Object> current,
-      SettingsRequest request,
-      Consumer<OperatorAnswer> reply) {
-    switch (SettingsChange.of(current, request)) {
-      case SettingsChange.Wrong(var why) -> reply.accept(new OperatorAnswer(Result.WRONG, why));
-      case SettingsChange.Outdated(var why) -> reply.accept(new OperatorAnswer(Result.BUSY, why));
+  void carryOut(ClusterRecord record, SettingsRequest request, Consumer<OperatorAnswer> reply) {
+    BlockingWork.start(
+        "settings",
+        () -> attempt(record, request, ATTEMPTS_MAX),
+        answer -> {
+          LOG.info("a change of the settings: {}", answer.text());
+          reply.accept(answer);
+        },
+        failure -> {
+          LOG.warn("could not change the dynamic configuration", failure);
+          reply.accept(new OperatorAnswer(Result.FAILED, failure.toString()));
+        });
+  }
+
+  private OperatorAnswer attempt(ClusterRecord record, SettingsRequest request, int left) {
+    return switch (SettingsChange.of(record.config(), request)) {
+      case SettingsChange.Wrong(var why) -> new OperatorAnswer(Result.WRONG, why);
+      case SettingsChange.Outdated(var why) -> new OperatorAnswer(Result.BUSY, why);
       case SettingsChange.Proposed proposed -> {
-        var end = context.spawnAnonymous(answering(proposed, reply));
-        var ttlMs = proposed.settings().ttl().toMillis();
-        var change = new RecordChange.Configure(proposed.config(), ttlMs, Optional.of(current));
-        BlockingWork.start(
-            "settings",
-            () -> host.map(it -> refused(it, current, proposed)).orElseGet(List::of),
-            refused -> {
-              if (refused.isEmpty()) {
-                election.tell(new Election.Change(change, end.narrow()));
-              } else {
-                end.tell(new OperatorAnswer(Result.WRONG, String.join("\n", refused)));
-              }
-            },
-            failure -> end.tell(new OperatorAnswer(Result.FAILED, failure.toString())));
+        var refused = host.map(it -> refused(it, record.config(), proposed)).orElseGet(List::of);
+        if (!refused.isEmpty()) {
+          yield new OperatorAnswer(Result.WRONG, SettingsChange.Wrong.of(refused).why());
+        }
+        yield switch (propose(record, proposed)) {
+          case Verdict.Chosen _ -> done(record, proposed);
+          // The configuration that this one was merged into may have been replaced meanwhile.
+          case Verdict.Refused(var reason) ->
+              (left > 1 ? awaitOther(record) : Optional.<ClusterRecord>empty())
+                  .map(it -> attempt(it, request, left - 1))
+                  .orElseGet(
+                      () -> new OperatorAnswer(Result.BUSY, "nothing was changed: " + reason));
+          case Verdict.Unknown(var reason) ->
+              new OperatorAnswer(
+                  Result.UNKNOWN, "the settings may have been changed; look at them: " + reason);
+        };
       }
+    };
+  }
+
+  private Verdict propose(ClusterRecord record, SettingsChange.Proposed proposed) {
+    var ttlMs = proposed.settings().ttl().toMillis();
+    var change = new RecordChange.Configure(proposed.config(), ttlMs, Optional.of(record.config()));
+    return AskPattern.<Election.Command, Verdict>ask(
+            election, it -> new Election.Change(change, it), VERDICT_TIMEOUT, scheduler)
+        .exceptionally(_ -> new Verdict.Unknown("the other members did not answer in time"))
+        .toCompletableFuture()
+        .join();
+  }
+
+  /** Answers once the view has the change, so that the client's next request starts from it. */
+  private OperatorAnswer done(ClusterRecord before, SettingsChange.Proposed proposed) {
+    if (!proposed.config().equals(before.config())) {
+      var _ = awaitOther(before);
+    }
+    var settings = ScheduledSwitchover.settings(proposed.config());
+    SettingsReview.withoutEffect(before.config(), settings, () -> !before.isElected())
+        .forEach(LOG::warn);
+    return new OperatorAnswer(Result.DONE, SettingsChange.text(settings));
+  }
+
+  /** The record once its configuration differs; empty if that does not happen soon. */
+  private Optional<ClusterRecord> awaitOther(ClusterRecord before) {
+    var until = System.nanoTime() + VIEW_TIMEOUT.toNanos();
+    while (true) {
+      var other =
+          view.get().flatMap(NodeView::record).filter(it -> !it.config().equals(before.config()));
+      if (other.isPresent() || System.nanoTime() - until >= 0) {
+        return other;
+      }
+      LockSupport.parkNanos(LOOK_EVERY.toNanos());
     }
   }
 
@@ -68,6 +133,7 @@ record SettingsWork(Optional<PostgresHost> host, ActorRef<Election.Command> elec
       PostgresHost host, Map<String, Object> current, SettingsChange.Proposed proposed) {
     var before = DynamicSettingsReader.read(current).settings();
     var all = new ArrayList<>(host.refused(proposed.settings()));
+    all.addAll(misplaced(host, SettingsReview.foreignKeys(current, proposed.config())));
     all.addAll(host.lockouts(before, proposed.settings()));
     if (all.isEmpty()) {
       new StartCheck(host).ofChange(before, proposed.settings()).ifPresent(all::add);
@@ -75,31 +141,16 @@ record SettingsWork(Optional<PostgresHost> host, ActorRef<Election.Command> elec
     return all;
   }
 
-  /** Gets an answer, or the election's verdict. */
-  private static Behavior<Object> answering(
-      SettingsChange.Proposed proposed, Consumer<OperatorAnswer> reply) {
-    return Behaviors.receiveMessage(end -> {
-      var answer =
-          end instanceof ElectionEffect.Verdict verdict
-              ? answer(proposed, verdict)
-              : (OperatorAnswer) end;
-      LOG.info("a change of the settings: {}", answer.text());
-      reply.accept(answer);
-      return Behaviors.stopped();
-    });
-  }
-
-  private static OperatorAnswer answer(
-      SettingsChange.Proposed proposed, ElectionEffect.Verdict verdict) {
-    return switch (verdict) {
-      case ElectionEffect.Verdict.Chosen _ ->
-          new OperatorAnswer(
-              Result.DONE, SettingsChange.text(ScheduledSwitchover.settings(proposed.config())));
-      case ElectionEffect.Verdict.Refused(var reason) ->
-          new OperatorAnswer(Result.BUSY, "nothing was changed: " + reason);
-      case ElectionEffect.Verdict.Unknown(var reason) ->
-          new OperatorAnswer(
-              Result.UNKNOWN, "the settings may have been changed; look at them: " + reason);
-    };
+  private static List<String> misplaced(PostgresHost host, List<String> keys) {
+    if (!(host.site().tools().find() instanceof PostgresInstallation.Search.Found(var tools))) {
+      return List.of();
+    }
+    return new ParameterTrial(tools.binaries())
+        .known(keys).stream()
+            .map(
+                ("%1$s is a parameter of PostgreSQL: set it below postgresql.parameters, or with"
+                        + " edit-config -p %1$s=VALUE")
+                    ::formatted)
+            .toList();
   }
 }

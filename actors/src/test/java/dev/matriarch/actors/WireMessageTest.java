@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.config.dynamic.JsonSize;
+import dev.matriarch.config.yaml.Limits;
 import dev.matriarch.protocol.election.state.Candidacy;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.model.Endpoint;
@@ -203,6 +205,23 @@ class WireMessageTest {
             true,
             true);
     assertThat(bytes(new Election.Deliver(promise)).length).isLessThan((int) (frame / 2));
+  }
+
+  /** A fraction takes nine bytes on the wire, and four as JSON. */
+  @Test
+  void theLargestDynamicConfigurationFitsIntoTheOtherHalfOfAFrame() {
+    var fractions = Collections.nCopies(Limits.VALUES - 3, 0.1);
+    var rest = Limits.SETTINGS_BYTES - JsonSize.of(Map.of("a", fractions, "b", "")).bytes();
+    var config = Map.<String, Object>of("a", fractions, "b", "x".repeat(rest));
+    assertThat(JsonSize.of(config)).isEqualTo(JsonSize.SETTINGS);
+    var record = new VersionedRecord(VERSION, emptyRecord().withConfig(config, 5_000));
+    var frame =
+        kit.system()
+            .settings()
+            .config()
+            .getBytes("pekko.remote.artery.advanced.maximum-frame-size");
+    assertThat(bytes(new Election.Deliver(new ElectionMessage.Accept(record))).length)
+        .isLessThan((int) (frame / 2));
   }
 
   @Test

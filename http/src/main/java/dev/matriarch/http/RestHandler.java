@@ -3,6 +3,7 @@ package dev.matriarch.http;
 import dev.matriarch.config.settings.RestApiSettings;
 import dev.matriarch.config.settings.RestApiSettings.Login;
 import dev.matriarch.config.settings.RestApiSettings.ServerTokens;
+import dev.matriarch.config.yaml.Limits;
 import dev.matriarch.http.control.ControlApi;
 import dev.matriarch.http.control.OrderNote;
 import dev.matriarch.http.exchange.AgentAccess;
@@ -49,7 +50,6 @@ final class RestHandler {
   private static final ContentType PLAIN = MediaTypes.TEXT_PLAIN.toContentTypeWithMissingCharset();
 
   private static final Duration BODY_TIMEOUT = Duration.ofSeconds(5);
-  private static final long BODY_BYTES_MAX = 64 * 1024;
 
   /** An agent has little memory. */
   private static final int BODIES_MAX = 32;
@@ -161,13 +161,16 @@ final class RestHandler {
     var query = request.getUri().rawQueryString().orElse("");
     return request
         .entity()
-        .toStrict(BODY_TIMEOUT.toMillis(), BODY_BYTES_MAX, system)
+        .toStrict(BODY_TIMEOUT.toMillis(), Limits.REQUEST_BYTES, system)
         .whenComplete((_, _) -> bodies.release())
         .thenApply(body -> body.getData().utf8String())
         .handle((body, failure) -> {
           if (failure != null) {
             return CompletableFuture.completedFuture(
-                Answer.text(400, "the body is too long, or did not come in time"));
+                Answer.text(
+                    400,
+                    "the body is larger than the limit of %d kB, or did not arrive within %d s"
+                        .formatted(Limits.REQUEST_BYTES / 1024, BODY_TIMEOUT.toSeconds())));
           }
           var note =
               new OrderNote(

@@ -10,6 +10,9 @@ import dev.matriarch.multijvm.cluster.TestCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -77,6 +80,39 @@ class BrokenSettingsTest {
 
     assertThat(answer.status()).isEqualTo(400);
     assertThat(answer.body()).contains("could not access file \"not_installed\"");
+  }
+
+  @Test
+  void aRequestBeyondALimitIsRefusedAndTheLeaderStays() {
+    var leader = CLUSTER.awaitWhole();
+    var rest = CLUSTER.others(leader).getFirst().rest();
+    var deep = "{\"a\":".repeat(990) + "1" + "}".repeat(990);
+    assertThat(rest.patch("/config", deep, PATIENCE).body()).contains("32 levels");
+    var large = "\"%s\"".formatted("x".repeat(40_000));
+    assertThat(rest.patch("/config", "{\"one\": %s}".formatted(large), PATIENCE).status())
+        .isEqualTo(200);
+    assertThat(rest.patch("/config", "{\"two\": %s}".formatted(large), PATIENCE).body())
+        .contains("the limit is 61440", "nothing was changed");
+    assertThat(rest.patch("/config", "{\"one\": null}", PATIENCE).status()).isEqualTo(200);
+    assertThat(rest.patch("/config", "{\"max_connections\": 300}", PATIENCE).body())
+        .contains("edit-config -p max_connections=VALUE");
+    assertThat(CLUSTER.leader()).isEqualTo(leader);
+  }
+
+  @Test
+  void patchesThatArriveTogetherAreAllMerged() {
+    var rest = CLUSTER.awaitWhole().rest();
+    var keys = List.of("tool1", "tool2", "tool3", "tool4");
+    try (var clients = Executors.newVirtualThreadPerTaskExecutor()) {
+      var answers =
+          keys.stream()
+              .map("{\"%s\": 1}"::formatted)
+              .map(it ->
+                  CompletableFuture.supplyAsync(() -> rest.patch("/config", it, PATIENCE), clients))
+              .toList();
+      assertThat(answers).allSatisfy(it -> assertThat(it.join().status()).isEqualTo(200));
+    }
+    assertThat(rest.json("/config").orElseThrow().fieldNames()).toIterable().containsAll(keys);
   }
 
   @Test

@@ -1,6 +1,7 @@
 package dev.matriarch.config.dynamic;
 
 import dev.matriarch.config.yaml.IgnoredKeys;
+import dev.matriarch.config.yaml.NearestKey;
 import dev.matriarch.protocol.callback.Hook;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.WritePath.OnDiskFull;
@@ -9,7 +10,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -142,6 +145,24 @@ public final class DynamicSettingsReader {
     postgresql.finish(unusedOfPostgres(), unused);
     root.finish(UNUSED, unused);
     return new Reading(settings, warnings, unused);
+  }
+
+  /**
+   * The top-level keys that belong to other tools; Patroni stores them too. A key that looks like a
+   * misspelled or misplaced one of ours is not among them.
+   */
+  static Set<String> foreignKeys(Map<String, Object> configuration) {
+    var warnings = new ArrayList<String>();
+    var root = new DynamicValues("", configuration, warnings);
+    read(root, warnings);
+    var ours = new HashSet<>(UNUSED.keySet());
+    root.kinds().keySet().forEach(it -> ours.add(it.substring(it.indexOf('.') + 1)));
+    ours.addAll(unusedOfPostgres().keySet());
+    var foreign = new LinkedHashSet<>(configuration.keySet());
+    foreign.removeIf(key ->
+        key.startsWith("postgresql.")
+            || NearestKey.of(key, ours, Math.max(1, key.length() / 4)).isPresent());
+    return foreign;
   }
 
   private static Set<NodeId> members(List<String> names) {

@@ -88,7 +88,7 @@ public final class EffectiveParameters {
       if (own.containsKey(parameter.name())) {
         warnOfLocal(parameter.name());
       }
-      values.put(parameter.name(), value(parameter, cluster));
+      values.put(parameter.name(), value(parameter, cluster, warnings));
     }
     if (own.containsKey(WAL_KEEP_SEGMENTS)) {
       warnOfLocal(WAL_KEEP_SEGMENTS);
@@ -121,6 +121,13 @@ public final class EffectiveParameters {
     return List.copyOf(new EffectiveParameters(dynamic, local).warnings);
   }
 
+  /** As above, for the parameters that are equal on all members. */
+  static List<String> warnings(DynamicSettings dynamic) {
+    var warnings = new ArrayList<String>();
+    SHARED.forEach(it -> value(it, dynamic.parameters(), warnings));
+    return warnings;
+  }
+
   /** In asynchronous mode it is the user's, and gives no guarantee for a fail-over. */
   private void leaveToTheAgent(String name) {
     if (values.remove(name) != null) {
@@ -141,7 +148,8 @@ public final class EffectiveParameters {
     }
   }
 
-  private String value(Shared parameter, Map<String, String> cluster) {
+  private static String value(
+      Shared parameter, Map<String, String> cluster, List<String> warnings) {
     var written = cluster.get(parameter.name());
     if (written == null) {
       return parameter.otherwise();

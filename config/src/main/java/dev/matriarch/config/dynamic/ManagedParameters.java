@@ -12,7 +12,8 @@ import java.util.regex.Pattern;
 
 /** PostgreSQL parameters that the agent sets itself, or that cannot be passed on. */
 public final class ManagedParameters {
-  private static final Pattern NAME = Pattern.compile("[a-z_][a-z0-9_$]*(\\.[a-z_][a-z0-9_$]*)*");
+  private static final Pattern NAME =
+      Pattern.compile("[a-z_][a-z0-9_$]*+(?:\\.[a-z_][a-z0-9_$]*+)*+");
 
   private static final Map<String, String> REASONS =
       Map.ofEntries(

@@ -8,10 +8,9 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
 import dev.matriarch.protocol.operator.request.SettingsRequest;
 import dev.matriarch.protocol.settings.DynamicSettings;
-import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +18,23 @@ import org.jspecify.annotations.Nullable;
 /** What becomes of the cluster's settings when somebody asks for others. */
 public sealed interface SettingsChange {
   /** Text for the operator, a sentence for each mistake. */
-  record Wrong(String why) implements SettingsChange {}
+  record Wrong(String why) implements SettingsChange {
+    private static final int SHOWN_MAX = 20;
+    private static final int LENGTH_MAX = 1000;
+
+    /** Shortened, because the answer may have to travel to another agent in one message. */
+    public static Wrong of(List<String> mistakes) {
+      var text = new StringBuilder();
+      for (var mistake : mistakes.subList(0, Math.min(SHOWN_MAX, mistakes.size()))) {
+        mistake.codePoints().limit(LENGTH_MAX).forEach(text::appendCodePoint);
+        text.append('\n');
+      }
+      if (mistakes.size() > SHOWN_MAX) {
+        text.append("and %d more\n".formatted(mistakes.size() - SHOWN_MAX));
+      }
+      return new Wrong(text + "nothing was changed");
+    }
+  }
 
   /** Somebody else's change came first. */
   record Outdated(String why) implements SettingsChange {}
@@ -49,27 +64,28 @@ public sealed interface SettingsChange {
     if (expected.isPresent() && !expected.get().equals(version(current))) {
       return new Outdated("the settings have been changed meanwhile; look at them again");
     }
-    Map<String, @Nullable Object> wanted;
-    try {
-      wanted = JSON.readValue(request.json(), new TypeReference<>() {});
-    } catch (JsonProcessingException e) {
-      return new Wrong("the settings have to be a JSON object: " + e.getOriginalMessage());
-    }
+    return switch (RequestJson.read(request.json())) {
+      case RequestJson.Refused(var why) -> Wrong.of(List.of(why));
+      case RequestJson.Read(var json) ->
+          of(record, request.replaces(), JSON.convertValue(json, new TypeReference<>() {}));
+    };
+  }
+
+  private static SettingsChange of(
+      Map<String, Object> record, boolean replaces, Map<String, @Nullable Object> wanted) {
     if (wanted.containsKey(ScheduledSwitchover.KEY)) {
       return new Wrong(
           "%s is no setting: POST /switchover with scheduled_at schedules one, DELETE /switchover takes it back"
               .formatted(ScheduledSwitchover.KEY));
     }
-    var config = MergePatch.apply(request.replaces() ? Map.of() : current, wanted);
-    var reading = DynamicSettingsReader.read(config);
-    // What was wrong before does not keep anybody from changing something else.
-    var known = new HashSet<>(DynamicSettingsReader.read(current).warnings());
-    var mistakes = new ArrayList<String>();
-    reading.warnings().stream().filter(it -> !known.contains(it)).forEach(mistakes::add);
+    var current = ScheduledSwitchover.settings(record);
+    var config = MergePatch.apply(replaces ? Map.of() : current, wanted);
+    var mistakes = SettingsReview.mistakes(current, config);
     return mistakes.isEmpty()
         ? new Proposed(
-            ScheduledSwitchover.put(ScheduledSwitchover.in(record), config), reading.settings())
-        : new Wrong(String.join("\n", mistakes));
+            ScheduledSwitchover.put(ScheduledSwitchover.in(record), config),
+            DynamicSettingsReader.read(config).settings())
+        : Wrong.of(mistakes);
   }
 
   /** A name for these settings: others have another one. */

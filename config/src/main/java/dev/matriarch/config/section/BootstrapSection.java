@@ -1,6 +1,7 @@
 package dev.matriarch.config.section;
 
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.config.dynamic.JsonSize;
 import dev.matriarch.config.dynamic.PatroniNumbers;
 import dev.matriarch.config.dynamic.SynchronousKeys;
 import dev.matriarch.config.settings.BootstrapSettings;
@@ -59,6 +60,10 @@ public final class BootstrapSection {
               .formatted(path, Quantity.shown(dynamic.ttl())));
     }
     SynchronousKeys.problems(written).forEach(dcs::problem);
+    JsonSize.of(written)
+        .beyond(JsonSize.SETTINGS)
+        .ifPresent(
+            it -> findings.doubt(section.pathOf("dcs"), "", "The section has " + it + ".", 0));
     if (written.containsKey("standby_cluster")) {
       dcs.problem(
           "standby_cluster",
@@ -125,8 +130,9 @@ public final class BootstrapSection {
 
   /** Those that lost their indentation below 'users'. */
   private static void roles(Section section, Findings findings) {
+    var values = section.object();
     for (var key : section.keys()) {
-      if (section.object().get(key) instanceof Map<?, ?> role && role.containsKey("password")) {
+      if (values.get(key) instanceof Map<?, ?> role && role.containsKey("password")) {
         section.mentions(key);
         findings.unused(section.pathOf(key), IgnoredKeys.NO_ROLES);
       }

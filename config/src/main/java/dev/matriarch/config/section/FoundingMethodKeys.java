@@ -68,9 +68,9 @@ record FoundingMethodKeys(
 
   FoundingMethod read() {
     var name = bootstrap.text(METHOD).map(String::strip).filter(it -> !it.isEmpty());
+    var values = bootstrap.object();
     for (var key : bootstrap.keys()) {
-      if (bootstrap.object().get(key) instanceof Map<?, ?> method
-          && method.containsKey("command")) {
+      if (values.get(key) instanceof Map<?, ?> method && method.containsKey("command")) {
         bootstrap.mentions(key);
         if (!INITDB.contains(key) && !name.equals(Optional.of(key))) {
           findings.unused(bootstrap.pathOf(key), "'method' does not name it");

@@ -196,9 +196,10 @@ public final class PostgresSection {
     var methods = ReplicaMethodKeys.names(section);
     section.mentions(ReplicaMethodKeys.METHODS);
     section.mentions(ReplicaMethodKeys.OLDER);
+    var values = section.object();
     for (var key : section.keys()) {
       if (!IgnoredKeys.POSTGRESQL.containsKey(key)
-          && section.object().get(key) instanceof Map<?, ?> method
+          && values.get(key) instanceof Map<?, ?> method
           && method.containsKey("command")) {
         section.mentions(key);
         if (!methods.contains(key)) {

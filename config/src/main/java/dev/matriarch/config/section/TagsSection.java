@@ -1,5 +1,6 @@
 package dev.matriarch.config.section;
 
+import dev.matriarch.config.dynamic.JsonSize;
 import dev.matriarch.config.yaml.Findings;
 import dev.matriarch.config.yaml.IgnoredKeys;
 import dev.matriarch.config.yaml.Quantity;
@@ -49,6 +50,9 @@ public final class TagsSection {
                 && FLAGS.contains(tag.getKey())
                 && !(TWINS.containsKey(tag.getKey()) && section.mentions(TWINS.get(tag.getKey()))));
     IgnoredKeys.TAGS.forEach((tag, why) -> warnOfIgnoredKeys(values, tag, why, findings));
+    JsonSize.of(values)
+        .beyond(JsonSize.TAGS)
+        .ifPresent(it -> findings.doubt("tags", "", "The section has " + it + ".", 0));
     return new Tags(values);
   }
 

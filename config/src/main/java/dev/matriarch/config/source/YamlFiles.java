@@ -1,10 +1,14 @@
 package dev.matriarch.config.source;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.matriarch.config.yaml.Findings;
+import dev.matriarch.config.yaml.Limits;
 import dev.matriarch.config.yaml.Origin;
 import dev.matriarch.config.yaml.YamlDocument;
 import dev.matriarch.config.yaml.YamlValue.Mapping;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -24,6 +28,10 @@ final class YamlFiles {
       return text(path, findings).flatMap(it -> YamlDocument.parse(it, findings));
     }
     var files = in(path, findings);
+    if (files.stream().mapToLong(it -> it.toFile().length()).sum() > Limits.YAML_BYTES) {
+      tooLarge(path, findings);
+      return Optional.empty();
+    }
     var parts = files.stream().map(it -> part(it, findings)).flatMap(Optional::stream).toList();
     return files.isEmpty() || parts.size() < files.size()
         ? Optional.empty()
@@ -66,8 +74,12 @@ final class YamlFiles {
   }
 
   private static Optional<String> text(Path file, Findings findings) {
-    try {
-      return Optional.of(Files.readString(file));
+    try (var in = Files.newInputStream(file)) {
+      var bytes = in.readNBytes(Limits.YAML_BYTES + 1);
+      if (bytes.length <= Limits.YAML_BYTES) {
+        return Optional.of(UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString());
+      }
+      tooLarge(file, findings);
     } catch (NoSuchFileException e) {
       findings.problem("", "", "There is no file %s: check the path.".formatted(file), 0);
     } catch (CharacterCodingException e) {
@@ -82,5 +94,13 @@ final class YamlFiles {
   private static void unreadable(Path path, Findings findings) {
     findings.problem(
         "", "", "%s cannot be read: check its permissions for this user.".formatted(path), 0);
+  }
+
+  private static void tooLarge(Path path, Findings findings) {
+    findings.problem(
+        "",
+        "",
+        "%s is larger than the limit of %d kB.".formatted(path, Limits.YAML_BYTES / 1024),
+        0);
   }
 }

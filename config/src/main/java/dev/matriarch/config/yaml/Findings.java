@@ -22,12 +22,17 @@ public final class Findings {
   private final Map<String, String> unused = new LinkedHashMap<>();
   private final SortedMap<String, String> kinds = new TreeMap<>();
   private final Origins origins = new Origins();
+  private final YamlBudget budget = new YamlBudget();
   private Optional<Origin> reading = Optional.empty();
   private boolean hasRunBefore;
 
   /** Where the values stand; whoever puts them together tells it. */
   public Origins origins() {
     return origins;
+  }
+
+  YamlBudget budget() {
+    return budget;
   }
 
   /** What is found from now on is in that text. */

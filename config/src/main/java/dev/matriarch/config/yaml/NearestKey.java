@@ -18,6 +18,7 @@ public final class NearestKey {
   public static Optional<String> of(String written, Collection<String> known, int most) {
     return new TreeSet<>(known)
         .stream()
+            .filter(key -> Math.abs(key.length() - written.length()) <= most)
             .min(Comparator.comparingInt(key -> distance(written, key)))
             .filter(key -> distance(written, key) <= most);
   }

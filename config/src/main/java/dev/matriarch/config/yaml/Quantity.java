@@ -16,7 +16,7 @@ public final class Quantity {
   static final Duration LONGEST = Duration.ofDays(3660);
 
   private static final Pattern FORM =
-      Pattern.compile("([-+]?(?:\\d+\\.?\\d*|\\.\\d+)(?:[eE][-+]?\\d+)?)\\s*([A-Za-z]*)");
+      Pattern.compile("([-+]?(?:\\d++\\.?\\d*+|\\.\\d++)(?:[eE][-+]?\\d++)?)\\s*+([A-Za-z]*+)");
   private static final Map<String, Double> SECONDS =
       Map.of("us", 1e-6, "ms", 1e-3, "", 1.0, "s", 1.0, "min", 60.0, "h", 3600.0, "d", 86_400.0);
   private static final Map<String, Long> BYTES =
@@ -61,7 +61,8 @@ public final class Quantity {
   public static Optional<String> parameter(Object json) {
     return switch (json) {
       case Boolean value -> Optional.of(value ? "on" : "off");
-      case Double value -> Optional.of(BigDecimal.valueOf(value).toPlainString());
+      case Double value when Double.isFinite(value) ->
+          Optional.of(BigDecimal.valueOf(value).toPlainString());
       case Number value -> Optional.of(value.toString());
       case String value -> Optional.of(value);
       default -> Optional.empty();

@@ -30,7 +30,8 @@ import java.util.regex.Pattern;
 public final class Section {
 
   /** As shells, Python and templates write them. */
-  private static final Pattern VARIABLE = Pattern.compile("\\$\\{.*}|%\\(\\w+\\)s|\\{\\{.*}}");
+  private static final Pattern VARIABLE =
+      Pattern.compile("\\$\\{.{0,200}}|%\\(\\w+\\)s|\\{\\{.{0,200}}}");
 
   /** A password may look like this one. */
   private static final Pattern BARE_VARIABLE = Pattern.compile("(^|/)\\$[A-Z][A-Z0-9_]+($|[/:])");
@@ -359,8 +360,7 @@ public final class Section {
 
   private static Optional<String> parameter(Scalar scalar) {
     // The text is kept as written, 0600 stays octal, unless it is a form that only YAML knows.
-    var asWritten =
-        !(scalar.json() instanceof Boolean) && !scalar.text().matches("[\\d_:.]*[_:].*");
+    var asWritten = !(scalar.json() instanceof Boolean) && !scalar.text().matches("[\\d.]*+[_:].*");
     return asWritten || scalar.json() instanceof String
         ? Optional.of(scalar.text())
         : Quantity.parameter(scalar.json());

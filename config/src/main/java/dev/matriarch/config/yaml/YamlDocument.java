@@ -4,7 +4,6 @@ import dev.matriarch.config.yaml.YamlValue.Mapping;
 import dev.matriarch.config.yaml.YamlValue.Nothing;
 import dev.matriarch.config.yaml.YamlValue.Scalar;
 import dev.matriarch.config.yaml.YamlValue.Sequence;
-import java.io.StringReader;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -14,18 +13,26 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.LoaderOptions;
-import org.yaml.snakeyaml.Yaml;
+import org.yaml.snakeyaml.composer.Composer;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
 import org.yaml.snakeyaml.error.Mark;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.error.YAMLException;
+import org.yaml.snakeyaml.events.CollectionEndEvent;
+import org.yaml.snakeyaml.events.CollectionStartEvent;
+import org.yaml.snakeyaml.events.Event;
+import org.yaml.snakeyaml.events.NodeEvent;
 import org.yaml.snakeyaml.nodes.MappingNode;
 import org.yaml.snakeyaml.nodes.Node;
 import org.yaml.snakeyaml.nodes.NodeTuple;
 import org.yaml.snakeyaml.nodes.ScalarNode;
 import org.yaml.snakeyaml.nodes.SequenceNode;
 import org.yaml.snakeyaml.nodes.Tag;
+import org.yaml.snakeyaml.parser.ParserImpl;
+import org.yaml.snakeyaml.reader.StreamReader;
+import org.yaml.snakeyaml.resolver.Resolver;
 
 /**
  * Reads YAML 1.1 with anchors and merge keys, as Patroni's own reader does, into values that know
@@ -55,7 +62,7 @@ public final class YamlDocument {
   /** The document's keys; empty if it cannot be read, and then the findings say why. */
   public static Optional<Mapping> parse(String text, Findings findings) {
     try {
-      var root = new Yaml(new Scalars()).compose(new StringReader(text));
+      var root = compose(text, findings.budget());
       if (root == null || root.getTag().equals(Tag.NULL)) {
         findings.problem("", "", "The file is empty: write at least scope, name and restapi.", 0);
         return Optional.empty();
@@ -65,16 +72,15 @@ public final class YamlDocument {
       }
       findings.problem("", "", "The file must consist of keys and values, 'name: node1'.", 1);
       return Optional.empty();
+    } catch (YamlBudget.Exceeded e) {
+      findings.problem("", "", String.valueOf(e.getMessage()), e.line);
+      return Optional.empty();
     } catch (MarkedYAMLException e) {
       findings.problem("", "", oddSpace(text, e).orElseGet(() -> syntaxError(e)), 0);
       return Optional.empty();
     } catch (YAMLException e) {
       findings.problem(
-          "",
-          "",
-          "The file is not YAML: it has characters that cannot be printed, or is too large or too"
-              + " deeply nested.",
-          0);
+          "", "", "The file is not YAML: it has characters that cannot be printed.", 0);
       return Optional.empty();
     }
   }
@@ -82,12 +88,41 @@ public final class YamlDocument {
   /** One value in YAML's forms, as variables have it; empty if it cannot be read. */
   public static Optional<YamlValue> value(String text, String path, Findings findings) {
     try {
-      var root = new Yaml(new Scalars()).compose(new StringReader(text));
+      var root = compose(text, findings.budget());
       return Optional.of(
           root == null ? new Nothing(0) : new YamlDocument(findings).value(root, path));
+    } catch (YamlBudget.Exceeded e) {
+      findings.problem(path, "", String.valueOf(e.getMessage()), 0);
+      return Optional.empty();
     } catch (YAMLException e) {
       return Optional.empty();
     }
+  }
+
+  /** The library's limit on aliases is replaced: it does not count what they expand to. */
+  private static @Nullable Node compose(String text, YamlBudget budget) {
+    budget.read(text);
+    var options = new LoaderOptions();
+    options.setMaxAliasesForCollections(Integer.MAX_VALUE);
+    var parser =
+        new ParserImpl(new StreamReader(text), options) {
+          private int depth;
+
+          @Override
+          public Event getEvent() {
+            var event = super.getEvent();
+            if (event instanceof CollectionStartEvent) {
+              depth++;
+            } else if (event instanceof CollectionEndEvent) {
+              depth--;
+            }
+            if (event instanceof NodeEvent) {
+              budget.parsed(depth, event.getStartMark().getLine() + 1);
+            }
+            return event;
+          }
+        };
+    return new Composer(parser, new Resolver(), options).getSingleNode();
   }
 
   /** The parser's own message quotes the line, which may hold a password: it is not used. */
@@ -116,7 +151,12 @@ public final class YamlDocument {
         .reduce((_, last) -> last);
   }
 
-  private void doubtOddSpace(ScalarNode node, String path) {
+  private void checkText(ScalarNode node, String path) {
+    findings.budget().expanded(node.getValue(), line(node));
+    if (!Limits.isUnicode(node.getValue())) {
+      findings.problem(
+          path, "", "An escape sequence is not a valid Unicode character.", line(node));
+    }
     if (node.isPlain() && ODD_SPACE.matcher(node.getValue()).find()) {
       findings.doubt(path, "", "There is " + PASTED, line(node));
     }
@@ -128,6 +168,7 @@ public final class YamlDocument {
 
   private YamlValue value(Node node, String path) {
     var line = line(node);
+    findings.budget().expanded(path, open.size() + (node instanceof ScalarNode ? 0 : 1), line);
     if (!open.add(node)) {
       findings.problem(path, "", "The value contains itself: remove the alias.", line);
       return new Nothing(line);
@@ -153,11 +194,11 @@ public final class YamlDocument {
   private YamlValue scalar(ScalarNode node, String path) {
     var tag = node.getTag();
     var text = node.getValue();
-    doubtOddSpace(node, path);
+    checkText(node, path);
     if (tag.equals(Tag.NULL)) {
       return new Nothing(line(node));
     }
-    if (TYPED.contains(tag)) {
+    if (TYPED.contains(tag) && text.length() <= Limits.NUMBER_LENGTH) {
       return new Scalar(scalars.of(node), text, line(node));
     }
     if (!tag.getValue().startsWith(Tag.PREFIX)) {
@@ -175,7 +216,7 @@ public final class YamlDocument {
         merge(tuple, path).forEach(merged::putIfAbsent);
       } else if (tuple.getKeyNode() instanceof ScalarNode key) {
         var below = path.isEmpty() ? key.getValue() : path + "." + key.getValue();
-        doubtOddSpace(key, below);
+        checkText(key, below);
         if (own.put(key.getValue(), value(tuple.getValueNode(), below)) != null) {
           findings.warn(
               "%s is given twice, again in line %d: the last one counts; remove the other"

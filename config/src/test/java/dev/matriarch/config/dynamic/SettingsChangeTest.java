@@ -2,6 +2,7 @@ package dev.matriarch.config.dynamic;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.config.yaml.Limits;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
 import dev.matriarch.protocol.operator.request.SettingsRequest;
@@ -9,7 +10,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class SettingsChangeTest {
   private static final Map<String, Object> CURRENT =
@@ -90,5 +95,87 @@ class SettingsChangeTest {
                       replaces, "{\"scheduled_switchover\": null}", Optional.empty())))
           .isInstanceOf(SettingsChange.Wrong.class);
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      value = {
+        "{'ttl': 'abc'} | ttl is not a time",
+        "{'ttl': 1} | ttl is 1 s, and the smallest that can be used is 2 s",
+        "{'synchronous_mode': 'some'} | synchronous_mode is not off, on or quorum",
+        "{'heartbeat': 9} | heartbeat is 9 s, too long",
+        "{'postgresql': {'parameters': {'port': 1}}} | parameters.port is not accepted",
+        "{'postgresql': {'parameters': {'max_connections': 9}}} | at least 25",
+        "{'synchronus_mode': true} | Did you mean",
+        "{'use_slots': false} | use_slots is not a known key",
+        "{'postgresql.use_slots': false} | is not a known key",
+        "{'note': '\\ud800'} | Unicode",
+        "null | JSON object",
+      })
+  void aRefusalSaysThatNothingWasChanged(String json, String reason) {
+    assertThat(refusal(change(false, json.replace('\'', '"'))))
+        .contains(reason)
+        .doesNotContain("instead")
+        .endsWith("\nnothing was changed");
+  }
+
+  @Test
+  void keysOfOtherToolsAreKeptAndReported() {
+    var json = "{\"tags\": {\"dc\": 1}, \"tool\": 2, \"failsafe_mode\": true}";
+    var config = ((SettingsChange.Proposed) change(false, json)).config();
+    assertThat(config).containsEntry("tags", Map.of("dc", 1)).containsEntry("tool", 2);
+    assertThat(SettingsReview.withoutEffect(CURRENT, config, () -> false))
+        .containsExactly(
+            "tags is not a known key: it is stored, and has no effect",
+            "tool is not a known key: it is stored, and has no effect",
+            "failsafe_mode has no effect: this cluster does not use etcd");
+    assertThat(SettingsReview.withoutEffect(CURRENT, config, () -> true)).hasSize(2);
+    assertThat(SettingsReview.withoutEffect(config, config, () -> false)).isEmpty();
+  }
+
+  @Test
+  void aRequestBeyondALimitIsRefused() {
+    assertThat(change(false, nested(Limits.DEPTH))).isInstanceOf(SettingsChange.Proposed.class);
+    for (var json :
+        List.of(
+            nested(Limits.DEPTH + 1),
+            nested(990),
+            "{\"%s\": 1}".formatted("k".repeat(Limits.KEY_LENGTH + 1)),
+            "{\"k\": %s}".formatted("1".repeat(Limits.NUMBER_LENGTH + 1)))) {
+      assertThat(refusal(change(false, json))).contains("exceeds a limit");
+    }
+    assertThat(refusal(change(false, "{\"k\": [%s1]}".formatted("1,".repeat(Limits.VALUES)))))
+        .contains("values, and the limit is 10000");
+  }
+
+  @Test
+  void aConfigurationBeyondTheLimitCanShrinkAndBePausedButNotGrow() {
+    var stored = Map.<String, Object>of("one", "x".repeat(70_000), "two", "x".repeat(70_000));
+    for (var json : List.of("{\"one\": null}", "{\"pause\": true}")) {
+      assertThat(SettingsChange.of(stored, new SettingsRequest(false, json, Optional.empty())))
+          .isInstanceOf(SettingsChange.Proposed.class);
+    }
+    var more = new SettingsRequest(false, "{\"three\": 3}", Optional.empty());
+    assertThat(refusal(SettingsChange.of(stored, more))).contains("the limit is 61440");
+  }
+
+  @Test
+  void aRefusalOfManyMistakesIsShort() {
+    var slots =
+        IntStream.range(0, 5000).mapToObj("\"A%d\":1"::formatted).collect(Collectors.joining(","));
+    assertThat(refusal(change(false, "{\"slots\": {%s}}".formatted(slots))))
+        .hasLineCount(22)
+        .contains("and 4980 more");
+  }
+
+  private static String nested(int levels) {
+    return "{\"a\":".repeat(levels) + "1" + "}".repeat(levels);
+  }
+
+  private static String refusal(SettingsChange change) {
+    assertThat(change).isInstanceOf(SettingsChange.Wrong.class);
+    return ((SettingsChange.Wrong) change).why();
   }
 }

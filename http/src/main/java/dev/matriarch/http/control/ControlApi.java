@@ -1,9 +1,8 @@
 package dev.matriarch.http.control;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import dev.matriarch.actors.store.StoreDesk;
+import dev.matriarch.config.dynamic.RequestJson;
 import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.http.exchange.Query;
@@ -34,7 +33,6 @@ import org.slf4j.LoggerFactory;
 /** Answers calls that change something, in Patroni's form. */
 public final class ControlApi {
   private static final Logger LOG = LoggerFactory.getLogger(ControlApi.class);
-  private static final JsonMapper MAPPER = new JsonMapper();
 
   private static final String SWITCHOVER = "/switchover";
   private static final String FAILOVER = "/failover";
@@ -91,16 +89,14 @@ public final class ControlApi {
     if (path.equals(RESTART_AGENT)) {
       return sources.restart().get().thenApply(ControlApi::scheduled);
     }
-    JsonNode json;
-    try {
-      var optional = path.equals(RESTART) || path.equals(REINITIALIZE) || path.equals(LEAVE_STORE);
-      json = MAPPER.readTree(optional && body.isBlank() ? "{}" : body);
-    } catch (JsonProcessingException e) {
-      return now(Answer.text(400, "the body is no JSON: " + e.getOriginalMessage()));
-    }
-    if (!json.isObject()) {
-      return now(Answer.text(400, "the body has to be a JSON object"));
-    }
+    var optional = path.equals(RESTART) || path.equals(REINITIALIZE) || path.equals(LEAVE_STORE);
+    return switch (RequestJson.read(optional && body.isBlank() ? "{}" : body)) {
+      case RequestJson.Refused(var why) -> now(Answer.text(400, why));
+      case RequestJson.Read(var json) -> answer(method, path, Query.parse(rawQuery), json);
+    };
+  }
+
+  private CompletionStage<Answer> answer(String method, String path, Query query, JsonNode json) {
     return switch (path) {
       case FAILSAFE ->
           sources
@@ -108,7 +104,7 @@ public final class ControlApi {
               .map(StoreDesk::letGoOn)
               .map(it -> it.thenApply(this::toLeader))
               .orElseThrow();
-      case CONFIG -> configure(method.equals("PUT"), json, Query.parse(rawQuery));
+      case CONFIG -> configure(method.equals("PUT"), json, query);
       case RESTART ->
           switch (RestartBody.read(json, Instant.now())) {
             case RestartBody.Wrong(var status, var why) -> now(Answer.text(status, why));
@@ -157,6 +153,9 @@ public final class ControlApi {
 
   /** The answer to a change is all of the new settings. */
   private CompletionStage<Answer> configure(boolean replaces, JsonNode json, Query query) {
+    if (!replaces && json.isEmpty()) {
+      return now(Answer.text(400, "the body names no setting to change"));
+    }
     return ask(
         new SettingsRequest(replaces, json.toString(), query.first("expected")),
         it ->

@@ -1,7 +1,6 @@
 package dev.matriarch.http.control;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.json.JsonMapper;
+import dev.matriarch.config.dynamic.RequestJson;
 import dev.matriarch.http.exchange.Query;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -13,7 +12,7 @@ import java.util.stream.Collectors;
  * @param from an address
  */
 public record OrderNote(String order, Optional<String> who, String from, Optional<String> reason) {
-  private static final JsonMapper MAPPER = new JsonMapper();
+
   private static final int LENGTH_MAX = 300;
 
   /**
@@ -29,11 +28,9 @@ public record OrderNote(String order, Optional<String> who, String from, Optiona
   }
 
   private static Optional<String> ofBody(String body) {
-    try {
-      return Optional.of(MAPPER.readTree(body).path("reason").asText(""));
-    } catch (JsonProcessingException e) {
-      return Optional.empty();
-    }
+    return RequestJson.read(body) instanceof RequestJson.Read(var json)
+        ? Optional.of(json.path("reason").asText(""))
+        : Optional.empty();
   }
 
   /** On one line, and in the order in which it was written. */

@@ -73,7 +73,7 @@ class ControlApiTest {
         "/restart    | {'schedule': '2016-01-01T00:00'}    | 400 | '2016-01-01T00:00' has no time",
         "/switchover | {'leader': 'db1', 'candidate': 'db1'} | 400 | Switchover target and source"
             + " are the same",
-        "/switchover | {'leader':                          | 400 | the body is no JSON",
+        "/switchover | {'leader':                          | 400 | the body is not valid JSON",
         "/switchover | ['db1']                             | 400 | the body has to be a JSON"
             + " object",
       })
@@ -170,8 +170,17 @@ class ControlApiTest {
             new SettingsRequest(false, "{\"ttl\":7,\"pause\":null}", Optional.of("ab")),
             new SettingsRequest(true, "{}", Optional.empty()));
     outcome = new OperatorAnswer(Result.WRONG, "ttl: no");
-    assertThat(api().answer("PATCH", "/config", "", "{}").toCompletableFuture().join())
+    assertThat(api().answer("PATCH", "/config", "", body).toCompletableFuture().join())
         .isEqualTo(Answer.text(400, "ttl: no"));
+  }
+
+  @Test
+  void anEmptyOrDeeplyNestedPatchDoesNotReachTheLeader() {
+    for (var body : List.of("{}", "{\"a\":".repeat(990) + "1" + "}".repeat(990))) {
+      assertThat(api().answer("PATCH", "/config", "", body).toCompletableFuture().join().status())
+          .isEqualTo(400);
+    }
+    assertThat(asked).isEmpty();
   }
 
   @Test

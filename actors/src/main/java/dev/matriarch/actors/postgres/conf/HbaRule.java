@@ -263,6 +263,6 @@ record HbaRule(
   }
 
   private static String unquoted(String name) {
-    return name.replaceAll("\"((?:[^\"]|\"\")*)\"", "$1").replace("\"\"", "\"");
+    return name.replaceAll("\"((?:[^\"]|\"\")*+)\"", "$1").replace("\"\"", "\"");
   }
 }

@@ -83,6 +83,20 @@ public record ParameterTrial(PgBinaries binaries) {
     return Optional.of(List.copyOf(refused.values()));
   }
 
+  /** Those of these words that are names of parameters; none if the program does not run. */
+  public List<String> known(List<String> words) {
+    var tried = new TreeMap<String, String>();
+    words.stream().filter(it -> it.matches("(?!include)[a-z_]+")).forEach(it -> tried.put(it, ""));
+    if (tried.isEmpty()) {
+      return List.of();
+    }
+    var refused = refused(tried);
+    refused.orElse(List.of()).stream()
+        .filter(it -> it.reason().startsWith("unrecognized"))
+        .forEach(it -> tried.remove(it.name()));
+    return refused.isPresent() ? List.copyOf(tried.keySet()) : List.of();
+  }
+
   private Optional<List<Refusal>> complaints(Path directory, SortedMap<String, String> parameters) {
     // First, so that root may do it, too.
     var argv =

@@ -2,6 +2,7 @@ package dev.matriarch.deploy.cli.settings;
 
 import dev.matriarch.config.dynamic.MergePatch;
 import dev.matriarch.config.dynamic.SettingsChange;
+import dev.matriarch.config.dynamic.SettingsReview;
 import dev.matriarch.deploy.cli.client.AgentClient;
 import dev.matriarch.deploy.cli.client.CliFailure;
 import dev.matriarch.deploy.cli.client.Dialect;
@@ -69,6 +70,10 @@ public record SettingsDialog(
     if (!show(wanted)) {
       return;
     }
+    if (!dialect.isPatroni()) {
+      SettingsReview.withoutEffect(current, wanted, this::usesEtcd)
+          .forEach(it -> out.println("warning: " + it));
+    }
     if (!force && !new Prompt(out).confirm("Apply these changes?")) {
       if (dialect.isPatroni()) {
         return;
@@ -93,5 +98,13 @@ public record SettingsDialog(
       differences.forEach(out::println);
     }
     return !differences.isEmpty();
+  }
+
+  /** Only an agent whose lease is in etcd has this field. */
+  private boolean usesEtcd() {
+    return agents.cluster().members().stream()
+        .filter(it -> !it.isSilent())
+        .flatMap(it -> agents.status(it.agent()).stream())
+        .anyMatch(it -> it.has("matriarch"));
   }
 }

@@ -29,6 +29,9 @@ final class Form {
                   JsonInclude.Include.NON_ABSENT, JsonInclude.Include.ALWAYS))
           .build();
 
+  /** Anything can be written into etcd. Deeper values are left out: they would exhaust a stack. */
+  private static final int DEPTH_MAX = 100;
+
   private Form() {}
 
   /** Empty if it is not JSON. */
@@ -95,17 +98,24 @@ final class Form {
 
   /** In JSON's types. A key without a value is one that is absent, as in a merge patch. */
   static Map<String, Object> map(JsonNode object) {
+    return map(object, DEPTH_MAX);
+  }
+
+  private static Map<String, Object> map(JsonNode object, int levels) {
     var result = new LinkedHashMap<String, Object>();
     for (var field : object.properties()) {
-      plain(field.getValue()).ifPresent(it -> result.put(field.getKey(), it));
+      plain(field.getValue(), levels - 1).ifPresent(it -> result.put(field.getKey(), it));
     }
     return result;
   }
 
-  private static Optional<Object> plain(JsonNode value) {
+  private static Optional<Object> plain(JsonNode value, int levels) {
+    if (levels == 0 && value.isContainerNode()) {
+      return Optional.empty();
+    }
     return switch (value.getNodeType()) {
-      case OBJECT, POJO -> Optional.of(map(value));
-      case ARRAY -> Optional.of(list(value));
+      case OBJECT, POJO -> Optional.of(map(value, levels));
+      case ARRAY -> Optional.of(list(value, levels));
       case STRING, BINARY -> Optional.of(value.asText());
       case BOOLEAN -> Optional.of(value.booleanValue());
       case NUMBER -> Optional.of(value.numberValue());
@@ -113,9 +123,9 @@ final class Form {
     };
   }
 
-  private static List<Object> list(JsonNode array) {
+  private static List<Object> list(JsonNode array, int levels) {
     var result = new ArrayList<Object>();
-    array.forEach(it -> plain(it).ifPresent(result::add));
+    array.forEach(it -> plain(it, levels - 1).ifPresent(result::add));
     return result;
   }
 }

@@ -14,6 +14,7 @@ import dev.matriarch.actors.state.OperationResult;
 import dev.matriarch.actors.state.OperationRules;
 import dev.matriarch.actors.state.SwitchoverOrder;
 import dev.matriarch.actors.upkeep.ArchiveWatch;
+import dev.matriarch.actors.upkeep.ConfigurationWatch;
 import dev.matriarch.actors.upkeep.GuardianKeeper;
 import dev.matriarch.actors.upkeep.PreElectionProbe;
 import dev.matriarch.actors.upkeep.PrimaryChores;
@@ -132,6 +133,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
   private final Optional<WriteWatch> writes;
   private final Optional<RehearsalWatch> rehearsals;
   private final Optional<ArchiveWatch> archive;
+  private final Optional<ConfigurationWatch> configuration;
   private final LeaseRelease givingUp;
   private final PollInterval pace;
   private final TurnTimer next = new TurnTimer();
@@ -184,6 +186,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
             new WriteWatch(new WriteAttempts.OnHost(it, report -> self.tell(new Wrote(report)))));
     rehearsals = host.map(it -> new RehearsalWatch(it, result -> self.tell(new Rehearsed(result))));
     archive = host.map(ArchiveWatch::new);
+    configuration = host.map(ConfigurationWatch::new);
     missing = new PreElectionProbe(host, end -> self.tell(new Received(end)));
     givingUp = new LeaseRelease(knowledge, election, pictures);
     pace = new PollInterval(knowledge, missing, synchrony, writes);
@@ -319,6 +322,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
     synchrony.ifPresent(it -> it.look(knowledge, proposals(setVerdicts), now));
     operations.ifPresent(it -> it.turn(knowledge, now));
     archive.ifPresent(it -> it.look(knowledge, now));
+    configuration.ifPresent(it -> it.look(knowledge, now));
     var ready = chores.filter(PrimaryChores::isReady).isPresent();
     pictures.show(knowledge, ready, rehearsals.map(it -> it.look(knowledge, now)), decision, now);
     pictures.shown().ifPresent(it -> journal.look(knowledge, it, now));

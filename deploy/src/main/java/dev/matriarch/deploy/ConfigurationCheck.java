@@ -1,5 +1,6 @@
 package dev.matriarch.deploy;
 
+import dev.matriarch.actors.postgres.conf.HbaCheck;
 import dev.matriarch.actors.postgres.process.ParameterTrial;
 import dev.matriarch.actors.postgres.process.PgBinaries;
 import dev.matriarch.actors.postgres.process.PgVersion;
@@ -11,6 +12,7 @@ import dev.matriarch.config.source.ConfigurationSource;
 import dev.matriarch.config.source.PrintedConfiguration;
 import dev.matriarch.config.takeover.Takeover;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 
@@ -50,6 +52,7 @@ final class ConfigurationCheck {
         if (settings.store().isEmpty()) {
           warn(notes, command);
         }
+        warn(invalidHba(inForce), command);
         warn(unfit(inForce), command);
       }
       case Takeover.Unreadable(var reason) -> warn(List.of(reason), command);
@@ -62,6 +65,18 @@ final class ConfigurationCheck {
       command.getOut().println("the configuration is valid");
     }
     return CommandLine.ExitCode.OK;
+  }
+
+  private static List<String> invalidHba(AgentSettings settings) {
+    var dynamic = DynamicSettingsReader.read(settings.bootstrap().dcs()).settings();
+    var lines = new TreeMap<String, List<String>>();
+    lines.put("bootstrap.pg_hba", settings.bootstrap().pgHba());
+    lines.put("bootstrap.dcs.postgresql.pg_hba", dynamic.pgHba());
+    settings.postgresql().ifPresent(it -> lines.put("postgresql.pg_hba", it.pgHba()));
+    return lines.entrySet().stream()
+        .flatMap(key -> HbaCheck.bySyntax(key.getValue()).stream().map(it -> it.in(key.getKey())))
+        .map(it -> it + "; PostgreSQL would not start with it")
+        .toList();
   }
 
   /** What the installed PostgreSQL cannot do, or would not take, if its programs are here. */

@@ -69,6 +69,17 @@ final class ConfigurationCheckTest {
   }
 
   @Test
+  void aTypoInPgHbaIsAWarning() throws IOException {
+    var text =
+        """
+        {scope: main, name: db1, restapi: {listen: 127.0.0.1}, cluster: {members: {db1: 127.0.0.1}, data_dir: %s},
+         bootstrap: {pg_hba: [local all all peer, hots all all all md5]}}\
+        """;
+    assertThat(validate(Files.writeString(folder.resolve("hba.yml"), text.formatted(folder)))).isZero();
+    assertThat(err.toString()).contains("bootstrap.pg_hba, line 2: invalid").doesNotContain("line 1");
+  }
+
+  @Test
   void certificatesAreLookedAt() throws IOException, InterruptedException {
     var one = Authority.root(folder, "root").member("db1");
     var other = Authority.root(folder, "other");

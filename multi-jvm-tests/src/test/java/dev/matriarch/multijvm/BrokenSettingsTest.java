@@ -116,6 +116,26 @@ class BrokenSettingsTest {
   }
 
   @Test
+  void theListNamesTheMemberThatOverridesAParameter() {
+    var leader = CLUSTER.awaitWhole();
+    var standby = CLUSTER.others(leader).getFirst();
+    standby.execute("ALTER SYSTEM SET work_mem = '5MB'");
+    try {
+      assertThat(set(leader, "work_mem", "\"9MB\"").status()).isEqualTo(200);
+      CLUSTER.await("the problem", PATIENCE, () -> showsOverride(leader));
+      assertThat(leader.operate("list"))
+          .containsPattern(standby.name() + ".*ALTER SYSTEM overrides the configured work_mem");
+    } finally {
+      standby.execute("ALTER SYSTEM RESET work_mem");
+    }
+    CLUSTER.await("its end", PATIENCE, () -> !showsOverride(leader));
+  }
+
+  private static boolean showsOverride(JvmNode node) {
+    return node.rest().json("/cluster").orElseThrow().toString().contains("ALTER SYSTEM overrides");
+  }
+
+  @Test
   void aServerThatWouldNotStartIsLeftRunning() {
     CLUSTER.awaitWhole();
     var before = CLUSTER.nodes().stream().map(JvmNode::guarded).toList();

@@ -124,7 +124,7 @@ public record ServerFiles(
     var results =
         List.of(
             conf.configure(parameters(tools, dynamic, role)),
-            writeHba(tools, conf, dynamic, false),
+            conf.writeHba(configuredHba(dynamic), needs(tools, conf, dynamic), Optional.of(PgConnection.local(settings))),
             conf.writeIdent(settings.pgIdent()),
             conf.keepCopies());
     var changed = false;
@@ -163,12 +163,19 @@ public record ServerFiles(
         .create(EffectiveParameters.of(dynamic, settings, agent.scope()));
   }
 
-  /** Those that an operator's own configuration must not override. */
+  /**
+   * Those that an operator's own configuration must not override. A standby gets its primary's
+   * higher limits only here: the file keeps the configured ones, so a restart shows as pending.
+   */
   SortedMap<String, String> onCommandLine(
       Tools tools, DynamicSettings dynamic, PgConf.ServerRole role) {
     var parameters = new TreeMap<>(parameters(tools, dynamic, role));
     parameters.keySet().retainAll(ON_COMMAND_LINE);
-    return parameters;
+    return !(role instanceof PgConf.ServerRole.Primary)
+            && ControlData.read(tools.binaries(), tools.user(), settings.dataDir())
+                instanceof ControlData.Reading.Read(var control)
+        ? StandbyLimits.raised(parameters, control)
+        : parameters;
   }
 
   SortedMap<String, String> parameters(
@@ -223,14 +230,13 @@ public record ServerFiles(
       }
       return configured;
     }
-    var parameters = StandbyLimits.raised(configured, control);
     var ends = limit.endsFrom(control.newest().timeline());
     if (!ends.isEmpty()) {
-      parameters.computeIfPresent(
+      configured.computeIfPresent(
           PgConf.RESTORE_COMMAND,
           (_, it) -> RestoreCommand.limited(it, ends, control.walSegmentBytes()));
     }
-    return parameters;
+    return configured;
   }
 
   /** What this PostgreSQL would not start with, a sentence each. */
@@ -265,7 +271,7 @@ public record ServerFiles(
         && conf.extendHba(firstHba()) instanceof PgConf.Result.NotWritten failed) {
       return failed;
     }
-    return conf.writeHba(configured, needs(tools, conf, dynamic));
+    return conf.writeHba(configured, needs(tools, conf, dynamic), Optional.empty());
   }
 
   private List<String> configuredHba(DynamicSettings dynamic) {

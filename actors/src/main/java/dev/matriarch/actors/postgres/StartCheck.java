@@ -1,29 +1,20 @@
 package dev.matriarch.actors.postgres;
 
 import dev.matriarch.actors.postgres.conf.ConfPlace;
+import dev.matriarch.actors.postgres.conf.HbaCheck;
 import dev.matriarch.actors.postgres.conf.PgConf;
-import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.process.PostgresInstallation;
 import dev.matriarch.actors.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.actors.postgres.process.StartTrial;
 import dev.matriarch.protocol.settings.DynamicSettings;
-import java.sql.SQLException;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
 /** Finds out, while the local PostgreSQL keeps running, whether it would fail to start. */
 public record StartCheck(PostgresHost host) {
-  private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(2);
+  
   private static final String SESSION_LIBRARIES = "session_preload_libraries";
-
-  /** A line that was parsed has a type, and its error is only a warning. */
-  private static final String INVALID_HBA =
-      """
-      SELECT format('pg_hba.conf, line %s: %s', line_number, error)
-        FROM pg_hba_file_rules WHERE type IS NULL\
-      """;
 
   /** Why a restart would fail; empty if no reason is known. */
   public Optional<String> ofRestart(DynamicSettings dynamic) {
@@ -68,14 +59,10 @@ public record StartCheck(PostgresHost host) {
   }
 
   /** A running server ignores a file that it cannot parse; one that starts does not. */
-  private Optional<String> invalidHba() {
-    try (var connection = host.local().open(PgConnection.SHORT_JOB, QUERY_TIMEOUT);
-        var statement = connection.createStatement();
-        var row = statement.executeQuery(INVALID_HBA)) {
-      return row.next() ? Optional.of(row.getString(1)) : Optional.empty();
-    } catch (SQLException _) {
-      return Optional.empty();
-    }
+  Optional<String> invalidHba() {
+    return HbaCheck.byServer(host.local())
+        .flatMap(it -> it.stream().findFirst())
+        .map(it -> it.in("pg_hba.conf"));
   }
 
   private Optional<Tools> tools() {

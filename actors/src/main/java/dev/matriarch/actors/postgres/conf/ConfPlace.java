@@ -56,6 +56,22 @@ public record ConfPlace(Path dataDir, Path directory, Optional<Path> custom) {
     return file(MAIN);
   }
 
+  /** The files that say how the server is configured, or is meant to be. */
+  public List<Path> files() {
+    return List.of(
+        main(),
+        custom.orElse(file(BASE)),
+        dataDir.resolve(PgConf.AUTO),
+        file(HBA),
+        new RejectedHba(this).file(),
+        file(IDENT));
+  }
+
+  /** False for a server that was adopted while it ran, until its next start. */
+  public boolean isManaged() throws IOException {
+    return Files.readString(main(), StandardCharsets.ISO_8859_1).startsWith(PgConf.HEADER);
+  }
+
   Path file(String name) {
     return directory.resolve(name);
   }

@@ -24,6 +24,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Writes the server's configuration files.
@@ -35,10 +37,11 @@ import java.util.regex.Pattern;
 public record PgConf(ConfPlace place, PgVersion version) {
   public static final String RESTORE_COMMAND = "restore_command";
 
+  private static final Logger LOG = LoggerFactory.getLogger(PgConf.class);
   private static final String MAIN = ConfPlace.MAIN;
   private static final String BASE = ConfPlace.BASE;
-  private static final String AUTO = "postgresql.auto.conf";
-  private static final String HEADER =
+  static final String AUTO = "postgresql.auto.conf";
+  static final String HEADER =
       """
       # Do not edit: Matriarch writes this file.
       # Settings of your own belong into the cluster's configuration, or into postgresql.base.conf.
@@ -172,6 +175,13 @@ public record PgConf(ConfPlace place, PgVersion version) {
       }
       // The reload must not bring in a source that ALTER SYSTEM has set since the fence.
       var changed = isFenced && cleanAutoConf(RECOVERY_IN_AUTO_CONF);
+      // Without the file that it includes the server rejects the whole reload.
+      if (place.custom().isEmpty() && Files.notExists(place.file(BASE))) {
+        LOG.warn("{} is missing, and is created again", place.file(BASE));
+        place.settle();
+        keepBase();
+        changed = true;
+      }
       // A fence reorders the lines, and takes a new file for a sign that it may have been undone.
       if (!text.lines().sorted().toList().equals(old.lines().sorted().toList())) {
         changed |= OwnedFile.replace(main, text.getBytes(ISO_8859_1), place.dataDir());
@@ -352,9 +362,10 @@ public record PgConf(ConfPlace place, PgVersion version) {
    *
    * @param lines the whole file; none: the file is the operator's, and only the agents' lines
    *     change
+   * @param server checks the new file; empty: it does not run
    */
-  public Result writeHba(List<String> lines, AgentAccess.Needs needs) {
-    return new HbaFile(place, HEADER).write(lines, needs);
+  public Result writeHba(List<String> lines, AgentAccess.Needs needs, Optional<PgConnection> server) {
+    return new HbaFile(place, HEADER, server).write(lines, needs);
   }
 
   /** Adds {@code lines} to the {@code pg_hba.conf} that a new cluster came with. */

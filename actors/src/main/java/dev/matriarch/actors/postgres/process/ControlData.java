@@ -85,6 +85,11 @@ public record ControlData(
         .orElse(checkpoint);
   }
 
+  /** Whether a parameter is one of the {@link #limits}. */
+  public static boolean isLimit(String parameter) {
+    return LIMITS.containsValue(parameter);
+  }
+
   /** What reading brought. */
   public sealed interface Reading {
     record Read(ControlData data) implements Reading {}

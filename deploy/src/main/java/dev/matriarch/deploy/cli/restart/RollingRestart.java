@@ -5,13 +5,15 @@ import dev.matriarch.deploy.cli.client.CliFailure;
 import dev.matriarch.deploy.cli.client.ClusterReport;
 import dev.matriarch.deploy.cli.client.ClusterReport.Member;
 import java.io.PrintWriter;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
- * Restarts one member after the other, the leader last and only after another one leads. The
- * cluster has to be well before each step.
+ * Restarts one member after the other, the leader last and only after another one leads, unless it
+ * is to get lower limits. The cluster has to be well before each step.
  */
 public final class RollingRestart {
   private final AgentClient agents;
@@ -25,7 +27,7 @@ public final class RollingRestart {
       AgentClient agents, PrintWriter out, RestartOrder order, ClusterReport cluster) {
     this.agents = agents;
     this.out = out;
-    this.order = order.onlyFor("replica");
+    this.order = order;
     this.synchronous = synchronous(cluster);
   }
 
@@ -38,19 +40,18 @@ public final class RollingRestart {
   public static void run(
       AgentClient agents,
       PrintWriter out,
-      RestartOrder order,
-      ClusterReport cluster,
-      List<Member> chosen) {
+      RestartOrder order, ClusterReport cluster, List<Member> chosen) {
     obstacle(cluster, chosen)
         .ifPresent(it -> {
           throw new CliFailure(it + "; nothing has been restarted");
         });
     var work = new RollingRestart(agents, out, order, cluster);
-    for (var step = 0; step < chosen.size(); step++) {
+    var steps = steps(chosen);
+    for (var step = 0; step < steps.size(); step++) {
       try {
-        work.carryOut(chosen.get(step));
+        work.carryOut(steps.get(step));
       } catch (CliFailure failure) {
-        var left = chosen.subList(step + 1, chosen.size());
+        var left = steps.subList(step + 1, steps.size());
         throw left.isEmpty()
             ? failure
             : new CliFailure(
@@ -59,12 +60,51 @@ public final class RollingRestart {
     }
   }
 
+  /** A lower limit reaches the primary first, and a higher one the standbys. */
+  private static List<Member> steps(List<Member> chosen) {
+    if (chosen.isEmpty() || !lowersLimits(chosen.getLast())) {
+      return chosen;
+    }
+    var leader = chosen.getLast();
+    var steps = new ArrayList<>(LimitChange.of(leader).raised().isEmpty() ? List.of(leader) : chosen);
+    steps.addAll(chosen.subList(0, chosen.size() - 1));
+    return steps;
+  }
+
+  private static boolean lowersLimits(Member member) {
+    return member.leads() && !LimitChange.of(member).lowered().isEmpty();
+  }
+
   private void carryOut(Member member) {
-    if (member.leads()) {
+    if (lowersLimits(member)) {
+      restartInPlace(member);
+    } else if (member.leads()) {
       handOver(member);
     } else {
-      restart(member);
+      restart(member, "replica");
     }
+  }
+
+  /** A switchover would not do: every standby runs with the old limit, and keeps it as primary. */
+  private void restartInPlace(Member leader) {
+    out.println(
+        "Only a restart of the primary can lower %s: no switchover"
+            .formatted(String.join(", ", LimitChange.of(leader).lowered())));
+    restart(leader, "primary");
+    var end = position(leader, "location").orElse(0L);
+    // A standby learns the new limit from the WAL.
+    order
+        .waiting()
+        .until(() ->
+            agents.cluster().members().stream()
+                .filter(it -> !it.leads() && !it.isWitness())
+                .filter(it -> it.isSilent() || position(it, "replayed_location").orElse(0L) < end)
+                .map(it -> "%s has not replayed the restart yet".formatted(it.name()))
+                .findFirst());
+  }
+
+  private Optional<Long> position(Member member, String field) {
+    return agents.status(member.agent()).map(it -> it.path("xlog").path(field).asLong());
   }
 
   /** Why not even the first member may be restarted. */
@@ -72,7 +112,7 @@ public final class RollingRestart {
     return unwell(cluster)
         .or(() ->
             chosen.stream()
-                .filter(Member::leads)
+                .filter(it -> it.leads() && !lowersLimits(it))
                 .filter(_ -> cluster.members().stream().noneMatch(RollingRestart::mayLead))
                 .map(it ->
                     "no other member can lead instead of %s: restart it without --rolling"
@@ -105,17 +145,17 @@ public final class RollingRestart {
     return cluster.members().stream().filter(Member::isSynchronous).count();
   }
 
-  private void restart(Member replica) {
-    out.println("Restarting the replica " + replica.name());
-    var start = ServerStart.of(agents, replica);
-    var reply = order.carryOut(replica);
+  private void restart(Member member, String role) {
+    out.println("Restarting the %s %s".formatted(role, member.name()));
+    var start = ServerStart.of(agents, member);
+    var reply = order.onlyFor(role).carryOut(member);
     if (reply.status() != 200) {
       throw new CliFailure(
           "%s was not restarted, details: %d, %s"
-              .formatted(replica.name(), reply.status(), reply.text()));
+              .formatted(member.name(), reply.status(), reply.text()));
     }
-    awaitAllWell(start);
-    out.println("  %s streams again".formatted(replica.name()));
+    awaitAllWell(member.leads() ? start::notRunning : start::notStreaming);
+    out.println("  %s %s again".formatted(member.name(), member.leads() ? "runs" : "streams"));
   }
 
   /** A primary becomes a standby only by a start: with the switchover it has been restarted. */
@@ -130,16 +170,15 @@ public final class RollingRestart {
               .formatted(leader.name(), reply.status(), reply.text()));
     }
     out.println("  " + reply.text());
-    awaitAllWell(start);
+    awaitAllWell(start::notStreaming);
     out.println("  %s has been restarted, and streams".formatted(leader.name()));
   }
 
-  private void awaitAllWell(ServerStart restarted) {
+  private void awaitAllWell(Supplier<Optional<String>> notBack) {
     order
         .waiting()
         .until(() ->
-            restarted
-                .notStreaming()
+            notBack.get()
                 .or(() -> {
                   var cluster = agents.cluster();
                   return unwell(cluster)

@@ -1,0 +1,93 @@
+package dev.matriarch.actors.upkeep;
+
+import dev.matriarch.actors.postgres.ConfigurationReview;
+import dev.matriarch.actors.postgres.Observation;
+import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.actors.postgres.conf.ConfPlace;
+import dev.matriarch.actors.postgres.os.Latest;
+import dev.matriarch.actors.state.NodeState;
+import dev.matriarch.actors.state.Problems;
+import dev.matriarch.config.settings.PostgresSettings;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Publishes what a {@link ConfigurationReview} finds. The server is asked when a file or a setting
+ * has changed, and otherwise rarely.
+ */
+public final class ConfigurationWatch {
+  private static final Logger LOG = LoggerFactory.getLogger(ConfigurationWatch.class);
+  private static final Duration LOOK_EVERY = Duration.ofSeconds(2);
+
+  /** For what the files do not show: included files, libraries, and defaults of roles. */
+  private static final Duration REVIEW_EVERY = Duration.ofMinutes(5);
+
+  private static final Duration REVIEW_PROBLEMS_EVERY = Duration.ofSeconds(20);
+  private static final int SHOWN_MAX = 10;
+
+  private record Subject(
+      DynamicSettings dynamic, PostgresSettings own, Instant startedAt, boolean restartPending) {}
+
+  private record Reviewed(Subject subject, List<Long> modified, Duration at, List<String> found) {}
+
+  private final PostgresHost host;
+  private final ConfigurationReview review;
+  private final Latest<Optional<Reviewed>> last = new Latest<>(Optional.empty());
+  private Optional<Thread> running = Optional.empty();
+  private Duration nextAt = Duration.ZERO;
+
+  public ConfigurationWatch(PostgresHost host) {
+    this.host = host;
+    review = new ConfigurationReview(host);
+  }
+
+  /** Called by the supervisor at every turn. */
+  public void look(NodeState knowledge, Duration now) {
+    if (knowledge.work().busy().isPresent()) {
+      nextAt = now.plus(LOOK_EVERY); // clients may be waiting for what the operation begins
+    } else if (now.compareTo(nextAt) >= 0
+        && running.filter(Thread::isAlive).isEmpty()
+        && knowledge.postgres().observed().map(Observation::seen).orElse(null)
+            instanceof Observation.Seen.Up(var status, _)) {
+      nextAt = now.plus(LOOK_EVERY);
+      var pending = !status.pendingRestart().isEmpty();
+      var subject = new Subject(knowledge.dynamic(), host.settings(), status.startedAt(), pending);
+      var problems = knowledge.problems();
+      // On a hung disk a virtual thread would hold one of the few carriers.
+      var thread = Thread.ofPlatform().daemon().name("configuration");
+      running = Optional.of(thread.start(() -> check(subject, now, problems)));
+    }
+  }
+
+  private void check(Subject subject, Duration now, Problems problems) {
+    var modified =
+        ConfPlace.of(subject.own()).files().stream().map(it -> it.toFile().lastModified()).toList();
+    var before = last.get().map(Reviewed::found).orElse(List.of());
+    var every = before.isEmpty() ? REVIEW_EVERY : REVIEW_PROBLEMS_EVERY;
+    if (last.get()
+        .filter(it -> it.subject().equals(subject) && it.modified().equals(modified))
+        .filter(it -> now.minus(it.at()).compareTo(every) < 0)
+        .isPresent()) {
+      return;
+    }
+    try {
+      var found = review.problems(subject.dynamic(), subject.restartPending());
+      found.stream().filter(it -> !before.contains(it)).forEach(LOG::warn);
+      for (var number = 0; number < SHOWN_MAX; number++) {
+        problems.report(
+            "configuration " + number,
+            found.stream().skip(number).findFirst().map("has a configuration problem: "::concat));
+      }
+      last.set(Optional.of(new Reviewed(subject, modified, now, found)));
+    } catch (SQLException | IOException e) {
+      LOG.debug("could not review the configuration of PostgreSQL", e);
+    }
+  }
+}

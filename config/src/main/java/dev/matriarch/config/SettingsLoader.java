@@ -29,6 +29,8 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.sync.IncarnationName;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -122,6 +124,12 @@ public final class SettingsLoader {
     }
     // For the commands.
     root.known("ctl", "section");
+    if (root.at("ctl").filter(Mapping.class::isInstance).isPresent()) {
+      var ctl = root.sectionOrEmpty("ctl");
+      List.of("authentication", "insecure", "cacert", "certfile", "keyfile", "keyfile_password")
+          .forEach(ctl::mentions);
+      ctl.finish(Map.of());
+    }
     root.finish(IgnoredKeys.ROOT);
     new AddressRules(restApi, postgres, cluster, findings).check();
     if (postgres.isPresent() && bootstrap.dynamic().synchronous().mode() != SyncMode.OFF) {

@@ -143,4 +143,25 @@ class SilentMistakesTest {
         .containsEntry("max_connections", "200.0")
         .containsEntry("max_wal_senders", "20.0");
   }
+
+  @Test
+  void aValueThatIsNoAddressOrPathIsAProblemAndNoCrash() {
+    var file =
+        """
+        {scope: a, name: b, restapi: {listen: 10.0.0.1}, etcd3: {hosts: '[:]'},
+         postgresql: {listen: 10.0.0.1, data_dir: /c,
+                      authentication: {replication: {username: d, sslkey: "\\0"}}}}
+        """;
+    assertThat(Loading.problems(file))
+        .extracting(Problem::path)
+        .containsExactly("etcd3.hosts", "postgresql.authentication.replication.sslkey");
+  }
+
+  @Test
+  void aMisspelledKeyOfTheCommandsIsNamed() {
+    var file = "{ctl: {cacrt: /a, insecure: true}}";
+    assertThat(SettingsLoader.parse(file).warnings())
+        .filteredOn(it -> it.startsWith("ctl."))
+        .containsExactly("ctl.cacrt is not a known key and has no effect. Did you mean 'cacert'?");
+  }
 }

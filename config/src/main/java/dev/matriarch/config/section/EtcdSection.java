@@ -8,6 +8,7 @@ import dev.matriarch.config.yaml.Section;
 import dev.matriarch.config.yaml.YamlValue.Mapping;
 import dev.matriarch.config.yaml.YamlValue.Sequence;
 import java.net.URI;
+import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -157,9 +158,13 @@ public final class EtcdSection {
       return Optional.empty();
     }
     var own = Optional.ofNullable(address.group(2)).map(Integer::parseInt).orElse(port);
-    return own < 1 || own > 65_535
-        ? Optional.empty()
-        : Optional.of(URI.create("%s://%s:%d".formatted(scheme, address.group(1), own)));
+    try {
+      return own < 1 || own > 65_535
+          ? Optional.empty()
+          : Optional.of(new URI("%s://%s:%d".formatted(scheme, address.group(1), own)));
+    } catch (URISyntaxException e) {
+      return Optional.empty();
+    }
   }
 
   /** A user in the address counts before those beside it, as in Patroni. */

@@ -204,6 +204,10 @@ public final class PostgresSection {
         section.mentions(key);
         if (!methods.contains(key)) {
           findings.unused(section.pathOf(key), "create_replica_methods does not name it");
+        } else if (Boolean.TRUE.equals(method.get("keep_data"))) {
+          findings.unused(
+              section.pathOf(key) + ".keep_data",
+              "the old data directory is moved aside, and the program gets an empty one");
         }
       }
     }

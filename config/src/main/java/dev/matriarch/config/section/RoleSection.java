@@ -4,8 +4,7 @@ import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.config.yaml.IgnoredKeys;
 import dev.matriarch.config.yaml.Section;
 import dev.matriarch.config.yaml.YamlValue.Scalar;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.io.File;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -48,7 +47,7 @@ final class RoleSection {
       text(role, key)
           .ifPresent(file -> {
             tls.put(key, file);
-            if (!Files.isReadable(Path.of(file))) {
+            if (!new File(file).canRead()) {
               role.problem(key, "There is no such file that this user can read.");
             }
           });

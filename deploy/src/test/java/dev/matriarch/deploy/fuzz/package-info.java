@@ -1,0 +1,4 @@
+@NullMarked
+package dev.matriarch.deploy.fuzz;
+
+import org.jspecify.annotations.NullMarked;

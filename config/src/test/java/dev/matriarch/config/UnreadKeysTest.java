@@ -28,7 +28,6 @@ import org.junit.jupiter.api.Test;
  */
 class UnreadKeysTest {
   private static final Path ALL = Path.of("src/test/resources/patroni-keys.yml").toAbsolutePath();
-  
 
   /** Sections that the list of Patroni's keys leaves empty. */
   private static final String MORE =
@@ -55,10 +54,28 @@ class UnreadKeysTest {
   /** Each key takes at least one of these. */
   private static final List<Object> VALUES =
       List.of(
-          true, false, 7, "other", "/other/place", "10.0.0.1:7", "stay", "json", "off", "testing",
-          "DEBUG", "ProductOnly", "optional", "require", "https", "https://10.0.0.1:7", 0.1,
-          ALL.resolveSibling("good/minimal.yml").toString(), List.of("other"),
-          Map.of("other", "DEBUG"), Map.of("restore_command", "other"), Map.of("on_start", "other"));
+          true,
+          false,
+          7,
+          "other",
+          "/other/place",
+          "10.0.0.1:7",
+          "stay",
+          "json",
+          "off",
+          "testing",
+          "DEBUG",
+          "ProductOnly",
+          "optional",
+          "require",
+          "https",
+          "https://10.0.0.1:7",
+          0.1,
+          ALL.resolveSibling("good/minimal.yml").toString(),
+          List.of("other"),
+          Map.of("other", "DEBUG"),
+          Map.of("restore_command", "other"),
+          Map.of("on_start", "other"));
 
   @Test
   void everyKeyChangesTheSettingsOrIsReportedAsWithoutEffect() throws IOException {

@@ -15,7 +15,8 @@ import org.junit.jupiter.api.Test;
 /** Each typed setting is used by the program; {@code UnreadKeysTest} covers the way there. */
 class UnreadSettingsTest {
   /** The reader itself reports these as keys without effect. */
-  private static final Set<String> REPORTED = Set.of("checkTimeline", "maxTimelinesHistory", "unused");
+  private static final Set<String> REPORTED =
+      Set.of("checkTimeline", "maxTimelinesHistory", "unused");
 
   @Test
   void everySettingIsUsed() {
@@ -26,10 +27,11 @@ class UnreadSettingsTest {
     var settings =
         program.stream()
             .filter(it -> it.isRecord() && !onlyCopies(it))
-            .filter(it -> it.getPackageName().matches("dev\\.matriarch\\.(config|protocol)\\.settings"))
+            .filter(
+                it -> it.getPackageName().matches("dev\\.matriarch\\.(config|protocol)\\.settings"))
             .flatMap(it -> it.getFields().stream())
             .filter(it -> !it.getModifiers().contains(JavaModifier.STATIC))
-.filter(it -> !REPORTED.contains(it.getName()))
+            .filter(it -> !REPORTED.contains(it.getName()))
             .toList();
     assertThat(settings).hasSizeGreaterThan(80);
     assertThat(settings.stream().filter(it -> !isUsed(it)).map(JavaField::getFullName)).isEmpty();

@@ -53,7 +53,8 @@ public final class ConfigurationReview {
         FROM pg_db_role_setting, unnest(setconfig) pair WHERE setdatabase = 0 AND setrole = 0\
       """;
 
-  private static final String LOADED_AT = "SELECT (extract(epoch FROM pg_conf_load_time()) * 1000)::bigint";
+  private static final String LOADED_AT =
+      "SELECT (extract(epoch FROM pg_conf_load_time()) * 1000)::bigint";
 
   private final PostgresHost host;
 
@@ -91,7 +92,9 @@ public final class ConfigurationReview {
     }
     if (!wasRejected) {
       var failure =
-          restartPending ? new StartCheck(host).ofRestart(dynamic) : new StartCheck(host).invalidHba();
+          restartPending
+              ? new StartCheck(host).ofRestart(dynamic)
+              : new StartCheck(host).invalidHba();
       failure.ifPresent(it -> problems.addFirst("PostgreSQL would not start again: " + it));
       problems.addAll(notWritten(dynamic, place));
     }
@@ -145,7 +148,8 @@ public final class ConfigurationReview {
           }
           var own = host.settings().parameters().get(name);
           if (own != null && !own.equals(value) && own.equals(effective.get(name))) {
-            problems.add("postgresql.parameters in this member's file overrides the changed " + name);
+            problems.add(
+                "postgresql.parameters in this member's file overrides the changed " + name);
           } else if (!isManaged) {
             problems.add(
                 "the changed %s takes effect once the agent has restarted this adopted server"

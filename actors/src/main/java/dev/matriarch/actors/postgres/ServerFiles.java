@@ -124,7 +124,10 @@ public record ServerFiles(
     var results =
         List.of(
             conf.configure(parameters(tools, dynamic, role)),
-            conf.writeHba(configuredHba(dynamic), needs(tools, conf, dynamic), Optional.of(PgConnection.local(settings))),
+            conf.writeHba(
+                configuredHba(dynamic),
+                needs(tools, conf, dynamic),
+                Optional.of(PgConnection.local(settings))),
             conf.writeIdent(settings.pgIdent()),
             conf.keepCopies());
     var changed = false;

@@ -13,7 +13,7 @@ import java.util.TreeMap;
 
 /** Finds out, while the local PostgreSQL keeps running, whether it would fail to start. */
 public record StartCheck(PostgresHost host) {
-  
+
   private static final String SESSION_LIBRARIES = "session_preload_libraries";
 
   /** Why a restart would fail; empty if no reason is known. */

@@ -69,9 +69,13 @@ class ConfigurationReviewTest {
 
   @Test
   void aTypoIsFoundWithoutAServerToo() throws Exception {
-    PgFixture.assertDone(writeForStart(List.of("# a", "host all \\", " all all md5", "hots a b c d")));
+    PgFixture.assertDone(
+        writeForStart(List.of("# a", "host all \\", " all all md5", "hots a b c d")));
     assertThat(host.dataDir().resolve("pg_hba.conf")).content().doesNotContain("hots");
-    assertThat(review.problems(host.dynamic(), false)).singleElement().asString().contains("line 4");
+    assertThat(review.problems(host.dynamic(), false))
+        .singleElement()
+        .asString()
+        .contains("line 4");
   }
 
   @Test

@@ -53,6 +53,7 @@ final class EtcdTarget implements Target {
 
   @Override
   public String sized(int entries) {
-    return "{\"slots\": {%1$s}, \"tags\": {%1$s}}".formatted(Target.repeated("\"s%d\": 1", entries));
+    return "{\"slots\": {%1$s}, \"tags\": {%1$s}}"
+        .formatted(Target.repeated("\"s%d\": 1", entries));
   }
 }

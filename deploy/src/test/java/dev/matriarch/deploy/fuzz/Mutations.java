@@ -7,15 +7,46 @@ import java.util.regex.Pattern;
 /** Derives inputs from samples: other values in the same structure, or damaged text. */
 final class Mutations {
   /** Of JSON and of YAML. */
-  private static final Pattern SCALAR = Pattern.compile("\"[^\"\\n]*\"|'[^'\\n]*'|[\\w./*-]+(?::\\d+)?");
+  private static final Pattern SCALAR =
+      Pattern.compile("\"[^\"\\n]*\"|'[^'\\n]*'|[\\w./*-]+(?::\\d+)?");
 
   private static final List<String> VALUES =
       List.of(
-          "null", "true", "0", "-1", "0.5", "1e999", "2147483648", "9223372036854775807",
-          "-9223372036854775808", "9".repeat(30), "[]", "{}", "[null]", "[[1]]", "{\"\": null}",
-          "\"\"", "\" \"", "\"\\u0000\"", "\"\\ud800\"", "\"a\\nb\"", "\"%s\"", "\"[::1\"", "\":\"", "\"-.\"", "\"[:]\"",
-          "\"a:99999\"", "\"/\"", "\"'\"", "\"1e18d\"", "\"+999999999-12-31T23:59Z\"", "*a", "&a [1]",
-          "!!int \"\"", "!!float \"\"", "<<",
+          "null",
+          "true",
+          "0",
+          "-1",
+          "0.5",
+          "1e999",
+          "2147483648",
+          "9223372036854775807",
+          "-9223372036854775808",
+          "9".repeat(30),
+          "[]",
+          "{}",
+          "[null]",
+          "[[1]]",
+          "{\"\": null}",
+          "\"\"",
+          "\" \"",
+          "\"\\u0000\"",
+          "\"\\ud800\"",
+          "\"a\\nb\"",
+          "\"%s\"",
+          "\"[::1\"",
+          "\":\"",
+          "\"-.\"",
+          "\"[:]\"",
+          "\"a:99999\"",
+          "\"/\"",
+          "\"'\"",
+          "\"1e18d\"",
+          "\"+999999999-12-31T23:59Z\"",
+          "*a",
+          "&a [1]",
+          "!!int \"\"",
+          "!!float \"\"",
+          "<<",
           "[".repeat(990) + "]".repeat(990),
           "{\"a\":".repeat(990) + "1" + "}".repeat(990),
           "\"" + "a.".repeat(5000) + "a\"",

@@ -16,7 +16,8 @@ import java.util.Optional;
 final class PatchTarget implements Target {
   private static final JsonMapper JSON = new JsonMapper();
   private static final Map<String, Object> CURRENT =
-      Map.of("ttl", 5, "tool", List.of(1), "postgresql", Map.of("parameters", Map.of("jit", false)));
+      Map.of(
+          "ttl", 5, "tool", List.of(1), "postgresql", Map.of("parameters", Map.of("jit", false)));
 
   static final String SAMPLE =
       """

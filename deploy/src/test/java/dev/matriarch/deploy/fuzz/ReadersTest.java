@@ -74,7 +74,8 @@ class ReadersTest {
       var nanos = THREADS.getCurrentThreadCpuTime();
       target.check(input);
       return new Cost(
-          THREADS.getCurrentThreadAllocatedBytes() - bytes, THREADS.getCurrentThreadCpuTime() - nanos);
+          THREADS.getCurrentThreadAllocatedBytes() - bytes,
+          THREADS.getCurrentThreadCpuTime() - nanos);
     }
 
     Cost least(Cost other) {

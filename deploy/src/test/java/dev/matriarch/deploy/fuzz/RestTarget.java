@@ -21,7 +21,14 @@ import java.util.concurrent.CompletableFuture;
 /** Each route either refuses a body and asks for nothing, or makes one request of it. */
 final class RestTarget implements Target {
   private static final List<String> PATHS =
-      List.of("/switchover", "/failover", "/restart", "/reinitialize", "/remove", "/leave-store", "/config");
+      List.of(
+          "/switchover",
+          "/failover",
+          "/restart",
+          "/reinitialize",
+          "/remove",
+          "/leave-store",
+          "/config");
 
   @Override
   public List<String> samples() {
@@ -29,11 +36,13 @@ final class RestTarget implements Target {
     return List.of(
         """
         {"leader": "a", "candidate": "b", "member": "c", "scheduled_at": "%s", "force": true}\
-        """.formatted(later),
+        """
+            .formatted(later),
         """
         {"schedule": "%s", "role": "replica", "postgres_version": "17.2", "timeout": "2min",
          "restart_pending": true, "reason": "a"}\
-        """.formatted(later));
+        """
+            .formatted(later));
   }
 
   @Override

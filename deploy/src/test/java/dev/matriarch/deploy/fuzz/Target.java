@@ -34,7 +34,9 @@ interface Target {
 
   /** The pattern with each number from 0 on, joined by commas. */
   static String repeated(String pattern, int entries) {
-    return IntStream.range(0, entries).mapToObj(pattern::formatted).collect(Collectors.joining(","));
+    return IntStream.range(0, entries)
+        .mapToObj(pattern::formatted)
+        .collect(Collectors.joining(","));
   }
 
   /** What is accepted must fit into a message to the other agents. */

@@ -74,7 +74,10 @@ final class VoterTarget implements Target {
   }
 
   private static Stream<?> children(Object json) {
-    var all = json instanceof Map<?, ?> map ? map.values() : json instanceof List<?> list ? list : List.of();
+    var all =
+        json instanceof Map<?, ?> map
+            ? map.values()
+            : json instanceof List<?> list ? list : List.of();
     return all.stream().filter(Objects::nonNull);
   }
 
@@ -92,7 +95,10 @@ final class VoterTarget implements Target {
       var crc = new CRC32C();
       crc.update(CANONICAL.writeValueAsBytes(document));
       var checksum = "{\"checksum\": \"crc32c:%08x\",".formatted(crc.getValue());
-      return input.replaceFirst("\"checksum\" *: *\"[^\"]*\",", "").replaceFirst("\\{", checksum).getBytes(UTF_8);
+      return input
+          .replaceFirst("\"checksum\" *: *\"[^\"]*\",", "")
+          .replaceFirst("\\{", checksum)
+          .getBytes(UTF_8);
     } catch (IOException notJson) {
       return bytes;
     }

@@ -139,7 +139,12 @@ class OperateTest {
     cluster.await(
         "three pending restarts",
         PATIENCE,
-        () -> leader.rest().json("/cluster").filter(it -> it.findValues("pending_restart").size() == 3).isPresent());
+        () ->
+            leader
+                .rest()
+                .json("/cluster")
+                .filter(it -> it.findValues("pending_restart").size() == 3)
+                .isPresent());
     var said = leader.operate("restart", "--rolling", "--pending", "--force");
     assertThat(cluster.awaitWhole()).as(said).isEqualTo(leader);
     for (var node : cluster.nodes()) {

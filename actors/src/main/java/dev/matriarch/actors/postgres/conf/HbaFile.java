@@ -44,7 +44,8 @@ record HbaFile(ConfPlace place, String header, Optional<PgConnection> server) {
               .or(() -> HbaCheck.bySyntax(lines).stream().findFirst().map(it -> it.in(KEY)));
       if (error.isEmpty() || server.isPresent()) {
         var written = replace(file, text, access);
-        var above = (int) (text.lines().count() - (String.join("\n", lines) + "\n").lines().count());
+        var above =
+            (int) (text.lines().count() - (String.join("\n", lines) + "\n").lines().count());
         error = server.flatMap(HbaCheck::byServer).map(it -> first(it, above)).orElse(error);
         if (error.isEmpty()) {
           rejected.delete();

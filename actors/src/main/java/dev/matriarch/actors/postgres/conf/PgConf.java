@@ -364,7 +364,8 @@ public record PgConf(ConfPlace place, PgVersion version) {
    *     change
    * @param server checks the new file; empty: it does not run
    */
-  public Result writeHba(List<String> lines, AgentAccess.Needs needs, Optional<PgConnection> server) {
+  public Result writeHba(
+      List<String> lines, AgentAccess.Needs needs, Optional<PgConnection> server) {
     return new HbaFile(place, HEADER, server).write(lines, needs);
   }
 

@@ -40,7 +40,9 @@ public final class RollingRestart {
   public static void run(
       AgentClient agents,
       PrintWriter out,
-      RestartOrder order, ClusterReport cluster, List<Member> chosen) {
+      RestartOrder order,
+      ClusterReport cluster,
+      List<Member> chosen) {
     obstacle(cluster, chosen)
         .ifPresent(it -> {
           throw new CliFailure(it + "; nothing has been restarted");
@@ -66,7 +68,8 @@ public final class RollingRestart {
       return chosen;
     }
     var leader = chosen.getLast();
-    var steps = new ArrayList<>(LimitChange.of(leader).raised().isEmpty() ? List.of(leader) : chosen);
+    var steps =
+        new ArrayList<>(LimitChange.of(leader).raised().isEmpty() ? List.of(leader) : chosen);
     steps.addAll(chosen.subList(0, chosen.size() - 1));
     return steps;
   }
@@ -178,7 +181,8 @@ public final class RollingRestart {
     order
         .waiting()
         .until(() ->
-            notBack.get()
+            notBack
+                .get()
                 .or(() -> {
                   var cluster = agents.cluster();
                   return unwell(cluster)

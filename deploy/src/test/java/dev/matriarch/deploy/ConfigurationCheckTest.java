@@ -74,8 +74,9 @@ final class ConfigurationCheckTest {
         """
         {scope: main, name: db1, restapi: {listen: 127.0.0.1}, cluster: {members: {db1: 127.0.0.1}, data_dir: %s},
          bootstrap: {pg_hba: [local all all peer, hots all all all md5]}}\
-        """;
-    assertThat(validate(Files.writeString(folder.resolve("hba.yml"), text.formatted(folder))))
+        """
+            .formatted(folder);
+    assertThat(validate(Files.writeString(folder.resolve("hba.yml"), text)))
         .isZero();
     assertThat(err.toString())
         .contains("bootstrap.pg_hba, line 2: invalid")

@@ -131,6 +131,28 @@ class BrokenSettingsTest {
     CLUSTER.await("its end", PATIENCE, () -> !showsOverride(leader));
   }
 
+  /** A standby that is restarted before its primary keeps the higher value, and says so. */
+  @Test
+  void aRollingRestartLowersALimitOnAllMembers() {
+    var leader = CLUSTER.awaitWhole();
+    assertThat(set(leader, "max_locks_per_transaction", "40").status()).isEqualTo(200);
+    var standby = CLUSTER.others(leader).getFirst();
+    assertThat(standby.rest().post("/restart", "", PATIENCE).status()).isEqualTo(200);
+    assertThat(standby.query("SHOW max_locks_per_transaction")).doesNotContain("40");
+    CLUSTER.awaitWhole();
+    CLUSTER.await(
+        "three pending restarts",
+        PATIENCE,
+        () -> leader.rest().json("/cluster").filter(it -> it.findValues("pending_restart").size() == 3).isPresent());
+
+    var said = leader.operate("restart", "--rolling", "--pending", "--force");
+
+    assertThat(CLUSTER.awaitWhole()).as(said).isEqualTo(leader);
+    for (var node : CLUSTER.nodes()) {
+      assertThat(node.query("SHOW max_locks_per_transaction")).as(said).containsExactly("40");
+    }
+  }
+
   private static boolean showsOverride(JvmNode node) {
     return node.rest().json("/cluster").orElseThrow().toString().contains("ALTER SYSTEM overrides");
   }

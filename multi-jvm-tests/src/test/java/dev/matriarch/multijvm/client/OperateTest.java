@@ -97,11 +97,10 @@ class OperateTest {
     assertThat(leader.rest().post("/restart", "{\"restart_pending\": true}", PATIENCE).status())
         .as("nothing waits for one any more")
         .isEqualTo(503);
-    lowersALimitOnAllMembers(leader);
     var said = leader.operate("restart", "--rolling", "--force");
     leader = cluster.awaitWhole();
     for (var node : cluster.nodes()) {
-      assertThat(node.query("SHOW max_connections")).as(said).containsExactly("55");
+      assertThat(node.query("SHOW max_connections")).as(said).containsExactly("60");
     }
 
     var replica = cluster.others(leader).getFirst();
@@ -126,30 +125,6 @@ class OperateTest {
     assertThat(replica.query("SELECT count(*) FROM kept")).containsExactly("1000");
     switchesOverLater(leader, replica);
     inAPauseOperatorsHavePostgresToThemselves(replica);
-  }
-
-  /** A standby that is restarted before its primary keeps the higher value, and says so. */
-  private void lowersALimitOnAllMembers(JvmNode leader) {
-    var patch = "{\"postgresql\": {\"parameters\": {\"max_connections\": 55}}}";
-    assertThat(leader.rest().patch("/config", patch, PATIENCE).status()).isEqualTo(200);
-    var standby = cluster.others(leader).getFirst();
-    assertThat(standby.rest().post("/restart", "", PATIENCE).status()).isEqualTo(200);
-    assertThat(standby.query("SHOW max_connections")).containsExactly("60");
-    cluster.awaitWhole();
-    cluster.await(
-        "three pending restarts",
-        PATIENCE,
-        () ->
-            leader
-                .rest()
-                .json("/cluster")
-                .filter(it -> it.findValues("pending_restart").size() == 3)
-                .isPresent());
-    var said = leader.operate("restart", "--rolling", "--pending", "--force");
-    assertThat(cluster.awaitWhole()).as(said).isEqualTo(leader);
-    for (var node : cluster.nodes()) {
-      assertThat(node.query("SHOW max_connections")).as(said).containsExactly("55");
-    }
   }
 
   /** Also without any agent the primary serves on, longer than any lease. */

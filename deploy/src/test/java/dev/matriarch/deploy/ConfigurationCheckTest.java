@@ -76,8 +76,7 @@ final class ConfigurationCheckTest {
          bootstrap: {pg_hba: [local all all peer, hots all all all md5]}}\
         """
             .formatted(folder);
-    assertThat(validate(Files.writeString(folder.resolve("hba.yml"), text)))
-        .isZero();
+    assertThat(validate(Files.writeString(folder.resolve("hba.yml"), text))).isZero();
     assertThat(err.toString())
         .contains("bootstrap.pg_hba, line 2: invalid")
         .doesNotContain("line 1");

@@ -143,7 +143,12 @@ class BrokenSettingsTest {
     CLUSTER.await(
         "three pending restarts",
         PATIENCE,
-        () -> leader.rest().json("/cluster").filter(it -> it.findValues("pending_restart").size() == 3).isPresent());
+        () ->
+            leader
+                .rest()
+                .json("/cluster")
+                .filter(it -> it.findValues("pending_restart").size() == 3)
+                .isPresent());
 
     var said = leader.operate("restart", "--rolling", "--pending", "--force");
 

@@ -205,4 +205,13 @@ final class EditConfigTest {
     assertThat(Editor.of(Map.of("EDITOR", "", "VISUAL", "code -w")).command()).isEqualTo("code -w");
     assertThat(Editor.of(Map.of()).command()).contains("editor", "vi");
   }
+
+  @Test
+  void aSettingWithoutEffectIsStoredWithAWarning() throws IOException {
+    try (var agent = agent("{}")) {
+      assertThat(run(agent, "edit-config", "--force", "-s", "failsafe_mode=true").out())
+          .contains("warning: failsafe_mode has no effect: this cluster does not use etcd")
+          .endsWith("Configuration changed\n");
+    }
+  }
 }

@@ -5,11 +5,15 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.Network;
+import dev.matriarch.multijvm.cluster.Rest;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.trial.Trial;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -215,10 +219,19 @@ class EtcdLeaseTest {
     assertThat(refused.status()).isEqualTo(409);
     assertThat(refused.body()).contains("the agent of %s is unreachable".formatted(leader));
     assertThat(accepted.status()).as(accepted.body()).isEqualTo(200);
-    cluster.await(
-        "the primary is bound to its lease again",
-        PATIENCE,
-        () -> !leader.rest().get("/patroni").body().matches("(?s).*\"(pause|unbound)\": true.*"));
+    cluster.await("the primary is bound to its lease again", PATIENCE, this::isBound);
+  }
+
+  /** Until the key {@code status} says so, no other member would take over in the next test. */
+  private boolean isBound() {
+    var all = "{\"key\": \"AA==\", \"range_end\": \"AA==\"}";
+    var answer = new Rest(etcd.places().getFirst()).post("/v3/kv/range", all, ANSWER);
+    return answer.status() == 200
+        && Pattern.compile("\"value\":\"([^\"]*)\"")
+            .matcher(answer.body())
+            .results()
+            .map(it -> new String(Base64.getDecoder().decode(it.group(1)), StandardCharsets.UTF_8))
+            .noneMatch(it -> it.contains("\"unbound\""));
   }
 
   private boolean namesAll(String members) {

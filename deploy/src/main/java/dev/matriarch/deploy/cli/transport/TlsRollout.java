@@ -3,6 +3,7 @@ package dev.matriarch.deploy.cli.transport;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.deploy.cli.client.CliFailure;
+import dev.matriarch.deploy.cli.client.ClusterReport.Member;
 import dev.matriarch.deploy.cli.client.TargetCluster;
 import dev.matriarch.deploy.cli.restart.Waiting;
 import dev.matriarch.deploy.doctor.MemberAgents;
@@ -44,6 +45,8 @@ record TlsRollout(MemberAgents agents, PrintWriter out) {
           .answering()
           .forEach(
               it -> await(it, "to find the leader", status -> !status.has("cluster_unlocked")));
+      // A new agent names the last leader for a moment before it has reached any other.
+      new Waiting(out, Optional.of(EACH_STEP)).until(this::unreachable);
       if (pauses) {
         pause(false);
       }
@@ -56,6 +59,13 @@ record TlsRollout(MemberAgents agents, PrintWriter out) {
           """
               .formatted(failure.getMessage()));
     }
+  }
+
+  private Optional<String> unreachable() {
+    return agents.client().cluster().members().stream()
+        .filter(Member::isSilent)
+        .findFirst()
+        .map(it -> "waiting for the other agents to reach " + it.name());
   }
 
   private void pause(boolean on) {

@@ -192,6 +192,9 @@ class FenceLifeTest {
   @Test
   void theNewTimelineOfAPositionIsTheOneThatWasReceived() throws Exception {
     try (var c = pair.another("c")) {
+      // With more WAL than c, b could not follow it.
+      var held = b.fenced().position().lsn();
+      eventually(() -> c.replayed().compareTo(held) >= 0);
       assertThat(c.node.promote(1, 2)).isInstanceOf(Promote.Result.Promoted.class);
       c.node.execute("CREATE TABLE t AS SELECT 1 AS n");
       b.release(c.node);

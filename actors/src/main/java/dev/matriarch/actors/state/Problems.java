@@ -23,7 +23,10 @@ public final class Problems {
    */
   public void report(String subject, Optional<String> problem) {
     problem
-        .map(it -> it.length() > LENGTH_MAX ? it.substring(0, LENGTH_MAX) + "..." : it)
+        .map(it ->
+            it.codePointCount(0, it.length()) > LENGTH_MAX
+                ? it.substring(0, it.offsetByCodePoints(0, LENGTH_MAX)) + "..."
+                : it)
         .ifPresentOrElse(it -> bySubject.put(subject, it), () -> bySubject.remove(subject));
   }
 

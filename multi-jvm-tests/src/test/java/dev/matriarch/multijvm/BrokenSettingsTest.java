@@ -159,7 +159,8 @@ class BrokenSettingsTest {
   }
 
   private static boolean showsOverride(JvmNode node) {
-    return node.rest().json("/cluster").orElseThrow().toString().contains("ALTER SYSTEM overrides");
+    var cluster = node.rest().json("/cluster").orElseThrow().toString();
+    return cluster.contains("ALTER SYSTEM overrides the configured work_mem");
   }
 
   @Test

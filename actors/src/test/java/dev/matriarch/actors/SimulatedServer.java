@@ -2,6 +2,7 @@ package dev.matriarch.actors;
 
 import dev.matriarch.actors.postgres.Observation;
 import dev.matriarch.actors.postgres.Observation.Seen;
+import dev.matriarch.actors.postgres.os.ProcessId;
 import dev.matriarch.actors.postgres.sql.WalSpace;
 import dev.matriarch.actors.postgres.sql.WriteProbe;
 import dev.matriarch.actors.state.OperationResult;
@@ -22,6 +23,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.Supplier;
 
@@ -176,6 +178,11 @@ final class SimulatedServer implements WriteAttempts {
             state == State.PRIMARY && !ending
                 ? new WriteProbe.Answer.Written(END)
                 : new WriteProbe.Answer.NotServing("")));
+  }
+
+  @Override
+  public void checkLoad(ProcessId postmaster, OptionalInt backend, Duration age) {
+    asked.add(() -> new Report.Load(false));
   }
 
   @Override

@@ -1,6 +1,8 @@
 package dev.matriarch.actors.upkeep;
 
 import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.actors.postgres.os.BlockingWork;
+import dev.matriarch.actors.postgres.os.ProcessId;
 import dev.matriarch.actors.postgres.sql.WalSpace;
 import dev.matriarch.actors.postgres.sql.WriteProbe;
 import dev.matriarch.actors.postgres.sql.WriteProbe.Answer;
@@ -8,6 +10,7 @@ import dev.matriarch.actors.upkeep.WriteWatch.Report;
 import dev.matriarch.protocol.model.Lsn;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
@@ -26,6 +29,9 @@ public interface WriteAttempts {
       long number, Duration patience, Optional<Lsn> last, boolean due, IntConsumer connected) {}
 
   void begin(Commit commit);
+
+  /** Asks {@link WriteProbe#waitsForCpu}, which reads the state of every server process. */
+  void checkLoad(ProcessId postmaster, OptionalInt backend, Duration age);
 
   /** Asks how much room there is for WAL. */
   void measure();
@@ -52,6 +58,15 @@ public interface WriteAttempts {
             }
             reports.accept(new Report.Tried(commit.number(), answer));
           });
+    }
+
+    @Override
+    public void checkLoad(ProcessId postmaster, OptionalInt backend, Duration age) {
+      BlockingWork.start(
+          "server-load",
+          () -> new Report.Load(WriteProbe.waitsForCpu(postmaster, backend, age)),
+          reports,
+          _ -> reports.accept(new Report.Load(false)));
     }
 
     @Override

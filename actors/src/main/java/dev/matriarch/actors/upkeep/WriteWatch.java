@@ -55,6 +55,8 @@ public final class WriteWatch {
      */
     record Tried(long number, Answer answer) implements Report {}
 
+    record Load(boolean waitsForCpu) implements Report {}
+
     record Measured(Optional<WalSpace> space) implements Report {}
   }
 
@@ -65,6 +67,10 @@ public final class WriteWatch {
   private long number;
   private boolean trying;
   private Duration triedAt = Duration.ZERO;
+  private boolean waitsForCpu;
+
+  /** Empty while a check is in progress. */
+  private Optional<Duration> nextLoadCheckAt = Optional.of(Duration.ZERO);
 
   /** Of the current attempt; empty until its connection is open. */
   private volatile OptionalInt backend = OptionalInt.empty();
@@ -145,7 +151,8 @@ public final class WriteWatch {
         && !knowledge.tasks().isStopping()
         && !knowledge.awaitsFirstStandby(now)
         && knowledge.tasks().handover().isEmpty()) {
-      if (!isOverloaded(knowledge, now)) {
+      checkLoadIfSlow(knowledge, now);
+      if (!isOverloaded()) {
         count(step.compareTo(STEP_MAX) < 0 ? step : STEP_MAX);
       }
       warn(timeout);
@@ -198,17 +205,20 @@ public final class WriteWatch {
    * A server that waits for a CPU has not failed, and its load would follow a failover. An attempt
    * that has run out of patience is a failure even so.
    */
-  private boolean isOverloaded(NodeState knowledge, Duration now) {
+  private boolean isOverloaded() {
+    return trying && trouble.isEmpty() && waitsForCpu;
+  }
+
+  private void checkLoadIfSlow(NodeState knowledge, Duration now) {
     var age = now.minus(triedAt);
-    return trying
-        && trouble.isEmpty()
+    var postmaster = knowledge.postgres().observed().flatMap(Observation::postmaster);
+    if (trying
         && age.compareTo(SHORT) >= 0
-        && knowledge
-            .postgres()
-            .observed()
-            .flatMap(Observation::postmaster)
-            .filter(it -> WriteProbe.waitsForCpu(it, backend, age))
-            .isPresent();
+        && postmaster.isPresent()
+        && nextLoadCheckAt.filter(it -> now.compareTo(it) >= 0).isPresent()) {
+      nextLoadCheckAt = Optional.empty();
+      attempts.checkLoad(postmaster.get(), backend, age);
+    }
   }
 
   private WriteProbe.Stage stage() {
@@ -281,6 +291,7 @@ public final class WriteWatch {
     }
     trying = true;
     triedAt = now;
+    waitsForCpu = false;
     backend = OptionalInt.empty();
     failedBefore = failingFor;
     nextTryAt = now.plus(tryEvery(timeout));
@@ -302,6 +313,10 @@ public final class WriteWatch {
 
   public void done(Report report, Duration now) {
     switch (report) {
+      case Report.Load(var waits) -> {
+        waitsForCpu = waits;
+        nextLoadCheckAt = Optional.of(now.plus(SHORT));
+      }
       case Report.Measured(var found) -> disk.measured(found);
       case Report.Tried(var of, var answer) -> {
         if (of == number) {

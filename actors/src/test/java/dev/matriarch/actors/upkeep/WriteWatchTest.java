@@ -24,16 +24,14 @@ import dev.matriarch.protocol.postgres.WritePath.Fault;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
-import java.io.IOException;
-import java.lang.ProcessBuilder.Redirect;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -59,6 +57,12 @@ class WriteWatchTest {
   private static final class Asked implements WriteAttempts {
     private int measurements;
     private long attempt;
+    private boolean checksLoad;
+
+    @Override
+    public void checkLoad(ProcessId postmaster, OptionalInt backend, Duration age) {
+      checksLoad = true;
+    }
 
     @Override
     public void begin(Commit commit) {
@@ -144,48 +148,34 @@ class WriteWatchTest {
   }
 
   @Test
-  void timeInWhichTheServerWaitsForACpuIsNoFailureUntilTheAttemptTimesOut() throws IOException {
-    var busy = new ProcessBuilder("yes").redirectOutput(Redirect.DISCARD).start();
-    try {
-      // A process that has used a CPU for a while does not wait for its program file.
-      awaitState(busy, _ -> busy.info().totalCpuDuration().orElseThrow().toMillis() > 20);
-      var postmaster = ProcessId.of((int) busy.pid());
-      observeFor(30, postmaster);
-      assertThat(verdict()).isInstanceOf(WritePathVerdict.Fine.class);
+  void timeInWhichTheServerWaitsForACpuIsNoFailureUntilTheAttemptTimesOut() {
+    observeFor(30, true);
+    assertThat(verdict()).isInstanceOf(WritePathVerdict.Fine.class);
 
-      var timedOut = new WriteProbe.Answer.Failed(Fault.SILENT, "there is no answer");
-      watch.done(new WriteWatch.Report.Tried(asked.attempt, timedOut), now);
-      observeFor(11, postmaster);
-      assertThat(verdict()).isInstanceOf(WritePathVerdict.Leave.class);
-    } finally {
-      busy.destroyForcibly();
-    }
+    var timedOut = new WriteProbe.Answer.Failed(Fault.SILENT, "there is no answer");
+    watch.done(new WriteWatch.Report.Tried(asked.attempt, timedOut), now);
+    observeFor(11, true);
+    assertThat(verdict()).isInstanceOf(WritePathVerdict.Leave.class);
   }
 
   @Test
-  void aServerThatSleepsWithoutAnsweringHandsOver() throws IOException {
-    var asleep = new ProcessBuilder("cat").start();
-    try {
-      awaitState(asleep, it -> it.sleep().isPresent());
-      observeFor(13, ProcessId.of((int) asleep.pid()));
-      assertThat(verdict()).isInstanceOf(WritePathVerdict.Leave.class);
-    } finally {
-      asleep.destroyForcibly();
-    }
+  void aServerThatStaysSilentAfterAnOverloadHandsOver() {
+    observeFor(30, true);
+    observeFor(13, false);
+    assertThat(verdict()).isInstanceOf(WritePathVerdict.Leave.class);
   }
 
-  private static void awaitState(Process process, Predicate<ProcessId> state) {
-    while (!state.test(ProcessId.of((int) process.pid()).orElseThrow())) {
-      Thread.onSpinWait();
-    }
-  }
-
-  private void observeFor(int seconds, Optional<ProcessId> postmaster) {
+  private void observeFor(int seconds, boolean waitsForCpu) {
+    var postmaster = Optional.of(new ProcessId(1, 1));
     for (var i = 0; i < seconds; i++) {
       now = now.plusSeconds(1);
       var seen = new Observation(0, NodeStateTest.primary(), postmaster, false, Optional.empty());
       knowledge.saw(seen, false, now);
+      asked.checksLoad = false;
       look();
+      if (asked.checksLoad) {
+        watch.done(new WriteWatch.Report.Load(waitsForCpu), now);
+      }
     }
   }
 

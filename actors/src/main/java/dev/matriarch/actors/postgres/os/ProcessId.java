@@ -53,7 +53,18 @@ public record ProcessId(int pid, long startTicks) {
 
   /** Whether it is using a CPU or waiting for one, as opposed to sleeping or being stopped. */
   public boolean isRunnable() {
-    return stat(pid).filter(stat -> stat.startTicks == startTicks && stat.state == 'R').isPresent();
+    return isInState("R");
+  }
+
+  /** Whether it waits for a disk, or was stopped by a signal or a debugger. */
+  public boolean isBlocked() {
+    return isInState("DTt");
+  }
+
+  private boolean isInState(String states) {
+    return stat(pid)
+        .filter(stat -> stat.startTicks == startTicks && states.indexOf(stat.state) >= 0)
+        .isPresent();
   }
 
   /** Empty when this process does not run. */

@@ -13,6 +13,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.IntConsumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.postgresql.PGConnection;
 
 /**
@@ -100,19 +102,25 @@ public record WriteProbe(PgConnection server, Duration patience) {
   }
 
   /**
-   * Whether an attempt is delayed by busy CPUs: the process that has to act next is runnable. A
-   * frozen postmaster is stopped, and a process that waits for a hung disk sleeps.
+   * Whether an attempt is delayed by busy CPUs. Either its own process is runnable, or it waits for
+   * a lock whose holders are: preempted readers can keep ProcArrayLock from every login and commit.
+   * With a hung disk or a frozen process the holder is blocked instead.
    *
    * @param backend of the attempt. Until the connection is open it is not known, and the postmaster
    *     and each process that is younger than the attempt stand in for it
    */
   public static boolean waitsForCpu(ProcessId postmaster, OptionalInt backend, Duration age) {
-    if (backend.isPresent()) {
-      return ProcessId.of(backend.getAsInt()).filter(ProcessId::isRunnable).isPresent();
-    }
-    return postmaster.isRunnable()
-        || ServerProcesses.children(postmaster).stream()
-            .anyMatch(it -> it.age().compareTo(age) <= 0 && it.isRunnable());
+    var all =
+        Stream.concat(Stream.of(postmaster), ServerProcesses.children(postmaster).stream())
+            .toList();
+    var runnable = all.stream().filter(ProcessId::isRunnable).toList();
+    Predicate<ProcessId> isOwn =
+        backend.isPresent()
+            ? it -> it.pid() == backend.getAsInt()
+            : it -> it.equals(postmaster) || it.age().compareTo(age) <= 0;
+    return runnable.stream().anyMatch(isOwn)
+        || (runnable.size() > Runtime.getRuntime().availableProcessors()
+            && all.stream().noneMatch(ProcessId::isBlocked));
   }
 
   private static Answer committed(Connection connection, Optional<Lsn> last, boolean due) {

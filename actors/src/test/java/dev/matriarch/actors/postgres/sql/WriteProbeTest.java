@@ -2,12 +2,15 @@ package dev.matriarch.actors.postgres.sql;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.actors.TestHost;
 import dev.matriarch.actors.postgres.FrozenDisk;
 import dev.matriarch.actors.postgres.TestInstance;
 import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.os.PosixCalls;
+import dev.matriarch.actors.postgres.os.ProcessId;
 import dev.matriarch.actors.postgres.process.ControlData;
 import dev.matriarch.actors.postgres.process.PgStop;
+import dev.matriarch.actors.postgres.process.ServerProcesses;
 import dev.matriarch.actors.postgres.sql.WriteProbe.Answer;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.protocol.model.Endpoint;
@@ -119,6 +122,23 @@ class WriteProbeTest {
         guardian.postmaster().signal(PosixCalls.SIGCONT);
         assertThat(attempt.get(10, TimeUnit.SECONDS)).isInstanceOf(Answer.Written.class);
       }
+    }
+  }
+
+  @Test
+  void aSleepingAttemptWaitsForCpusThatOthersSaturateUnlessAProcessIsBlocked() throws Exception {
+    var count = Runtime.getRuntime().availableProcessors() + 1;
+    var script = "yes >/dev/null & ".repeat(count) + "wait";
+    var shell = new ProcessBuilder("nice", "-n", "19", "sh", "-c", script).start();
+    try {
+      var parent = ProcessId.of((int) shell.pid()).orElseThrow();
+      var asleep = OptionalInt.of(Integer.MAX_VALUE);
+      TestHost.eventually("saturated", () -> WriteProbe.waitsForCpu(parent, asleep, Duration.ZERO));
+      parent.signal(PosixCalls.SIGSTOP);
+      TestHost.eventually("stopped", parent::isBlocked);
+      assertThat(WriteProbe.waitsForCpu(parent, asleep, Duration.ZERO)).isFalse();
+    } finally {
+      ProcessId.of((int) shell.pid()).ifPresent(ServerProcesses::killAll);
     }
   }
 

@@ -12,13 +12,13 @@
   <name>Matriarch: real JVMs, real PostgreSQL</name>
 
   <properties>
-    <!-- Most of the time clusters wait for the end of a lease. -->
-    <forkCount>2</forkCount>
+    <!-- One cluster at a time: the tests assert on time, and agents that start would take the CPUs from another cluster. -->
+    <forkCount>1</forkCount>
     <!-- The long verification excludes none. -->
     <tests.excluded>long</tests.excluded>
-    <!-- Processors of a virtual machine may be half as fast as those on which they take a quarter of an hour. -->
-    <tests.hang.seconds>3000</tests.hang.seconds>
-    <!-- Chaos early, since it takes longest. -->
+    <!-- They take 25 minutes, and the CPUs of a virtual machine may be half as fast. -->
+    <tests.hang.seconds>3600</tests.hang.seconds>
+    <!-- The same order on every machine. -->
     <surefire.runOrder>reversealphabetical</surefire.runOrder>
   </properties>
 
@@ -88,10 +88,6 @@
             <phase>integration-test</phase>
             <configuration>
               <excludedGroups>${tests.excluded}</excludedGroups>
-              <environmentVariables>
-                <!-- Two clusters share the CPUs: an agent that starts with full priority would stall the other one for seconds. -->
-                <MATRIARCH_NICE>-5</MATRIARCH_NICE>
-              </environmentVariables>
             </configuration>
           </execution>
         </executions>

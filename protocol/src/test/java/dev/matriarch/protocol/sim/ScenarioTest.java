@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 class ScenarioTest {
   private static final Path FOLDER = Path.of("src/test/resources/scenarios");
-  private static final Path LIST = Path.of("../docs/internals/election-situations.md");
+  private static final Path LIST = Path.of("../docs/development/election-situations.md");
   private static final int FILES_MIN = 70;
   private static final int SYNCHRONOUS_MIN = 25;
 

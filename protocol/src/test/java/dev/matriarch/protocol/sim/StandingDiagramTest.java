@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
  * <p>{@code -Ddiagrams.update} draws it anew.
  */
 class StandingDiagramTest {
-  private static final Path PAGE = Path.of("../docs/internals/election.md");
+  private static final Path PAGE = Path.of("../docs/development/election.md");
   private static final String BEGIN = "```mermaid\nstateDiagram-v2\n";
   private static final String END = "```";
   private static final int WALKS = 120;

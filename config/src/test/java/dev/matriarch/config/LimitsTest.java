@@ -79,7 +79,7 @@ class LimitsTest {
 
   @Test
   void theManualStatesEachLimit() throws IOException {
-    var page = Files.readString(Path.of("../docs/configure.md"));
+    var page = Files.readString(Path.of("../docs/reference/configuration-file.md"));
     assertThat(page.substring(page.indexOf("\n## Limits\n")))
         .contains(
             "| %d kB |".formatted(Limits.YAML_BYTES / 1024),

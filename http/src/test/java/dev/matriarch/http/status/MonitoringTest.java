@@ -75,7 +75,7 @@ class MonitoringTest {
               .map(it -> it.replaceAll("[^\\p{L}\\p{N} _-]", "").replace(' ', '-'));
       assertThat(headings).contains(place.group(2));
     }
-    assertThat(text(DOCS.resolve("metrics.md"))).contains(names);
+    assertThat(text(DOCS.resolve("production/monitoring.md"))).contains(names);
   }
 
   @Test

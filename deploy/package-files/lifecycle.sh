@@ -126,10 +126,14 @@ check_lifecycle() {
   check_package
   start_cluster
   expect 'the example is a valid configuration' on node1 matriarch --validate-config /usr/share/doc/matriarch/examples/matriarch.yml
-  on node1 matriarch list | indent
   check_processes "$(leader)"
   start_writer
+  step 'switching over'
+  run_tutorial 6
+  await_healthy
+  expect_no_lost_row
   fail_over
+  expect_whole_tutorial
   node=$(leader)
   step "rebooting the leader, $node"
   reboot_and_check "$node"

@@ -1,0 +1,54 @@
+# shellcheck shell=bash
+# Sourced by trial: runs the commands of the tutorial. Each line of an sh block is one command, and ends with "# on HOST".
+# shellcheck disable=SC2154
+tutorial_commands_run=0
+
+# tutorial_commands [STEP]: the commands below the heading "## STEP.", or all.
+tutorial_commands() {
+  awk -v step="${1:-}" '
+    /^```/ { inside = ($0 == "```sh"); next }
+    /^## / && !inside { heading = $2 }
+    inside && NF && (step == "" || heading == step ".")
+  ' "$files/../../docs/getting-started/tutorial.md"
+}
+
+# copy_between_hosts HOST 'scp OPTIONS SOURCE ADDRESS: ...': stands in for scp, because the hosts have no SSH.
+copy_between_hosts() {
+  local path target host
+  read -r _ _ path target _ <<<"$2"
+  for host in "${!address[@]}"; do
+    if [[ $target == "${address[$host]}:" ]]; then
+      cp -a "$work/$1/root/root/$path" "$work/$host/root/root/"
+      return
+    fi
+  done
+  die "no host has the address in: $2"
+}
+
+# run_tutorial STEP
+run_tutorial() {
+  local lines line host in_home=(env -C /root bash -c)
+  mapfile -t lines < <(tutorial_commands "$1")
+  ((${#lines[@]} > 0)) || die "the tutorial has no commands in step $1"
+  for line in "${lines[@]}"; do
+    say "  \$ $line"
+    host=${line##*# on }
+    # The leader is the one member that is certain to be running.
+    [[ $host != 'any member' ]] || host=$(leader) || die 'there is no leader'
+    if [[ $host == 'each member' ]]; then
+      on_each "${in_home[@]}" "$line"
+    elif [[ -z ${address[$host]:-} ]]; then
+      die "the tutorial names no host for: $line"
+    elif [[ $line == 'scp '* ]]; then
+      copy_between_hosts "$host" "$line"
+    elif [[ $line == *' -p 5000 '* ]]; then
+      # Until its first health checks, HAProxy also routes to replicas.
+      await 30 on "$host" "${in_home[@]}" "$line" 2>&1 | indent
+    else
+      on "$host" "${in_home[@]}" "$line" 2>&1 | indent
+    fi
+    tutorial_commands_run=$((tutorial_commands_run + 1))
+  done
+}
+
+expect_whole_tutorial() { expect 'every command of the tutorial was run' same "$tutorial_commands_run" "$(tutorial_commands | wc -l)"; }

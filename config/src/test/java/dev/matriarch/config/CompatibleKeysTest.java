@@ -1,5 +1,6 @@
 package dev.matriarch.config;
 
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.config.yaml.Findings;
@@ -11,13 +12,13 @@ import dev.matriarch.config.yaml.YamlValue.Mapping;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SequencedMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -26,9 +27,10 @@ import org.junit.jupiter.api.Test;
  * -Dkeys.update} writes the rest anew.
  */
 class CompatibleKeysTest {
-  private static final Path PAGE = Path.of("../docs/compatibility.md");
+  private static final Path PAGE = Path.of("../docs/migration/compatibility.md");
   private static final Pattern ROW =
       Pattern.compile("(?m)^\\| `([a-z_.\\d]+)` \\| (.*?) \\| (.*) \\|$");
+  private static final Pattern GENERATED = Pattern.compile("(?s)\\*\\*Same behavior:.*?\\|\n\n");
   private static final Path ALL = Path.of("src/test/resources/patroni-keys.yml");
 
   private record Row(String answer, String how) {
@@ -48,20 +50,46 @@ class CompatibleKeysTest {
     ROW.matcher(page)
         .results()
         .forEach(it -> found.put(it.group(1), new Row(it.group(2), it.group(3))));
-    var expected = new ArrayList<String>();
-    answers()
-        .forEach((key, row) -> {
-          var own = found.getOrDefault(key, row);
-          expected.add((row.isOfReader() && own.isOfReader() ? own : row).format(key));
-        });
-    var table = String.join("\n", expected) + "\n";
+    var rows = answers();
+    rows.replaceAll((key, row) -> {
+      var own = found.getOrDefault(key, row);
+      return row.isOfReader() && own.isOfReader() ? own : row;
+    });
+    var expected =
+        """
+        **Same behavior:** %s
+
+        **Accepted, but not needed:** %s
+
+        | key | supported | notes |
+        | --- | --- | --- |
+        %s
+        %s
+
+        """
+            .formatted(
+                list(rows, "yes"),
+                list(rows, "not needed"),
+                table(rows, "differs"),
+                table(rows, "no"));
     if (System.getProperty("keys.update") != null) {
-      var rows = Pattern.compile("(?m)(^\\| `[a-z_.\\d]+` \\| .*\n)+");
-      page = rows.matcher(page).replaceFirst(Matcher.quoteReplacement(table));
+      page = GENERATED.matcher(page).replaceFirst(Matcher.quoteReplacement(expected));
       Files.writeString(PAGE, page);
     }
 
-    assertThat(page).as("%s (-Dkeys.update writes it anew)", PAGE).contains(table);
+    assertThat(page).as("%s (-Dkeys.update rewrites it)", PAGE).contains(expected);
+  }
+
+  private static String list(Map<String, Row> rows, String answer) {
+    return with(rows, answer).map(it -> "`" + it.getKey() + "`").collect(joining(", "));
+  }
+
+  private static String table(Map<String, Row> rows, String answer) {
+    return with(rows, answer).map(it -> it.getValue().format(it.getKey())).collect(joining("\n"));
+  }
+
+  private static Stream<Map.Entry<String, Row>> with(Map<String, Row> rows, String answer) {
+    return rows.entrySet().stream().filter(it -> it.getValue().answer().equals(answer));
   }
 
   private static SequencedMap<String, Row> answers() throws IOException {

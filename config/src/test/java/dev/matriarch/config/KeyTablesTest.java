@@ -31,9 +31,8 @@ import org.junit.jupiter.api.Test;
  * meanings stand in the page alone, and a default in backquotes must be what the readers take.
  */
 class KeyTablesTest {
-  private static final Path PAGE = Path.of("../docs/configure.md");
-  private static final String OF_FILE = "## Keys of the file";
-  private static final String OF_CLUSTER = "## Keys of the cluster";
+  private static final Path OF_FILE = Path.of("../docs/reference/configuration-file.md");
+  private static final Path OF_CLUSTER = Path.of("../docs/reference/dynamic-configuration.md");
   private static final Pattern ROW =
       Pattern.compile("\\| `(\\S+)` \\| (.*?) \\| (.*?) \\| (.*) \\|");
 
@@ -124,44 +123,58 @@ class KeyTablesTest {
     return keys;
   }
 
-  private static void assertComplete(String heading, SortedMap<String, String> keys)
-      throws IOException {
+  private static void assertComplete(Path page, SortedMap<String, String> keys) throws IOException {
     var missing = new TreeMap<>(withoutParents(keys));
     var expected = new ArrayList<Row>();
-    for (var row : rows(heading)) {
+    for (var row : rows(page)) {
       Optional.ofNullable(missing.remove(row.key()))
           .ifPresent(
               kind -> expected.add(new Row(row.key(), kind, row.otherwise(), row.meaning())));
     }
     missing.forEach((key, kind) -> expected.add(new Row(key, kind, "", "")));
     if (System.getProperty("keys.update") != null) {
-      var page = Files.readString(PAGE);
-      Files.writeString(PAGE, page.replace(text(rows(heading)), text(expected)));
+      update(page, expected);
     }
-    assertThat(text(rows(heading)))
-        .as("the table '%s' of %s (-Dkeys.update writes it anew)", heading, PAGE)
+    assertThat(text(rows(page)))
+        .as("the tables of %s (-Dkeys.update rewrites them)", page)
         .isEqualTo(text(expected));
     assertThat(expected)
-        .as("rows with a kind, a default and a meaning: write the latter two into %s", PAGE)
+        .as("rows with a kind, a default and a meaning: write the latter two into %s", page)
         .noneMatch(it -> it.kind().isEmpty() || it.otherwise().isBlank() || it.meaning().isBlank());
+  }
+
+  /** Each row stays in its table; new keys follow the last row. */
+  private static void update(Path page, List<Row> expected) throws IOException {
+    var old = rows(page);
+    var text = Files.readString(page);
+    var remaining = new ArrayList<>(expected);
+    for (var row : old) {
+      var replacement =
+          remaining.stream()
+              .filter(it -> it.key().equals(row.key()) || row.equals(old.getLast()))
+              .toList();
+      remaining.removeAll(replacement);
+      text =
+          text.replace(row.format() + "\n", replacement.isEmpty() ? "" : text(replacement) + "\n");
+    }
+    Files.writeString(page, text);
   }
 
   private static String text(List<Row> rows) {
     return rows.stream().map(Row::format).collect(Collectors.joining("\n"));
   }
 
-  /** The rows below a heading, up to the next one. */
-  private static List<Row> rows(String heading) throws IOException {
-    var section =
-        Files.readString(PAGE).split("(?m)^" + heading + "$", -1)[1].split("\n## ", -1)[0];
+  /** The rows of all tables in the page's section "Keys". */
+  private static List<Row> rows(Path page) throws IOException {
+    var section = Files.readString(page).split("(?m)^## Keys$", -1)[1].split("\n## ", -1)[0];
     return ROW.matcher(section)
         .results()
         .map(it -> new Row(it.group(1), it.group(2), it.group(3), it.group(4)))
         .toList();
   }
 
-  private static List<Row> rowsWithValue(String heading) throws IOException {
-    var rows = rows(heading).stream().filter(it -> it.otherwise().matches("`[^`]+`")).toList();
+  private static List<Row> rowsWithValue(Path page) throws IOException {
+    var rows = rows(page).stream().filter(it -> it.otherwise().matches("`[^`]+`")).toList();
     assertThat(rows).isNotEmpty();
     return rows;
   }

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /** What the manual says of Patroni's calls and commands, against the program. */
 final class CompatibilityTest {
-  private static final Path PAGE = Path.of("../docs/compatibility.md");
+  private static final Path PAGE = Path.of("../docs/migration/compatibility.md");
   private static final Pattern CALL =
       Pattern.compile("(?m)^\\| `(POST|PUT|PATCH|DELETE) (/\\w+)` \\| (\\S+) \\|");
   private static final Pattern COMMAND =

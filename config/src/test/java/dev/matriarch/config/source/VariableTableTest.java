@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -12,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /** The table of variables in the manual, which {@code -Dkeys.update} writes anew. */
 class VariableTableTest {
-  private static final Path PAGE = Path.of("../docs/variables.md");
+  private static final Path PAGE = Path.of("../docs/reference/environment-variables.md");
   private static final Pattern ROWS = Pattern.compile("(?:\\| `PATRONI_\\w+` \\| `.*\n)+");
 
   /** Their rows would say the same for each. */
@@ -24,8 +25,7 @@ class VariableTableTest {
     var expected =
         KnownVariables.byName().values().stream()
             .filter(it -> !OF_STORES.contains(it.keys().getFirst()))
-            .map(
-                it -> "| `%s` | `%s` | %s |\n".formatted(it.name(), it.path(), it.form().meaning()))
+            .map(it -> "| `%s` | `%s`%s |\n".formatted(it.name(), it.path(), format(it.form())))
             .collect(Collectors.joining());
     var page = Files.readString(PAGE);
     if (System.getProperty("keys.update") != null) {
@@ -34,5 +34,11 @@ class VariableTableTest {
     }
 
     assertThat(page).contains(expected);
+  }
+
+  private static String format(Variable.Form form) {
+    return form == Variable.Form.TEXT
+        ? ""
+        : " (%s)".formatted(form.name().toLowerCase(Locale.ROOT));
   }
 }

@@ -42,7 +42,8 @@ import java.util.Optional;
  */
 public final class SettingsLoader {
   private static final String NAME =
-      "Write this member's name, unique in the cluster and the same after every restart.";
+      "Specify the member name. It must be unique in the cluster and must not change between"
+          + " restarts.";
 
   private SettingsLoader() {}
 
@@ -102,13 +103,14 @@ public final class SettingsLoader {
     var byEtcd = EtcdSection.rules(root);
     var name = name(root);
     var scope =
-        root.required("scope", "Write the cluster's name, the same in every member's file.");
+        root.required("scope", "Specify the cluster name. It must be the same on all members.");
     var restApi = new RestApiSection(root, findings);
     var postgres = root.section("postgresql").map(s -> new PostgresSection(s, findings));
     if (root.mentions("postgresql") && root.value("postgresql").isEmpty()) {
       root.missing(
           "postgresql",
-          "Write the section, or remove the key if this member is a witness without PostgreSQL.");
+          "Complete the section, or remove the key if this member is a witness without"
+              + " PostgreSQL.");
     }
     var cluster =
         new ClusterSection(root, scope, name, restApi.connectAddress, postgres, byEtcd, findings);

@@ -87,7 +87,7 @@ public final class SettingsWarnings {
 
   private void checkPassword(String section, Optional<String> password) {
     if (password.filter(it -> it.startsWith("change-me")).isPresent()) {
-      warnings.add(section + ".password is the publicly known one of an example. Change it.");
+      warnings.add(section + ".password is a publicly known example password. Change it.");
     }
   }
 
@@ -98,7 +98,8 @@ public final class SettingsWarnings {
         .filter(it -> !it.group(1).equals("samehost") && !ListenAddress.isLoopback(it.group(1)))
         .forEach(it ->
             warnings.add(
-                "postgresql.pg_hba admits other hosts without a password: \"%s\". Use scram-sha-256."
+                ("postgresql.pg_hba allows other hosts to connect without a password: \"%s\"."
+                        + " Use scram-sha-256.")
                     .formatted(it.group().strip())));
   }
 
@@ -121,7 +122,7 @@ public final class SettingsWarnings {
         .findFirst()
         .ifPresent(it ->
             warnings.add(
-                "%s.connect_address %s is on the host of member %s. Write the address of %s."
+                "%s.connect_address %s is on the host of member %s. Specify the address of %s."
                     .formatted(section, published, it.getKey(), settings.name())));
   }
 

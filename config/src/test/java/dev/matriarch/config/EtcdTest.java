@@ -177,7 +177,7 @@ class EtcdTest {
     assertThat(read("etcd3: {host: a}" + dcs).findings().warnings()).isEmpty();
     assertThat(read("cluster: {members: {node1: 10.0.0.1}}" + dcs).findings().warnings())
         .contains(
-            "no longer needed, and without effect: bootstrap.dcs.retry_timeout,"
+            "these keys are not needed and have no effect: bootstrap.dcs.retry_timeout,"
                 + " bootstrap.dcs.failsafe_mode");
   }
 

@@ -94,8 +94,8 @@ class FoundingMethodTest {
     assertThat(Loading.problems(file(text)))
         .extracting(Problem::format)
         .anyMatch(it -> it.contains("did you mean 'recovery_target_time'?"))
-        .anyMatch(it -> it.contains("takes one target"))
-        .anyMatch(it -> it.contains("Write promote"))
+        .anyMatch(it -> it.contains("accepts only one recovery target"))
+        .anyMatch(it -> it.contains("Specify promote"))
         .anyMatch(it -> it.contains("restore_command is missing"));
   }
 }

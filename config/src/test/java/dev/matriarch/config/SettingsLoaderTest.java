@@ -279,9 +279,9 @@ class SettingsLoaderTest {
   void aPathThatIsNoFileSaysSo(@TempDir Path dir) throws IOException {
     var latin = Files.write(dir.resolve("latin.yml"), new byte[] {'a', ':', ' ', (byte) 0xe4});
 
-    assertThat(sentence(dir.resolve("absent.yml"))).startsWith("There is no file ");
-    assertThat(sentence(dir)).endsWith("is not a text in UTF-8: save it in this encoding.");
-    assertThat(sentence(latin)).contains("is not a text in UTF-8");
+    assertThat(sentence(dir.resolve("absent.yml"))).endsWith("does not exist. Check the path.");
+    assertThat(sentence(dir)).endsWith("is not valid UTF-8. Save it in that encoding.");
+    assertThat(sentence(latin)).contains("is not valid UTF-8");
   }
 
   @Test

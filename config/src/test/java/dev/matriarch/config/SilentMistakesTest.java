@@ -51,7 +51,7 @@ class SilentMistakesTest {
     assertThat(Loading.loaded(SettingsLoader.parse(file(""))).warnings())
         .singleElement()
         .asString()
-        .contains("goes on as a cluster of its own", "'members: {alpha: 10.0.0.1:7400}'");
+        .contains("keeps running as a single-member cluster", "'members: {alpha: 10.0.0.1:7400}'");
   }
 
   @Test
@@ -93,7 +93,7 @@ class SilentMistakesTest {
     var loaded = Loading.loaded(SettingsLoader.parse(doubtful));
     assertThat(loaded.warnings())
         .satisfiesExactly(
-            it -> assertThat(it).contains("Write in quotes"),
+            it -> assertThat(it).contains("Put the intended value in quotes"),
             it -> assertThat(it).contains("in brackets"));
     assertThat(loaded.settings().postgresql().orElseThrow().replication().password())
         .contains("010");

@@ -18,14 +18,15 @@ final class DetectionKeys {
   private DetectionKeys() {}
 
   static DetectionSettings read(DynamicValues root, Duration ttl, List<String> warnings) {
-    var fenceTimeout = root.duration("fence_timeout", "the whole ttl", FENCE_TIMEOUT_MIN);
+    var fenceTimeout = root.duration("fence_timeout", "the value of ttl", FENCE_TIMEOUT_MIN);
     var shorter = fenceTimeout.filter(it -> it.compareTo(ttl) < 0);
     var lease = shorter.orElse(ttl);
     var longest = lease.minus(LEASE_RESERVE).dividedBy(4);
     var heartbeat = root.duration("heartbeat", "a fifth of suspicion", HEARTBEAT_MIN);
     if (heartbeat.isPresent() && heartbeat.get().compareTo(longest) > 0) {
       warnings.add(
-          "heartbeat is %s, too long for %s %s, which must last four beats and a second: %s is used instead"
+          ("heartbeat is %s, too long for %s %s, which must cover four heartbeats plus one"
+                  + " second: %s is used instead")
               .formatted(
                   Quantity.shown(heartbeat.get()),
                   shorter.isPresent() ? "fence_timeout" : "ttl",

@@ -53,7 +53,8 @@ public final class DynamicSettingsReader {
   private static final Duration MEMBER_SLOTS_TTL = Duration.ofMinutes(30);
   private static final long MAXIMUM_LAG_ON_FAILOVER_BYTES = 1_048_576;
 
-  private static final String STOPS = "it is not supported yet; pg_ctl_timeout bounds a stop";
+  private static final String STOPS =
+      "it is not supported; pg_ctl_timeout limits the duration of a shutdown";
   private static final String WITHOUT_EFFECT = " has no effect: ";
 
   private static final Set<String> LOCAL =
@@ -73,7 +74,7 @@ public final class DynamicSettingsReader {
           Map.entry("primary_stop_timeout", STOPS),
           Map.entry("master_stop_timeout", STOPS),
           Map.entry("ignore_slots", IgnoredKeys.NEEDLESS),
-          Map.entry("standby_cluster", "standby clusters are not supported yet"));
+          Map.entry("standby_cluster", "standby clusters are not supported"));
 
   private DynamicSettingsReader() {}
 
@@ -108,14 +109,16 @@ public final class DynamicSettingsReader {
     var maxTimelinesHistory = root.integer("max_timelines_history", 0, 0);
     if (maxTimelinesHistory > 0) {
       warnings.add(
-          "max_timelines_history" + WITHOUT_EFFECT + "the history keeps its last 500 rows");
+          "max_timelines_history"
+              + WITHOUT_EFFECT
+              + "the history always keeps the last 500 entries");
     }
     var checkTimeline = root.flag("check_timeline", false);
     if (checkTimeline) {
       warnings.add(
           "check_timeline"
               + WITHOUT_EFFECT
-              + "candidates are compared by timeline and position anyway");
+              + "candidates are always compared by timeline and WAL position");
     }
     var pause = root.flag("pause", false);
     var settings =
@@ -249,7 +252,8 @@ public final class DynamicSettingsReader {
             all.put(name, value);
           } else {
             warnings.add(
-                "postgresql.recovery_conf.%s is ignored: the agent decides it".formatted(name));
+                "postgresql.recovery_conf.%s is ignored: the agent manages this parameter"
+                    .formatted(name));
           }
         });
     var section = postgresql.object("parameters");
@@ -286,10 +290,11 @@ public final class DynamicSettingsReader {
             "create_replica_methods",
             "create_replica_method",
             "use_unix_socket")) {
-      keys.put(key, "it is only read from each member's own file, 'postgresql' there");
+      keys.put(
+          key, "it is read only from the 'postgresql' section of each member's configuration file");
     }
     for (var key : LOCAL) {
-      keys.put(key, "it belongs to one member: write it into that member's file");
+      keys.put(key, "it is specific to one member; set it in that member's configuration file");
     }
     return keys;
   }

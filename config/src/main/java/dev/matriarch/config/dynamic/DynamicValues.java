@@ -103,7 +103,7 @@ public final class DynamicValues {
       return value;
     }
     warnings.add(
-        "%s is %s, and the smallest that can be used is %s: this is used instead"
+        "%s is %s, below the minimum of %s: the minimum is used instead"
             .formatted(pathOf(key), Quantity.shown(value), Quantity.shown(min)));
     return min;
   }
@@ -154,7 +154,7 @@ public final class DynamicValues {
     values.forEach((name, value) -> {
       var text = Optional.ofNullable(value).flatMap(Quantity::parameter);
       if (value != null && text.isEmpty()) {
-        warnings.add("%s is ignored: it must be one value".formatted(pathOf(name.toString())));
+        warnings.add("%s is ignored: it must be a single value".formatted(pathOf(name.toString())));
       }
       text.ifPresent(t -> result.put(name.toString().toLowerCase(Locale.ROOT), t));
     });
@@ -189,7 +189,7 @@ public final class DynamicValues {
   private long atLeast(long min, long value, String key) {
     if (value < min) {
       warnings.add(
-          "%s is %d, and the smallest that can be used is %d: this is used instead"
+          "%s is %d, below the minimum of %d: the minimum is used instead"
               .formatted(pathOf(key), value, min));
     }
     return Math.max(min, value);

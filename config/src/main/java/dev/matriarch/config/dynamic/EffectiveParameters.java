@@ -39,7 +39,7 @@ public final class EffectiveParameters {
           name,
           Long.toString(otherwise),
           text -> Quantity.integer(text).filter(number -> number >= min).isPresent(),
-          "a whole number of at least " + min);
+          "an integer of at least " + min);
     }
 
     static Shared flag(String name, boolean otherwise) {
@@ -132,7 +132,7 @@ public final class EffectiveParameters {
   private void leaveToTheAgent(String name) {
     if (values.remove(name) != null) {
       warnings.add(
-          "postgresql.parameters.%s is ignored: the agent writes it in synchronous mode"
+          "postgresql.parameters.%s is ignored: the agent manages this parameter in synchronous mode"
               .formatted(name));
     }
   }
@@ -142,8 +142,9 @@ public final class EffectiveParameters {
     var written = values.getOrDefault(SYNCHRONOUS_COMMIT, "on").strip().toLowerCase(Locale.ROOT);
     if (!written.equals("remote_apply") && !Quantity.truth(written).orElse(false)) {
       warnings.add(
-          ("postgresql.parameters.%s is '%s': commits are acknowledged before a standby has them on"
-                  + " disk, in spite of synchronous_mode; remove it, or write on or remote_apply")
+          ("postgresql.parameters.%s is '%s': despite synchronous_mode, commits are acknowledged"
+               + " before a standby has flushed them to disk. Remove the parameter, or set it to on"
+               + " or remote_apply.")
               .formatted(SYNCHRONOUS_COMMIT, written));
     }
   }
@@ -175,9 +176,9 @@ public final class EffectiveParameters {
 
   private void warnOfLocal(String name) {
     warnings.add(
-        ("postgresql.parameters.%s has no effect in a member's file, because it must be equal on"
-                + " all members: write it into the dynamic configuration,"
-                + " bootstrap.dcs.postgresql.parameters")
+        ("postgresql.parameters.%s has no effect in the configuration file, because it must be"
+                + " the same on all members. Set it in the dynamic configuration"
+                + " (bootstrap.dcs.postgresql.parameters, or `matriarch edit-config`).")
             .formatted(name));
   }
 

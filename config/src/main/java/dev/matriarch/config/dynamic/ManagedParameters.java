@@ -17,20 +17,21 @@ public final class ManagedParameters {
 
   private static final Map<String, String> REASONS =
       Map.ofEntries(
-          Map.entry("listen_addresses", "it comes from postgresql.listen"),
-          Map.entry("port", "it comes from postgresql.listen"),
-          Map.entry("cluster_name", "it is the scope"),
+          Map.entry("listen_addresses", "it is derived from postgresql.listen"),
+          Map.entry("port", "it is derived from postgresql.listen"),
+          Map.entry("cluster_name", "it is derived from scope"),
           Map.entry("hot_standby", "it is always on"),
-          Map.entry("primary_conninfo", "the agent writes it"),
-          Map.entry("primary_slot_name", "the agent writes it"),
+          Map.entry("primary_conninfo", "the agent manages this parameter"),
+          Map.entry("primary_slot_name", "the agent manages this parameter"),
           Map.entry("standby_mode", "the agent writes standby.signal"),
-          Map.entry("promote_trigger_file", "only the agent promotes"),
-          Map.entry("trigger_file", "only the agent promotes"),
-          Map.entry("data_directory", "it comes from postgresql.data_dir"),
+          Map.entry("promote_trigger_file", "only the agent promotes a standby"),
+          Map.entry("trigger_file", "only the agent promotes a standby"),
+          Map.entry("data_directory", "it is derived from postgresql.data_dir"),
           Map.entry("config_file", "the agent writes postgresql.conf in the data directory"),
-          Map.entry("include", "write the parameters themselves"),
-          Map.entry("include_dir", "write the parameters themselves"),
-          Map.entry("include_if_exists", "write the parameters themselves"));
+          Map.entry("include", "set the parameters directly instead of including a file"),
+          Map.entry("include_dir", "set the parameters directly instead of including a file"),
+          Map.entry(
+              "include_if_exists", "set the parameters directly instead of including a file"));
 
   private static final Set<String> KEPT_OF_RECOVERY =
       Set.of(
@@ -51,11 +52,11 @@ public final class ManagedParameters {
       return Optional.empty();
     }
     if (name.startsWith("recovery_target")) {
-      return Optional.of("a member always follows the newest timeline to its end");
+      return Optional.of("a member always recovers to the end of the latest timeline");
     }
     return NAME.matcher(name).matches()
         ? Optional.ofNullable(REASONS.get(name))
-        : Optional.of("it is not the name of a parameter");
+        : Optional.of("it is not a valid parameter name");
   }
 
   /** Without the managed ones, of which the consumer hears in sentences. */

@@ -31,18 +31,19 @@ public sealed interface RequestJson {
   static RequestJson read(String body) {
     try {
       if (!(LIMITED.readTree(body) instanceof ObjectNode json)) {
-        return new Refused("the body has to be a JSON object");
+        return new Refused("the request body must be a JSON object");
       }
       // It could not be sent to another agent.
       return Limits.isUnicode(json.toString())
           ? new Read(json)
-          : new Refused("the body has an escape sequence that is not a valid Unicode character");
+          : new Refused(
+              "the request body contains an escape sequence that is not a valid Unicode character");
     } catch (StreamConstraintsException e) {
       return new Refused(
-          "the body exceeds a limit: %d levels of nesting, %d characters in a key, or %d in a number"
+          "the request body exceeds a limit: %d levels of nesting, %d characters in a key, or %d in a number"
               .formatted(Limits.DEPTH, Limits.KEY_LENGTH, Limits.NUMBER_LENGTH));
     } catch (JsonProcessingException e) {
-      return new Refused("the body is not valid JSON: " + e.getOriginalMessage());
+      return new Refused("the request body is not valid JSON: " + e.getOriginalMessage());
     }
   }
 }

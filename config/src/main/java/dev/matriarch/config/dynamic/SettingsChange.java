@@ -62,7 +62,8 @@ public sealed interface SettingsChange {
     var current = ScheduledSwitchover.settings(record);
     var expected = request.expected();
     if (expected.isPresent() && !expected.get().equals(version(current))) {
-      return new Outdated("the settings have been changed meanwhile; look at them again");
+      return new Outdated(
+          "the dynamic configuration was changed concurrently. Read it again and retry.");
     }
     return switch (RequestJson.read(request.json())) {
       case RequestJson.Refused(var why) -> Wrong.of(List.of(why));
@@ -75,7 +76,8 @@ public sealed interface SettingsChange {
       Map<String, Object> record, boolean replaces, Map<String, @Nullable Object> wanted) {
     if (wanted.containsKey(ScheduledSwitchover.KEY)) {
       return new Wrong(
-          "%s is no setting: POST /switchover with scheduled_at schedules one, DELETE /switchover takes it back"
+          ("%s is not a configuration key. Use POST /switchover with scheduled_at to schedule a"
+                  + " switchover, and DELETE /switchover to cancel it.")
               .formatted(ScheduledSwitchover.KEY));
     }
     var current = ScheduledSwitchover.settings(record);
@@ -94,7 +96,8 @@ public sealed interface SettingsChange {
     try {
       sum.update(JSON.writeValueAsBytes(config));
     } catch (JsonProcessingException e) {
-      throw new IllegalArgumentException("settings that are no JSON", e);
+      throw new IllegalArgumentException(
+          "could not serialize the dynamic configuration as JSON", e);
     }
     return Long.toHexString(sum.getValue());
   }
@@ -104,7 +107,8 @@ public sealed interface SettingsChange {
     try {
       return JSON.writeValueAsString(config);
     } catch (JsonProcessingException e) {
-      throw new IllegalArgumentException("settings that are no JSON", e);
+      throw new IllegalArgumentException(
+          "could not serialize the dynamic configuration as JSON", e);
     }
   }
 }

@@ -35,14 +35,17 @@ final class SlotKeys {
           var says = value instanceof Map<?, ?> map ? map : Map.of();
           if (isLogical(says)) {
             unused.put(
-                path, "only physical slots are kept; whoever subscribes makes a logical one");
+                path,
+                "only physical slots are managed; a logical slot must be created by its"
+                    + " subscriber");
           } else if ("standby".equals(says.get("cluster_type"))) {
-            unused.put(path, "it is for a standby cluster");
+            unused.put(path, "it applies only to standby clusters");
           } else if (slot.matches("[a-z0-9_]{1,63}")) {
             names.add(slot);
           } else {
             warnings.add(
-                "%s is ignored: the name of a slot has up to 63 small letters, digits and '_'"
+                ("%s is ignored: a slot name must consist of at most 63 lower-case letters,"
+                        + " digits and underscores")
                     .formatted(path));
           }
         });

@@ -21,7 +21,8 @@ import java.util.function.Predicate;
 public final class SynchronousKeys {
   /** What to write where synchronous replication cannot take the member's name. */
   public static final String BAD_NAME =
-      "This cannot be the name of a synchronous standby in PostgreSQL. Write at most %d printable ASCII characters, or set synchronous_mode to off."
+      ("This is not a valid name for a synchronous standby. Use at most %d printable ASCII"
+              + " characters, or set synchronous_mode to off.")
           .formatted(IncarnationName.NODE_MAX);
 
   private static final String MODE = "synchronous_mode";
@@ -34,19 +35,19 @@ public final class SynchronousKeys {
           new Key(
               MODE,
               value -> mode(value).isPresent(),
-              "Write off, on or quorum (false and true mean off and on)."),
+              "Specify off, on or quorum (false means off, true means on)."),
           new Key(
               STRICT,
               value -> Quantity.truth(value).isPresent(),
-              "Write true or false (on, off, yes and no do as well)."),
+              "Specify true or false (on, off, yes and no are also accepted)."),
           new Key(
               NODE_COUNT,
               value -> Quantity.integer(value).filter(count -> count >= 1).isPresent(),
-              "Write on how many standbys a commit shall be: a whole number of at least 1."),
+              "Specify the number of synchronous standbys, an integer of at least 1."),
           new Key(
               LAG,
               value -> Quantity.bytes(value).filter(bytes -> bytes >= -1).isPresent(),
-              "Write a size, with or without a unit, '16MB', or -1 for no limit."));
+              "Specify a size in bytes or with a unit, such as '16MB', or -1 for no limit."));
 
   private record Key(String name, Predicate<Object> usable, String allowed) {}
 
@@ -67,7 +68,7 @@ public final class SynchronousKeys {
     var written = root.value(MODE);
     var mode = written.flatMap(SynchronousKeys::mode);
     if (written.isPresent() && mode.isEmpty()) {
-      warnings.add(MODE + " is not off, on or quorum: quorum is used instead, the safe one");
+      warnings.add(MODE + " is not off, on or quorum: quorum is used instead, as the safe choice");
     }
     var lag = root.read(LAG, "no limit", "a size", Quantity::bytes).filter(bytes -> bytes > 0);
     return new SyncPolicy(

@@ -94,7 +94,7 @@ public final class PemContext {
       context.init(keys, trust, null);
       return context;
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every Java has TLS", e);
+      throw new IllegalStateException("could not initialize TLS", e);
     }
   }
 
@@ -106,7 +106,7 @@ public final class PemContext {
       factory.init(store, NO_PASSWORD);
       return factory.getKeyManagers();
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every Java has TLS", e);
+      throw new IllegalStateException("could not initialize TLS", e);
     }
   }
 
@@ -117,7 +117,7 @@ public final class PemContext {
       factory.init((KeyStore) null);
       return factory.getTrustManagers()[0];
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this Java has no authorities", e);
+      throw new IllegalStateException("could not load Java's default CA certificates", e);
     }
   }
 
@@ -132,7 +132,7 @@ public final class PemContext {
       factory.init(store);
       return (X509TrustManager) factory.getTrustManagers()[0];
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every Java checks certificates", e);
+      throw new IllegalStateException("could not initialize certificate verification", e);
     }
   }
 
@@ -142,7 +142,7 @@ public final class PemContext {
       store.load(null, NO_PASSWORD);
       return store;
     } catch (IOException e) {
-      throw new IllegalStateException("an empty store needs no file", e);
+      throw new IllegalStateException("could not create an empty key store", e);
     }
   }
 }

@@ -30,12 +30,12 @@ public record PemFile(List<Block> blocks) {
   private static final Pattern BLOCK =
       Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \\1-----", Pattern.DOTALL);
 
-  private static final String REWRITE =
-      "`openssl pkey -in FILE -out NEW` writes the form that is needed.";
+  private static final String REWRITE = "Convert it with `openssl pkey -in FILE -out NEW`.";
 
   private static final String OTHER_KEY =
-      "This is not the key of the certificate in certfile: `openssl pkey -pubout -in KEYFILE` and"
-          + " `openssl x509 -noout -pubkey -in CERTFILE` have to print the same.";
+      "The private key does not match the certificate in certfile. `openssl pkey -pubout -in"
+          + " KEYFILE` and `openssl x509 -noout -pubkey -in CERTFILE` must print the same public"
+          + " key.";
 
   /**
    * A part between the two lines that name its kind.
@@ -69,7 +69,8 @@ public record PemFile(List<Block> blocks) {
       return new PemFile(
           BLOCK.matcher(text).results().map(it -> new Block(it.group(1), it.group(2))).toList());
     } catch (IOException e) {
-      throw new Unusable("It cannot be read (%s): check it for the agent's user.".formatted(e));
+      throw new Unusable(
+          "Could not read the file (%s). Check that the agent's user can read it.".formatted(e));
     }
   }
 
@@ -87,13 +88,13 @@ public record PemFile(List<Block> blocks) {
       }
     } catch (CertificateException | IllegalArgumentException e) {
       throw new Unusable(
-          "Its certificate number %d is damaged: put the file there again."
+          "Certificate number %d in the file is corrupt. Replace the file."
               .formatted(found.size() + 1));
     }
     if (found.isEmpty()) {
       throw new Unusable(
-          "It has no line '-----BEGIN CERTIFICATE-----'. From the form DER,"
-              + " `openssl x509 -inform der -in FILE -out NEW` makes one that has.");
+          "The file contains no PEM certificate ('-----BEGIN CERTIFICATE-----'). Convert a DER"
+              + " file with `openssl x509 -inform der -in FILE -out NEW`.");
     }
     return List.copyOf(found);
   }
@@ -110,11 +111,14 @@ public record PemFile(List<Block> blocks) {
         blocks.stream()
             .filter(it -> it.kind().endsWith("PRIVATE KEY"))
             .findFirst()
-            .orElseThrow(() -> new Unusable("It has no private key in the form PEM: " + REWRITE));
+            .orElseThrow(
+                () -> new Unusable("The file contains no private key in PEM format. " + REWRITE));
     // The older form says it in its text, and is opened by nobody here.
     var isSealed = block.kind().startsWith("ENCRYPTED");
     if (block.text().contains("ENCRYPTED") || (isSealed && password.isEmpty())) {
-      throw new Unusable("The key has a passphrase, which nobody types for an agent: " + REWRITE);
+      throw new Unusable(
+          "The private key is protected by a passphrase, and the agent cannot prompt for one. "
+              + REWRITE);
     }
     try {
       var pkcs8 =
@@ -123,7 +127,8 @@ public record PemFile(List<Block> blocks) {
             case "ENCRYPTED PRIVATE KEY" -> opened(block.bytes(), password.orElse(""));
             case "EC PRIVATE KEY", "RSA PRIVATE KEY" -> Der.pkcs8(certified, block.bytes());
             default ->
-                throw new Unusable("An agent cannot use %s: %s".formatted(block.kind(), REWRITE));
+                throw new Unusable(
+                    "The key format %s is not supported. %s".formatted(block.kind(), REWRITE));
           };
       var key =
           KeyFactory.getInstance(certified.getAlgorithm())
@@ -150,7 +155,9 @@ public record PemFile(List<Block> blocks) {
       cipher.init(Cipher.DECRYPT_MODE, key, parameters);
       return info.getKeySpec(cipher).getEncoded();
     } catch (IOException | GeneralSecurityException e) {
-      throw new Unusable("The passphrase does not open it, or the key is damaged: " + REWRITE);
+      throw new Unusable(
+          "Could not decrypt the private key: the passphrase is wrong, or the key is corrupt. "
+              + REWRITE);
     }
   }
 

@@ -38,8 +38,8 @@ public final class AddressRules {
     if (section.connectAddress.filter(at -> at.host().contains(":")).isPresent()
         && section.listen.filter(it -> it.hosts().equals(List.of("0.0.0.0"))).isPresent()) {
       findings.warn(
-          "postgresql.connect_address is an IPv6 address, but PostgreSQL listens on IPv4 only:"
-              + " write * in place of 0.0.0.0 in postgresql.listen");
+          "postgresql.connect_address is an IPv6 address, but PostgreSQL listens on IPv4 only."
+              + " Use * instead of 0.0.0.0 in postgresql.listen.");
     }
   }
 
@@ -62,15 +62,15 @@ public final class AddressRules {
         cluster.members.values().stream().allMatch(at -> ListenAddress.isLoopback(at.host()));
     if (allMembers) {
       findings.warn(
-          "all members are on the loopback address: the cluster is only reachable from this host");
+          "all members use a loopback address: the cluster is reachable only from this host");
       return;
     }
     for (var entry : loopback) {
       findings.problem(
           entry.getKey(),
           entry.getValue().format(),
-          "Other members are on other hosts and cannot reach a loopback address: write an address"
-              + " of this host in their network.",
+          "Members on other hosts cannot connect to a loopback address. Specify an address of"
+              + " this host that they can reach.",
           0);
     }
   }
@@ -101,7 +101,7 @@ public final class AddressRules {
             findings.problem(
                 later.getKey(),
                 later.getValue().format(),
-                "The port is taken by %s: choose another one.".formatted(other.getKey()),
+                "The port is already used by %s. Choose another port.".formatted(other.getKey()),
                 0));
   }
 

@@ -56,7 +56,8 @@ public final class BootstrapSection {
         && dynamic.synchronous().mode() == SyncMode.OFF
         && dynamic.ttl().compareTo(LONG_TTL) >= 0) {
       findings.warn(
-          "%sttl is %s, and without synchronous_mode a dead primary is replaced only after it: 5 s are enough here"
+          ("%sttl is %s: without synchronous_mode, a failover starts only after this time. A ttl"
+                  + " of 5 s is sufficient.")
               .formatted(path, Quantity.shown(dynamic.ttl())));
     }
     SynchronousKeys.problems(written).forEach(dcs::problem);
@@ -67,8 +68,8 @@ public final class BootstrapSection {
     if (written.containsKey("standby_cluster")) {
       dcs.problem(
           "standby_cluster",
-          "Standby clusters are not supported yet; without it this cluster would get a primary"
-              + " of its own. Remove the section if that is meant.");
+          "Standby clusters are not supported: this cluster would run its own primary. Remove"
+              + " the section if that is intended.");
     }
     settings =
         new BootstrapSettings(
@@ -114,7 +115,8 @@ public final class BootstrapSection {
         .options("initdb")
         .forEach((option, value) -> {
           if (INITDB_OF_AGENT.contains(option)) {
-            findings.warn("bootstrap.initdb.%s is ignored: the agent sets it".formatted(option));
+            findings.warn(
+                "bootstrap.initdb.%s is ignored: the agent sets this option".formatted(option));
           } else {
             result.add(value.isEmpty() ? option : option + "=" + value);
           }

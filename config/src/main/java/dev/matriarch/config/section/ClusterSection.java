@@ -97,21 +97,21 @@ public final class ClusterSection {
     var all = "'members: {%s: %s, other: 10.0.0.2:7400}'".formatted(own, address);
     if (voters.equals(Set.of(own))) {
       findings.warnFirst(
-          ("cluster.members is missing: this node goes on as a cluster of its own, which it has"
-                  + " been so far. Say so below 'cluster', %s. If other nodes were meant to be"
-                  + " members, each of them has a primary of its own")
+          ("cluster.members is missing: this member keeps running as a single-member cluster. To"
+               + " confirm that, add %s to the 'cluster' section. If other members were meant to"
+               + " join, each of them is running its own primary.")
               .formatted(alone));
     } else if (voters.isEmpty()) {
       section.missing(
           "members",
-          ("Write all members into every file, below 'cluster', %s. A node that is alone on purpose"
-                  + " writes only itself, %s. Without members each node would be a cluster of its"
-                  + " own, with a primary of its own.")
+          ("List all members in the 'cluster' section on every member, such as %s. For a"
+               + " single-member cluster, use %s. Without the list, each member would form a"
+               + " separate cluster with its own primary.")
               .formatted(all, alone));
     } else {
       section.missing(
           "members",
-          "This node belongs to a cluster of %s: write these members with their addresses, %s."
+          "This member belongs to a cluster of %s. List these members with their addresses, such as %s."
               .formatted(String.join(", ", voters), all));
     }
   }
@@ -121,9 +121,10 @@ public final class ClusterSection {
     var written = section.sectionOrEmpty("members");
     for (var member : written.keys()) {
       if (member.isBlank()) {
-        written.problem(member, "Write the name of a member before the address.");
+        written.problem(member, "Specify the member name before the address.");
       } else if (written.value(member).isEmpty()) {
-        written.missing(member, "Write the host and port of this member, '10.0.0.1:7400'.");
+        written.missing(
+            member, "Specify the host and port of this member, such as '10.0.0.1:7400'.");
       } else {
         written.reachable(member, PORT).ifPresent(at -> result.put(new NodeId(member), at));
       }
@@ -144,7 +145,7 @@ public final class ClusterSection {
       if (!section.sectionOrEmpty("members").keys().contains(name.get().value())) {
         section.missing(
             memberPath,
-            "The members must contain this one: add '%s' with its address, or correct '%s'."
+            "The member list must include this member. Add '%s' with its address, or correct '%s'."
                 .formatted(name.get(), findings.nameOf("name")));
       }
       return written;
@@ -152,7 +153,7 @@ public final class ClusterSection {
     if (own.isPresent() && written.isPresent() && !written.equals(own)) {
       section.problem(
           "connect_address",
-          "It must be equal to cluster.%s, %s: correct one of them."
+          "The address must match cluster.%s, which is %s. Correct one of them."
               .formatted(memberPath, own.get()));
     }
     if (hasAddress || own.isPresent()) {
@@ -173,14 +174,15 @@ public final class ClusterSection {
       if (sameAddress != null) {
         written.problem(
             member.value(),
-            "This is the address of '%s' too: each member has its own.".formatted(sameAddress));
+            "Member '%s' has the same address. Each member needs its own address."
+                .formatted(sameAddress));
       }
       var slot = SlotNames.of(member);
       var sameSlot = bySlot.putIfAbsent(slot, member);
       if (sameSlot != null) {
         written.problem(
             member.value(),
-            "Members '%s' and '%s' would both use the replication slot '%s': rename one."
+            "Members '%s' and '%s' would both use the replication slot '%s'. Rename one of them."
                 .formatted(sameSlot, member, slot));
       }
     });
@@ -188,7 +190,7 @@ public final class ClusterSection {
 
   private Optional<Path> dataDir(Section root, Optional<PostgresSection> postgres) {
     if (section.value("data_dir").isPresent()) {
-      section.required("data_dir", "Write the path of a directory for the agent's own files.");
+      section.required("data_dir", "Specify the directory for the agent's state files.");
       var written = section.path("data_dir");
       var inside =
           written.isPresent()
@@ -196,17 +198,17 @@ public final class ClusterSection {
       if (inside) {
         section.problem(
             "data_dir",
-            "The agent's files must not be inside PostgreSQL's data directory, which may be moved"
-                + " away as a whole: choose a directory beside it.");
+            "The agent's state directory must not be inside the PostgreSQL data directory,"
+                + " which the agent may move aside. Choose a directory outside it.");
       }
       return written;
     }
     if (!root.mentions("postgresql")) {
       root.missing(
           "postgresql",
-          "Write the section of this member's PostgreSQL, with listen, data_dir and authentication."
-              + " Only a witness, which votes and has no PostgreSQL, does without, and writes"
-              + " 'data_dir: /var/lib/matriarch/node1' below 'cluster'.");
+          "Add the section, with listen, data_dir and authentication. For a witness, which"
+              + " votes but runs no PostgreSQL, set 'data_dir: /var/lib/matriarch/node1' in the"
+              + " 'cluster' section instead.");
     }
     return postgres
         .flatMap(p -> p.dataDir)
@@ -221,7 +223,10 @@ public final class ClusterSection {
     var cert = file(files.get(), "certfile", "the certificate of this member");
     var key = file(files.get(), "keyfile", "the private key of this member");
     var ca =
-        file(files.get(), "cafile", "the certificate of the authority that signed the members'");
+        file(
+            files.get(),
+            "cafile",
+            "the certificate of the CA that signed the members' certificates");
     var names = files.get().lines("names");
     files.get().finish(Map.of());
     return cert.flatMap(c -> key.flatMap(k -> ca.map(a -> new Tls(c, k, a, names))));
@@ -229,13 +234,17 @@ public final class ClusterSection {
 
   /** A PEM file, which this user has to be able to read. */
   static Optional<Path> file(Section files, String key, String what) {
-    if (files.required(key, "Write the path of a PEM file with %s.".formatted(what)).isEmpty()) {
+    if (files
+        .required(key, "Specify the path of a PEM file that contains %s.".formatted(what))
+        .isEmpty()) {
       return Optional.empty();
     }
     var path = files.path(key);
     if (path.isPresent() && !Files.isReadable(path.get())) {
       files.problem(
-          key, "There is no such file that this user can read: it should hold %s.".formatted(what));
+          key,
+          "The file does not exist or is not readable by this user. It must contain %s."
+              .formatted(what));
     }
     return path;
   }

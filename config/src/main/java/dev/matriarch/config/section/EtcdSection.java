@@ -23,7 +23,7 @@ public final class EtcdSection {
       Pattern.compile("(\\[[0-9A-Fa-f:.]+]|[A-Za-z0-9.-]+)(?::(\\d{1,5}))?");
 
   private static final String MEMBERS =
-      "Write where the members of etcd listen for clients, '10.0.0.1:2379, 10.0.0.2:2379'.";
+      "Specify the client addresses of the etcd servers, such as '10.0.0.1:2379, 10.0.0.2:2379'.";
 
   private final Section section;
   private final String protocol;
@@ -34,7 +34,7 @@ public final class EtcdSection {
     var written = section.text("protocol").orElse("http");
     var isKnown = written.matches("https?");
     if (!isKnown) {
-      section.problem("protocol", "Write http or https.");
+      section.problem("protocol", "Specify http or https.");
     }
     protocol = isKnown ? written : "http";
     port = section.integer("port", PORT, 1, 65_535);
@@ -60,18 +60,17 @@ public final class EtcdSection {
     refuse(
         root,
         "citus",
-        "Clusters of Citus are not supported on etcd: this member would take part in none of them."
-            + " Let Patroni keep these.");
+        "Citus clusters are not supported: this member would not join any Citus group. Keep"
+            + " using Patroni for this cluster.");
     refuse(
         root,
         "etcd",
-        "The API of version 2 has other keys. Switch all members of Patroni to etcd3 first, then"
+        "The etcd v2 API is not supported. Switch all Patroni members to etcd3 first, then"
             + " remove this section.");
     if (!root.mentions("postgresql")) {
       root.missing(
           "postgresql",
-          "Write the section of this member's PostgreSQL: etcd keeps the lease, so a witness that"
-              + " only votes has nothing to do.");
+          "Add the section. A witness is not needed when the leader lease is stored in etcd.");
     }
     var namespace = root.text("namespace").orElse("service");
     return root.section("etcd3")
@@ -120,7 +119,7 @@ public final class EtcdSection {
     return member(address)
         .map(List::of)
         .orElseGet(() -> {
-          section.problem(key, "Write an address of etcd, 'http://10.0.0.1:2379'.");
+          section.problem(key, "Specify an etcd URL, such as 'http://10.0.0.1:2379'.");
           return List.of();
         });
   }
@@ -174,7 +173,7 @@ public final class EtcdSection {
     if (name.isPresent() != password.isPresent()) {
       section.missing(
           name.isPresent() ? "password" : "username",
-          "Write both, username and password, or neither if etcd has no users.");
+          "Specify both username and password, or neither if etcd authentication is disabled.");
     }
     return url.map(Pattern.compile("^https?://([^/@:]+):([^/@]*)@.*")::matcher)
         .filter(it -> it.matches())
@@ -185,7 +184,9 @@ public final class EtcdSection {
   private Optional<Path> file(String key) {
     var path = section.path(key);
     if (path.filter(it -> !Files.isReadable(it)).isPresent()) {
-      section.problem(key, "There is no such file that this user can read: it should be in PEM.");
+      section.problem(
+          key,
+          "The file does not exist or is not readable by this user. It must be in PEM format.");
     }
     return path;
   }

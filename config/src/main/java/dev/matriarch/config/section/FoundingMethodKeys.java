@@ -73,7 +73,7 @@ record FoundingMethodKeys(
       if (values.get(key) instanceof Map<?, ?> method && method.containsKey("command")) {
         bootstrap.mentions(key);
         if (!INITDB.contains(key) && !name.equals(Optional.of(key))) {
-          findings.unused(bootstrap.pathOf(key), "'method' does not name it");
+          findings.unused(bootstrap.pathOf(key), "it is not selected by 'method'");
         }
       }
     }
@@ -90,7 +90,8 @@ record FoundingMethodKeys(
       if (section.value("command").isEmpty()) {
         bootstrap.problem(
             METHOD,
-            "Write the program that makes the cluster into %s, or take 'method' away for an empty one."
+            ("Set %s to the command that bootstraps the cluster, or remove 'method' to create an"
+                    + " empty cluster.")
                 .formatted(section.pathOf("command")));
       } else {
         section.problem("command", ScriptKeys.WORDS);
@@ -124,13 +125,14 @@ record FoundingMethodKeys(
     for (var key : section.keys()) {
       var name = key.toLowerCase(Locale.ROOT);
       if (OF_STANDBYS.contains(name)) {
-        findings.unused(section.pathOf(key), "the first member of a new cluster follows nobody");
+        findings.unused(
+            section.pathOf(key), "the member that bootstraps a cluster is not a standby");
         settings.remove(name);
       } else if (!all.contains(name)) {
         problem(
             section,
             key,
-            "This is no parameter of recovery%s"
+            "This is not a recovery parameter%s"
                 .formatted(
                     NearestKey.of(name, all).map("; did you mean '%s'?"::formatted).orElse(".")));
       }
@@ -140,16 +142,16 @@ record FoundingMethodKeys(
       problem(
           section,
           targets.getLast(),
-          "PostgreSQL takes one target: keep this one or %s."
+          "PostgreSQL accepts only one recovery target. Keep either this one or %s."
               .formatted(String.join(", ", targets.subList(0, targets.size() - 1))));
     }
     if (!settings.getOrDefault(ACTION, "promote").equals("promote")) {
-      problem(section, ACTION, "Write promote: the cluster begins where recovery ends.");
+      problem(section, ACTION, "Specify promote: the new cluster starts where recovery ends.");
     }
     if (!settings.containsKey(RESTORE_COMMAND) && !hasArchive && !hasData) {
       section.missing(
           RESTORE_COMMAND,
-          "Write the command that fetches a file of the log from the archive, 'cp /archive/%f"
+          "Specify the command that restores a WAL file from the archive, such as 'cp /archive/%f"
               + " \"%p\"'.");
     }
     if (!hasData
@@ -157,7 +159,8 @@ record FoundingMethodKeys(
             .filter(FoundingMethodKeys::lacksZone)
             .isPresent()) {
       findings.warn(
-          "%s has no time zone: PostgreSQL takes its own, of the data that are restored. Write one, '%s+00'"
+          ("%s has no time zone, so PostgreSQL uses the time zone of the restored configuration."
+                  + " Add one, such as '%s+00'.")
               .formatted(section.pathOf(TIME), settings.get(TIME)));
     }
     return settings;

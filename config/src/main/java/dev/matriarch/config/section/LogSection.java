@@ -10,7 +10,7 @@ import java.util.Optional;
 
 /** Reads {@code log}. */
 public final class LogSection {
-  private static final String LEVELS = "Write CRITICAL, ERROR, WARNING, INFO or DEBUG.";
+  private static final String LEVELS = "Specify CRITICAL, ERROR, WARNING, INFO or DEBUG.";
   private static final String LEVEL = "INFO";
   private static final int FILE_NUM = 4;
   private static final long FILE_SIZE_BYTES = 25_000_000;
@@ -21,7 +21,7 @@ public final class LogSection {
     var section = root.sectionOrEmpty("log");
     var type = section.text("type").orElse("plain").toLowerCase(Locale.ROOT);
     if (!type.equals("plain") && !type.equals("json")) {
-      section.problem("type", "Write plain or json.");
+      section.problem("type", "Specify plain or json.");
     }
     var written = section.sectionOrEmpty("loggers");
     var loggers = new LinkedHashMap<String, String>();

@@ -23,8 +23,8 @@ public final class PostgresSection {
   static final int PORT = 5432;
 
   private static final String LISTEN =
-      "Write host:port, '10.0.0.1:5432', '*:5432', or several hosts with one port,"
-          + " '127.0.0.1,10.0.0.1:5432'.";
+      "Specify host:port, such as '10.0.0.1:5432' or '*:5432', or several hosts with one port,"
+          + " such as '127.0.0.1,10.0.0.1:5432'.";
   private static final Duration PG_CTL_TIMEOUT = Duration.ofSeconds(60);
 
   /** The agent sets these of pg_basebackup's options itself. */
@@ -68,7 +68,7 @@ public final class PostgresSection {
     var hasDataDir =
         section.required(
             "data_dir",
-            "Write the path of PostgreSQL's data directory, '/var/lib/postgresql/matriarch'.");
+            "Specify the PostgreSQL data directory, such as '/var/lib/postgresql/matriarch'.");
     dataDir = hasDataDir.flatMap(_ -> section.path("data_dir"));
     configDir = section.path("config_dir");
     customConf = customConf(section);
@@ -92,8 +92,7 @@ public final class PostgresSection {
     var replicationRole = roles.section("replication");
     if (replicationRole.isEmpty()) {
       roles.missing(
-          "replication",
-          "Write a section with the username and password that replicas connect with.");
+          "replication", "Add a section with the username and password of the replication role.");
     }
     replication = replicationRole.flatMap(role -> RoleSection.read(role, Optional.empty()));
     rewind = roles.section("rewind").flatMap(role -> RoleSection.read(role, Optional.empty()));
@@ -137,7 +136,7 @@ public final class PostgresSection {
   private static Optional<Path> customConf(Section section) {
     var path = section.path("custom_conf");
     if (path.filter(Files::isReadable).isEmpty() && path.isPresent()) {
-      section.problem("custom_conf", "There is no such file that this user can read.");
+      section.problem("custom_conf", "The file does not exist or is not readable by this user.");
     }
     return path;
   }
@@ -151,7 +150,7 @@ public final class PostgresSection {
     if (same.isEmpty()) {
       section.missing(
           "connect_address",
-          "Write the host and port that the other members connect to, '10.0.0.1:5432'.");
+          "Specify the host and port that the other members connect to, such as '10.0.0.1:5432'.");
     }
     return same;
   }
@@ -164,7 +163,8 @@ public final class PostgresSection {
           if (ManagedParameters.isOfRecovery(name)) {
             result.put(name, value);
           } else {
-            findings.unused(section.pathOf("recovery_conf") + "." + name, "the agent decides it");
+            findings.unused(
+                section.pathOf("recovery_conf") + "." + name, "the agent manages this parameter");
           }
         });
     result.putAll(section.parameters("parameters"));
@@ -178,7 +178,7 @@ public final class PostgresSection {
         .forEach((option, value) -> {
           if (BASEBACKUP_OF_AGENT.contains(option)) {
             findings.warn(
-                "%s.%s is ignored: the agent sets it"
+                "%s.%s is ignored: the agent sets this option"
                     .formatted(section.pathOf("basebackup"), option));
           } else {
             result.put(option, value);
@@ -203,11 +203,12 @@ public final class PostgresSection {
           && method.containsKey("command")) {
         section.mentions(key);
         if (!methods.contains(key)) {
-          findings.unused(section.pathOf(key), "create_replica_methods does not name it");
+          findings.unused(section.pathOf(key), "it is not listed in create_replica_methods");
         } else if (Boolean.TRUE.equals(method.get("keep_data"))) {
           findings.unused(
               section.pathOf(key) + ".keep_data",
-              "the old data directory is moved aside, and the program gets an empty one");
+              "the old data directory is always moved aside, and the command starts with an empty"
+                  + " one");
         }
       }
     }

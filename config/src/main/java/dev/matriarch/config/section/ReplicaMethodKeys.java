@@ -52,7 +52,7 @@ final class ReplicaMethodKeys {
     if (section.value("command").isEmpty()) {
       section.missing(
           "command",
-          "Write the program that makes a replica, or take '%s' out of '%s'."
+          "Specify the command that creates a replica, or remove '%s' from '%s'."
               .formatted(name, METHODS));
       return Optional.empty();
     }

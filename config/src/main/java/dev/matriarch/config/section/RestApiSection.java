@@ -39,7 +39,9 @@ public final class RestApiSection {
   public RestApiSection(Section root, Findings findings) {
     var section = root.sectionOrEmpty("restapi");
     if (section.value("listen").isEmpty()) {
-      section.missing("listen", "Write where the REST API listens, '10.0.0.1:8008' or '*:8008'.");
+      section.missing(
+          "listen",
+          "Specify the listen address of the REST API, such as '10.0.0.1:8008' or '*:8008'.");
     }
     listen = section.listen("listen", PORT);
     connectAddress = connectAddress(section, listen);
@@ -62,8 +64,8 @@ public final class RestApiSection {
                   case "productonly" -> ServerTokens.PRODUCT_ONLY;
                   default -> {
                     findings.warn(
-                        ("restapi.server_tokens is '%s' and counts as Original: write Original,"
-                                + " Minimal or ProductOnly")
+                        ("restapi.server_tokens is '%s', which is treated as Original. Specify"
+                                + " Original, Minimal or ProductOnly.")
                             .formatted(text));
                     yield ServerTokens.ORIGINAL;
                   }
@@ -89,7 +91,7 @@ public final class RestApiSection {
   }
 
   private static Optional<Login> login(Section section) {
-    var form = "Write the name and the password that callers of the REST API have to show.";
+    var form = "Specify the username and password that REST API clients must authenticate with.";
     var username = section.required("username", form).flatMap(_ -> section.word("username"));
     var password = section.required("password", form).flatMap(_ -> section.word("password"));
     section.finish(Map.of());
@@ -101,8 +103,8 @@ public final class RestApiSection {
     if (hosts.stream().anyMatch(Optional::isEmpty)) {
       section.problem(
           "allowlist",
-          "Write a list of addresses, networks and host names, [10.0.0.5, 10.0.0.0/24,"
-              + " admin.example.com].");
+          "Specify a list of addresses, networks and host names, such as [10.0.0.5,"
+              + " 10.0.0.0/24, admin.example.com].");
     }
     return hosts.stream().flatMap(Optional::stream).toList();
   }
@@ -110,8 +112,9 @@ public final class RestApiSection {
   private static Optional<Tls> tls(Section section, Findings findings) {
     var verify = verifyClient(section);
     var password = section.text("keyfile_password");
-    var key = pem(section, "keyfile", "the private key of that certificate");
-    var authorities = pem(section, "cafile", "the authorities that sign callers' certificates");
+    var key = pem(section, "keyfile", "the private key of the REST API");
+    var authorities =
+        pem(section, "cafile", "the CA certificates for verifying client certificates");
     if (section.value("certfile").isEmpty()) {
       Stream.of("keyfile", "keyfile_password", "verify_client", "https_extra_headers")
           .filter(it -> section.value(it).isPresent())
@@ -123,7 +126,9 @@ public final class RestApiSection {
       return Optional.empty();
     }
     if (verify != VerifyClient.NONE && section.value("cafile").isEmpty()) {
-      section.missing("cafile", "Write the PEM file of the authorities that sign callers'.");
+      section.missing(
+          "cafile",
+          "Specify a PEM file with the CA certificates for verifying client certificates.");
     }
     return pem(section, "certfile", "the certificate of the REST API")
         .map(it -> new Tls(it, key.orElse(it), password, authorities, verify));
@@ -134,7 +139,7 @@ public final class RestApiSection {
     var meant =
         Stream.of(VerifyClient.values()).filter(it -> it.name().equalsIgnoreCase(word)).findFirst();
     if (meant.isEmpty()) {
-      section.problem("verify_client", "Write none, optional or required.");
+      section.problem("verify_client", "Specify none, optional or required.");
     }
     return meant.orElse(VerifyClient.NONE);
   }
@@ -152,7 +157,7 @@ public final class RestApiSection {
     if (same.isEmpty()) {
       section.missing(
           "connect_address",
-          "Write the host and port that the other members connect to, '10.0.0.1:8008'.");
+          "Specify the host and port that the other members connect to, such as '10.0.0.1:8008'.");
     }
     return same;
   }

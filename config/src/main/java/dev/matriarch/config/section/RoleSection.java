@@ -32,7 +32,7 @@ final class RoleSection {
     var username =
         otherwise.isPresent() && role.value("username").isEmpty()
             ? otherwise
-            : role.required("username", "Write the name of a database role.")
+            : role.required("username", "Specify the name of a database role.")
                 .flatMap(_ -> role.word("username"));
     var password = role.word("password").filter(text -> !text.isEmpty());
     var tls = new TreeMap<String, String>();
@@ -40,7 +40,8 @@ final class RoleSection {
         .ifPresent(mode -> {
           tls.put(MODE, mode);
           if (!MODES.contains(mode)) {
-            role.problem(MODE, "Write disable, allow, prefer, require, verify-ca or verify-full.");
+            role.problem(
+                MODE, "Specify disable, allow, prefer, require, verify-ca or verify-full.");
           }
         });
     for (var key : FILES) {
@@ -48,7 +49,7 @@ final class RoleSection {
           .ifPresent(file -> {
             tls.put(key, file);
             if (!new File(file).canRead()) {
-              role.problem(key, "There is no such file that this user can read.");
+              role.problem(key, "The file does not exist or is not readable by this user.");
             }
           });
     }

@@ -12,7 +12,7 @@ import java.util.Optional;
 /** Reads the keys that name programs of the operator. */
 public final class ScriptKeys {
   static final String WORDS =
-      "Write a program and its arguments, with every quote closed, '/usr/local/bin/script one'.";
+      "Specify a command with balanced quotes, such as '/usr/local/bin/script arg'.";
 
   private ScriptKeys() {}
 

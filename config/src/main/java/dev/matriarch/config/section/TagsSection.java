@@ -38,7 +38,7 @@ public final class TagsSection {
           case YamlValue.Scalar(var json, _, _) -> values.put(key, json);
           case YamlValue.Nothing _ -> {}
           case YamlValue.Mapping _, YamlValue.Sequence _ ->
-              section.problem(key, "Write one value: a text, a number, true or false.");
+              section.problem(key, "Specify a single value: a string, a number, true or false.");
         }
       }
     }
@@ -61,7 +61,7 @@ public final class TagsSection {
     var json = section.value(key).flatMap(YamlValue::toJson);
     var number = json.flatMap(Quantity::integer).map(n -> (Object) Math.clamp(n, -9999, 9999));
     if (json.isPresent() && number.isEmpty()) {
-      findings.warn("tags.%s is not a whole number and counts as 1".formatted(key));
+      findings.warn("tags.%s is not an integer: 1 is used instead".formatted(key));
     }
     return number;
   }
@@ -80,7 +80,7 @@ public final class TagsSection {
         && values.get(number) instanceof Integer priority
         && never == priority > 0) {
       findings.warn(
-          "tags.%s: %s and tags.%s: %d contradict each other; %s counts: remove the other"
+          "tags.%s: %s and tags.%s: %d contradict each other; %s takes precedence. Remove one of them."
               .formatted(flag, never, number, priority, flag));
     }
   }

@@ -26,7 +26,7 @@ public final class WatchdogSection {
           case "required" -> Mode.REQUIRED;
           case "off", "false", "no" -> Mode.OFF;
           default -> {
-            section.problem("mode", "Write off, automatic or required.");
+            section.problem("mode", "Specify off, automatic or required.");
             yield Mode.OFF;
           }
         };
@@ -45,7 +45,8 @@ public final class WatchdogSection {
       case "default" -> false;
       case "testing" -> true;
       default -> {
-        section.problem("driver", "Leave it out for Linux's device, or write testing.");
+        section.problem(
+            "driver", "Omit the key to use the Linux watchdog device, or specify testing.");
         yield false;
       }
     };

@@ -66,15 +66,17 @@ public record PostgresSettings(
     }
     var name = superuser.username();
     var login =
-        ("postgresql.authentication.superuser has no password: pg_hba.conf has to let '%s' in"
-                + " without one, by 'local all %s peer' if the agent runs as the user of that name")
+        ("postgresql.authentication.superuser has no password: pg_hba.conf must allow '%s' to"
+             + " connect without one, for example with 'local all %s peer' if the agent runs as the"
+             + " operating system user of that name")
             .formatted(name, name);
     return rewind.isPresent()
         ? List.of(login)
         : List.of(
             login,
-            "postgresql.authentication.rewind is missing, and the superuser has no password for"
-                + " other members: data that diverged are copied anew, not rewound");
+            "postgresql.authentication.rewind is missing and the superuser has no password, so"
+                + " pg_rewind cannot connect to other members: a diverged member is reinitialized"
+                + " instead of rewound");
   }
 
   /**

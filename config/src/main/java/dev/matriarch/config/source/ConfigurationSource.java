@@ -46,20 +46,24 @@ public record ConfigurationSource(Optional<Path> path, Map<String, String> envir
     if (path.isPresent()) {
       configuration.ifPresent(_ ->
           Environment.warnOfUseless(
-              List.of(KnownVariables.CONFIGURATION), "a file is named, which counts", findings));
+              List.of(KnownVariables.CONFIGURATION),
+              "the specified configuration file takes precedence",
+              findings));
       return YamlFiles.read(path.get(), findings).map(it -> variables.over(it, findings));
     }
     if (configuration.isPresent()) {
       Environment.warnOfUseless(
-          variables.known(), KnownVariables.CONFIGURATION + " has the whole", findings);
+          variables.known(),
+          KnownVariables.CONFIGURATION + " contains the entire configuration",
+          findings);
       return whole(configuration.get(), findings);
     }
     if (!isNamed()) {
       findings.problem(
           "",
           "",
-          "There is no configuration: name a file, or set variables, PATRONI_SCOPE and PATRONI_NAME"
-              + " first.",
+          "No configuration was found. Specify a file, or set environment variables, starting"
+              + " with PATRONI_SCOPE and PATRONI_NAME.",
           0);
       return Optional.empty();
     }

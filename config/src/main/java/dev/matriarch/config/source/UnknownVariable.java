@@ -40,14 +40,14 @@ final class UnknownVariable {
             .map(UnknownVariable::instead)
             .or(() -> meant(name).map("Did you mean %s?"::formatted))
             .orElse("Remove it.");
-    return "%s is not a known variable and has no effect. %s".formatted(name, advice);
+    return "%s is not a known environment variable and has no effect. %s".formatted(name, advice);
   }
 
   private static String instead(String key) {
     return KnownVariables.of(key)
         .filter(it -> it.path().equals(key))
         .map(it -> "Did you mean %s?".formatted(it.name()))
-        .orElseGet(() -> "Write '%s' into the file.".formatted(key));
+        .orElseGet(() -> "Set '%s' in the configuration file instead.".formatted(key));
   }
 
   private static Optional<String> meant(String name) {

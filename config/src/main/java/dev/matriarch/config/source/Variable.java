@@ -20,15 +20,15 @@ public record Variable(String name, String path, Form form) {
 
   /** How a value is written. */
   public enum Form {
-    TEXT("a text"),
+    TEXT("a string"),
     /** Elements in YAML's short form; the brackets may be left out. */
-    LIST("a list, 'one','two'"),
+    LIST("a list, such as 'one','two'"),
     /** Names with values in YAML's short form; the braces may be left out. */
-    MAP("names with their values, 'one: 1, two: 2'"),
+    MAP("name-value pairs, such as 'one: 1, two: 2'"),
     /** As a list, or one element on each line: commas belong to the elements. */
-    LINES("a list, with an element on each line"),
+    LINES("a list with one element per line"),
     /** As a map; a member without an address is reached by its name. */
-    MEMBERS("the members with their addresses, 'node1: 10.0.0.1, node2: 10.0.0.2'");
+    MEMBERS("the members with their addresses, such as 'node1: 10.0.0.1, node2: 10.0.0.2'");
 
     private final String meaning;
 
@@ -61,7 +61,7 @@ public record Variable(String name, String path, Form form) {
               case MAP, MEMBERS -> it instanceof Mapping;
             });
     if (fits.isEmpty()) {
-      findings.problem(path, text, "Write %s.".formatted(form.meaning()), 0);
+      findings.problem(path, text, "Specify %s.".formatted(form.meaning()), 0);
     }
     return fits;
   }

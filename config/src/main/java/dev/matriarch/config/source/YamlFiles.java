@@ -60,7 +60,7 @@ final class YamlFiles {
               .sorted(Comparator.comparing(it -> String.valueOf(it.getFileName())))
               .toList();
       if (files.isEmpty()) {
-        findings.problem("", "", "There is no file *.yml in %s.".formatted(directory), 0);
+        findings.problem("", "", "Directory %s contains no *.yml file.".formatted(directory), 0);
       }
       return files;
     } catch (IOException e) {
@@ -81,10 +81,10 @@ final class YamlFiles {
       }
       tooLarge(file, findings);
     } catch (NoSuchFileException e) {
-      findings.problem("", "", "There is no file %s: check the path.".formatted(file), 0);
+      findings.problem("", "", "File %s does not exist. Check the path.".formatted(file), 0);
     } catch (CharacterCodingException e) {
       findings.problem(
-          "", "", "%s is not a text in UTF-8: save it in this encoding.".formatted(file), 0);
+          "", "", "File %s is not valid UTF-8. Save it in that encoding.".formatted(file), 0);
     } catch (IOException e) {
       unreadable(file, findings);
     }
@@ -93,7 +93,10 @@ final class YamlFiles {
 
   private static void unreadable(Path path, Findings findings) {
     findings.problem(
-        "", "", "%s cannot be read: check its permissions for this user.".formatted(path), 0);
+        "",
+        "",
+        "Could not read %s. Check that this user has permission to read it.".formatted(path),
+        0);
   }
 
   private static void tooLarge(Path path, Findings findings) {

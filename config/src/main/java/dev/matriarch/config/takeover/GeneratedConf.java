@@ -69,11 +69,9 @@ record GeneratedConf(Map<String, String> parameters) {
           && !OF_AGENT.contains(name)
           && after.filter(it -> isSame(before, it)).isEmpty()) {
         changes.add(
-            "postgresql.parameters.%s was '%s' on this member's PostgreSQL and will be %s"
+            "postgresql.parameters.%s was '%s' on this member and will change to %s"
                 .formatted(
-                    name,
-                    before,
-                    after.map("'%s'"::formatted).orElse("what PostgreSQL has by default")));
+                    name, before, after.map("'%s'"::formatted).orElse("the PostgreSQL default")));
       }
     });
     return changes;

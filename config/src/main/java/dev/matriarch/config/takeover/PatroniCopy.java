@@ -40,7 +40,7 @@ record PatroniCopy(Path file, String day, Map<String, @Nullable Object> json) {
     var problem = problem(copy, settings, reading.settings());
     if (problem.isPresent()) {
       return new Takeover.Unusable(
-          "%s: %s Correct it there; or move the file away, and bootstrap.dcs counts."
+          "%s: %s Correct it there, or move the file away to use bootstrap.dcs instead."
               .formatted(file, problem.get()));
     }
     var bootstrap = settings.bootstrap();
@@ -50,12 +50,12 @@ record PatroniCopy(Path file, String day, Map<String, @Nullable Object> json) {
             settings.store().isPresent() ? PatroniNumbers.plain(copy) : copy);
     var notes = new ArrayList<String>();
     notes.add(
-        ("%s has the settings that were in force under Patroni on %s: a cluster that this member"
-                + " founds begins with them, and not with bootstrap.dcs")
+        ("%s contains Patroni's dynamic configuration as of %s: if this member bootstraps the"
+                + " cluster, that configuration is used instead of bootstrap.dcs")
             .formatted(file, day));
     notes.addAll(differences(inForce, bootstrap.dcs(), reading.unused().keySet()));
     if (paused) {
-      notes.add(note("pause is not taken over: the agents take care of the cluster at once"));
+      notes.add(note("pause is not carried over: the agents manage the cluster immediately"));
     }
     reading.warnings().forEach(it -> notes.add(note(it)));
     reading.unused().forEach((key, why) -> notes.add(note(key + " has no effect: " + why)));
@@ -75,12 +75,12 @@ record PatroniCopy(Path file, String day, Map<String, @Nullable Object> json) {
       Map<String, Object> copy, AgentSettings settings, DynamicSettings read) {
     if (copy.get(STANDBY_CLUSTER) instanceof Map<?, ?> section && !section.isEmpty()) {
       return Optional.of(
-          "Standby clusters are not supported yet, and without 'standby_cluster' this one would get"
-              + " a primary of its own.");
+          "Standby clusters are not supported, and without 'standby_cluster' this cluster would"
+              + " run its own primary.");
     }
     if (read.synchronous().mode() != SyncMode.OFF && !IncarnationName.canName(settings.name())) {
       return Optional.of(
-          "It sets synchronous_mode, and name is '%s'. %s"
+          "The file enables synchronous_mode, and the member name is '%s'. %s"
               .formatted(settings.name(), SynchronousKeys.BAD_NAME));
     }
     return SynchronousKeys.problems(copy).entrySet().stream()
@@ -119,7 +119,7 @@ record PatroniCopy(Path file, String day, Map<String, @Nullable Object> json) {
       if (!one.map(PatroniCopy::plain).equals(other.map(PatroniCopy::plain))) {
         notes.add(
             note(
-                "%s is %s, in bootstrap.dcs %s"
+                "%s is %s, but in bootstrap.dcs it is %s"
                     .formatted(path, shown(path, one), shown(path, other))));
       }
     }

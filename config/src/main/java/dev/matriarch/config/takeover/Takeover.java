@@ -85,16 +85,16 @@ public sealed interface Takeover {
       return damaged(file);
     } catch (IOException e) {
       return new Unreadable(
-          "%s cannot be read by this user, and might have the settings that are in force: %s"
+          "could not read %s, which may contain Patroni's current dynamic configuration: %s"
               .formatted(file, e));
     }
   }
 
   private static Takeover damaged(Path file) {
     return new Unusable(
-        ("%s is damaged: it should have the settings that were in force under Patroni, as JSON."
-                + " Copy it from another member; or write what 'patronictl show-config' says into"
-                + " bootstrap.dcs, and move the file away.")
+        ("%s is corrupt: it should contain Patroni's dynamic configuration as JSON. Copy it from"
+             + " another member, or put the output of 'patronictl show-config' into bootstrap.dcs"
+             + " and move the file away.")
             .formatted(file));
   }
 }

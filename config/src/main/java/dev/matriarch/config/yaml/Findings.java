@@ -144,7 +144,7 @@ public final class Findings {
       }
     });
     if (needless != null) {
-      result.add("no longer needed, and without effect: " + String.join(", ", needless));
+      result.add("these keys are not needed and have no effect: " + String.join(", ", needless));
     }
     return result.stream().distinct().toList();
   }

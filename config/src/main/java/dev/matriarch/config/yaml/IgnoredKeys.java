@@ -9,19 +9,19 @@ import java.util.TreeMap;
 /** Keys of patroni.yml that are accepted without an effect, and why nothing comes of them. */
 public final class IgnoredKeys {
   /** Nobody has to do anything about it. */
-  public static final String NEEDLESS = "it is no longer needed";
+  public static final String NEEDLESS = "it is not needed";
 
   /** How clients find the primary, if not by health checks. */
   public static final String DISCOVERY =
-      "the primary is not published there; clients find it by the health checks of the REST API,"
-          + " as HAProxy does";
+      "the primary is not published to service discovery; route clients with the health checks"
+          + " of the REST API, for example through HAProxy";
 
-  public static final String NO_ROLES = "roles are made with SQL, after the cluster has been made";
+  public static final String NO_ROLES = "create roles with SQL after the cluster is bootstrapped";
 
-  private static final String NOT_YET = "it is not supported yet";
+  private static final String NOT_YET = "it is not supported";
 
   public static final String IS_PARAMETER =
-      "parameters of PostgreSQL belong one level deeper, below 'parameters'";
+      "PostgreSQL parameters belong in the 'parameters' subsection";
 
   /** Reasons that hurt if nobody reads them; and see {@link #misplaced}. */
   private static final Set<String> URGENT = Set.of(DISCOVERY, IS_PARAMETER);
@@ -34,39 +34,41 @@ public final class IgnoredKeys {
 
   public static final Map<String, String> RESTAPI =
       Map.ofEntries(
-          Map.entry("ciphers", "those are used that this Java holds for safe"),
+          Map.entry("ciphers", "Java's default cipher suites are used"),
           Map.entry("request_queue_size", NEEDLESS),
           Map.entry("thread_pool_size", NEEDLESS));
 
   public static final Map<String, String> POSTGRESQL = postgresql();
 
   public static final Map<String, String> CREDENTIALS =
-      Map.of("sslpassword", "whoever lists processes would see it: use a key without a passphrase");
+      Map.of(
+          "sslpassword",
+          "the passphrase would be visible in the process list; use a key without a passphrase");
 
   public static final Map<String, String> BOOTSTRAP =
       Map.of(
           "users", NO_ROLES,
-          "slots", "the right place is below 'bootstrap.dcs'",
-          "pg_ident", "write it into postgresql.pg_ident");
+          "slots", "the correct location is under 'bootstrap.dcs'",
+          "pg_ident", "use postgresql.pg_ident instead");
 
   public static final Map<String, String> LOG =
       Map.of(
           "traceback_level", NEEDLESS,
-          "format", "the form of a log line is fixed; 'type: json' is the other one",
-          "dateformat", "the form of a log line is fixed; 'type: json' is the other one",
+          "format", "the log format is fixed; the only alternative is 'type: json'",
+          "dateformat", "the log format is fixed; the only alternative is 'type: json'",
           "static_fields", NOT_YET,
           "max_queue_size", NEEDLESS,
-          "mode", "the permissions of log files follow the umask",
+          "mode", "log file permissions follow the umask",
           "deduplicate_heartbeat_logs", NEEDLESS);
 
   /** Tags that other members do not heed yet. */
   public static final SortedMap<String, String> TAGS =
       new TreeMap<>(
           Map.of(
-              "replicatefrom", "every replica follows the leader",
+              "replicatefrom", "every replica replicates directly from the leader",
               "nostream", "every replica streams from the leader"));
 
-  private static final String MISPLACED = "the right place is below ";
+  private static final String MISPLACED = "the correct location is under ";
 
   private IgnoredKeys() {}
 
@@ -92,20 +94,22 @@ public final class IgnoredKeys {
   private static Map<String, String> postgresql() {
     var keys = new LinkedHashMap<String, String>();
     keys.put("proxy_address", NOT_YET);
-    var configuration = "write 'config_dir', the directory of all three files";
+    var configuration =
+        "set 'config_dir' to the directory that contains all three configuration files";
     keys.put("config_file", configuration);
     keys.put("hba_file", configuration);
     keys.put("ident_file", configuration);
-    keys.put("bin_name", "the programs have their usual names, in postgresql.bin_dir");
+    keys.put("bin_name", "the binaries in postgresql.bin_dir must have their standard names");
     keys.put("post_init", misplaced("bootstrap"));
     keys.put("post_bootstrap", misplaced("bootstrap"));
-    keys.put("rewind", "pg_rewind runs with the options it needs");
+    keys.put("rewind", "the agent sets the options of pg_rewind");
     // One that cannot be used is moved aside, whatever they say.
     keys.put("remove_data_directory_on_rewind_failure", NEEDLESS);
     keys.put("remove_data_directory_on_diverged_timelines", NEEDLESS);
-    keys.put("use_slots", "it is part of the dynamic configuration, bootstrap.dcs.postgresql");
-    keys.put("database", "the agent connects to the database postgres");
-    keys.put("config_base_name", "the configuration file is postgresql.conf");
+    keys.put(
+        "use_slots", "it belongs in the dynamic configuration, under bootstrap.dcs.postgresql");
+    keys.put("database", "the agent always connects to the database postgres");
+    keys.put("config_base_name", "the configuration file is always postgresql.conf");
     keys.put("krbsrvname", NOT_YET);
     for (var kind : Set.of("parameters", "pg_hba", "pg_ident")) {
       for (var role : Set.of("primary", "replica", "standby_leader")) {

@@ -38,7 +38,7 @@ public record Problem(String path, String value, String allowed, int line, Strin
         switch (value) {
           case "" -> path;
           case MISSING -> path + " is missing";
-          case HIDDEN -> path + " is not right";
+          case HIDDEN -> path + " is invalid";
           default -> path + " is " + (value.startsWith("(") ? value : "'" + value + "'");
         };
     return where + (what.isEmpty() ? "" : what + ": ") + allowed;

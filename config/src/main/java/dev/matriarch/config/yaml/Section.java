@@ -76,7 +76,7 @@ public final class Section {
     known(key, "section");
     var value = value(key);
     if (value.isPresent() && !(value.get() instanceof Mapping)) {
-      problem(key, "Write a section here: keys with their values, indented below it.");
+      problem(key, "Specify a section, with its keys and values indented below it.");
     }
     return value
         .filter(Mapping.class::isInstance)
@@ -90,7 +90,7 @@ public final class Section {
 
   public Optional<String> text(String key) {
     doubtVariables(key);
-    return read(key, "text", "Write a text here.", scalar -> Optional.of(scalar.text()));
+    return read(key, "text", "Specify a string.", scalar -> Optional.of(scalar.text()));
   }
 
   /**
@@ -105,8 +105,8 @@ public final class Section {
         && !Quantity.python(json).equals(text)) {
       doubt(
           key,
-          "Without quotes it is a number, true or false, which Patroni writes in another way: 010"
-              + " is 8 to it, and yes is True. Write in quotes what the others know.");
+          "Without quotes, YAML reads this value as a number or a boolean, and Patroni converts"
+              + " it: 010 becomes 8, and yes becomes True. Put the intended value in quotes.");
     }
     return text(key);
   }
@@ -127,7 +127,7 @@ public final class Section {
     return read(
         key,
         "true or false",
-        "Write true or false (on, off, yes and no do as well).",
+        "Specify true or false (on, off, yes and no are also accepted).",
         s -> Quantity.truth(s.json()));
   }
 
@@ -135,7 +135,7 @@ public final class Section {
     return read(
             key,
             "whole number",
-            "Write a whole number from %d to %d.".formatted(min, max),
+            "Specify an integer from %d to %d.".formatted(min, max),
             s -> Quantity.integer(s.json()).filter(number -> number >= min && number <= max))
         .map(Long::intValue)
         .orElse(otherwise);
@@ -145,8 +145,7 @@ public final class Section {
     return read(
             key,
             "size",
-            "Write a size of at least %d bytes, with or without a unit, '25000000' or '25MB'."
-                .formatted(min),
+            "Specify a size of at least %d bytes, such as '25000000' or '25MB'.".formatted(min),
             s -> Quantity.bytes(s.json()).filter(size -> size >= min))
         .orElse(otherwise);
   }
@@ -155,7 +154,7 @@ public final class Section {
     return read(
             key,
             "time",
-            "Write a time of at least %s, with or without a unit, '90', '90s' or '2min'."
+            "Specify a duration of at least %s, such as '90', '90s' or '2min'."
                 .formatted(Quantity.shown(min)),
             s -> Quantity.duration(s.json()).filter(time -> time.compareTo(min) >= 0))
         .orElse(otherwise);
@@ -167,14 +166,14 @@ public final class Section {
       return Optional.empty();
     }
     doubtVariables(key);
-    return read(key, "path", "Write the path of a file or directory.", s -> absolute(s.text()));
+    return read(key, "path", "Specify the path of a file or directory.", s -> absolute(s.text()));
   }
 
   public Optional<Endpoint> reachable(String key, int defaultPort) {
     return read(
         key,
         "address",
-        "Write one host and a port that the other members can connect to, '10.0.0.1:%d'."
+        "Specify a single host and port that the other members can connect to, such as '10.0.0.1:%d'."
             .formatted(defaultPort),
         s -> address(key, s.text(), defaultPort).flatMap(ListenAddress::reachable));
   }
@@ -193,7 +192,7 @@ public final class Section {
     return read(
             key,
             "address",
-            "Write host:port, '10.0.0.1:%1$d' or '*:%1$d'.".formatted(defaultPort),
+            "Specify host:port, such as '10.0.0.1:%1$d' or '*:%1$d'.".formatted(defaultPort),
             s ->
                 address(key, s.text().replaceFirst("^\\s*:(?=\\d+\\s*$)", "*:"), defaultPort)
                     .flatMap(ListenAddress::endpoint))
@@ -204,7 +203,7 @@ public final class Section {
     if (ListenAddress.isAmbiguous(text)) {
       doubt(
           key,
-          "Put the IPv6 address in brackets, so that it is clear what is the port:"
+          "Put the IPv6 address in brackets to separate it from the port, such as"
               + " '[2001:db8::1]:%d'.".formatted(defaultPort));
     }
     return ListenAddress.parse(text, defaultPort);
@@ -215,7 +214,7 @@ public final class Section {
     return readAny(
             key,
             "list of lines",
-            "Write a list of lines, each beginning with '- '.",
+            "Specify a list, with each line beginning with '- '.",
             Section::texts)
         .orElse(List.of());
   }
@@ -226,7 +225,7 @@ public final class Section {
     var section = sectionOrEmpty(key);
     for (var name : section.mapping.entries().keySet()) {
       section
-          .read(name, "text", "Write one value here, a text or a number.", Section::parameter)
+          .read(name, "text", "Specify a single value, a string or a number.", Section::parameter)
           .ifPresent(value -> result.put(name.toLowerCase(Locale.ROOT), value));
     }
     return result;
@@ -247,7 +246,9 @@ public final class Section {
    * list. A flag has an empty value; {@code false} switches it off.
    */
   public Map<String, String> options(String key) {
-    var allowed = "Write a list of options, '- encoding: UTF8', or flags, '- data-checksums'.";
+    var allowed =
+        "Specify a list of options, such as '- encoding: UTF8', or flags, such as '-"
+            + " data-checksums'.";
     return readAny(key, "list of options", allowed, Section::optionsOf).orElse(Map.of());
   }
 
@@ -284,7 +285,7 @@ public final class Section {
     if (value(key).orElse(null) instanceof Scalar(_, var text, _)
         && (VARIABLE.matcher(text).find()
             || (BARE_VARIABLE.matcher(text).find() && !Findings.isSecret(pathOf(key))))) {
-      doubt(key, "Variables within a value are not replaced: write the value itself.");
+      doubt(key, "Variables in values are not expanded. Specify the literal value.");
     }
   }
 

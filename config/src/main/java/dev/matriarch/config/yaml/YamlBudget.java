@@ -4,7 +4,7 @@ package dev.matriarch.config.yaml;
 final class YamlBudget {
   static final String TOO_LARGE =
       "The configuration is larger than the limit of %d kB.".formatted(Limits.YAML_BYTES / 1024);
-  private static final String ALIASES = " An alias counts as a copy of its anchor.";
+  private static final String ALIASES = " Each alias is counted as a copy of its anchor.";
 
   private long read;
   private long parsed;

@@ -47,7 +47,8 @@ public final class YamlDocument {
       Pattern.compile("[\\u00a0\\u1680\\u2000-\\u200b\\u202f\\u205f\\u2060\\u3000]");
 
   private static final String PASTED =
-      "a no-break space or a similar one, as text from web pages has it: write an ordinary space.";
+      "a no-break space or a similar character, which is common in text copied from web pages."
+          + " Replace it with an ordinary space.";
 
   private static final Set<Tag> TYPED = Set.of(Tag.BOOL, Tag.INT, Tag.FLOAT);
 
@@ -64,13 +65,14 @@ public final class YamlDocument {
     try {
       var root = compose(text, findings.budget());
       if (root == null || root.getTag().equals(Tag.NULL)) {
-        findings.problem("", "", "The file is empty: write at least scope, name and restapi.", 0);
+        findings.problem("", "", "The file is empty. Specify at least scope, name and restapi.", 0);
         return Optional.empty();
       }
       if (new YamlDocument(findings).value(root, "") instanceof Mapping mapping) {
         return Optional.of(mapping);
       }
-      findings.problem("", "", "The file must consist of keys and values, 'name: node1'.", 1);
+      findings.problem(
+          "", "", "The file must consist of keys and values, such as 'name: node1'.", 1);
       return Optional.empty();
     } catch (YamlBudget.Exceeded e) {
       findings.problem("", "", String.valueOf(e.getMessage()), e.line);
@@ -80,7 +82,7 @@ public final class YamlDocument {
       return Optional.empty();
     } catch (YAMLException e) {
       findings.problem(
-          "", "", "The file is not YAML: it has characters that cannot be printed.", 0);
+          "", "", "The file is not valid YAML: it contains non-printable characters.", 0);
       return Optional.empty();
     }
   }
@@ -130,14 +132,15 @@ public final class YamlDocument {
     var mark = Optional.ofNullable(error.getProblemMark()).or(() -> context(error));
     var where =
         mark.map(at -> "line %d, column %d".formatted(at.getLine() + 1, at.getColumn() + 1))
-            .orElse("unknown place");
+            .orElse("an unknown position");
     var reason = Optional.ofNullable(error.getProblem()).orElse("unreadable");
     if (reason.contains("undefined alias")) {
-      reason = "a value that begins with * belongs in quotes";
+      reason = "a value that begins with * must be quoted";
     } else if (reason.contains("tag")) {
-      reason = "a value that begins with ! belongs in quotes";
+      reason = "a value that begins with ! must be quoted";
     }
-    return "The file is not YAML at %s: %s. Check the indentation, and put values with special characters in quotes."
+    return ("The file is not valid YAML at %s: %s. Check the indentation, and quote values that"
+                + " contain special characters.")
         .formatted(where, reason.strip());
   }
 
@@ -147,7 +150,8 @@ public final class YamlDocument {
     var lines = text.lines().limit(mark.map(at -> at.getLine() + 1L).orElse(0L)).toList();
     return IntStream.range(0, lines.size())
         .filter(line -> ODD_SPACE.matcher(lines.get(line).replaceFirst("(^|\\s)#.*", "")).find())
-        .mapToObj(line -> "The file is not YAML: line %d has %s".formatted(line + 1, PASTED))
+        .mapToObj(
+            line -> "The file is not valid YAML: line %d contains %s".formatted(line + 1, PASTED))
         .reduce((_, last) -> last);
   }
 
@@ -158,7 +162,7 @@ public final class YamlDocument {
           path, "", "An escape sequence is not a valid Unicode character.", line(node));
     }
     if (node.isPlain() && ODD_SPACE.matcher(node.getValue()).find()) {
-      findings.doubt(path, "", "There is " + PASTED, line(node));
+      findings.doubt(path, "", "The text contains " + PASTED, line(node));
     }
   }
 
@@ -170,7 +174,7 @@ public final class YamlDocument {
     var line = line(node);
     findings.budget().expanded(path, open.size() + (node instanceof ScalarNode ? 0 : 1), line);
     if (!open.add(node)) {
-      findings.problem(path, "", "The value contains itself: remove the alias.", line);
+      findings.problem(path, "", "The value refers to itself. Remove the alias.", line);
       return new Nothing(line);
     }
     try {
@@ -203,7 +207,11 @@ public final class YamlDocument {
     }
     if (!tag.getValue().startsWith(Tag.PREFIX)) {
       var shown = Findings.isSecret(path) ? "" : tag.getValue();
-      findings.problem(path, shown, "Tags are not known here: remove it or quote it.", line(node));
+      findings.problem(
+          path,
+          shown,
+          "YAML tags are not supported. Remove the tag, or quote the value.",
+          line(node));
     }
     return new Scalar(text, text, line(node));
   }
@@ -219,11 +227,11 @@ public final class YamlDocument {
         checkText(key, below);
         if (own.put(key.getValue(), value(tuple.getValueNode(), below)) != null) {
           findings.warn(
-              "%s is given twice, again in line %d: the last one counts; remove the other"
+              "%s is specified twice, again on line %d: the last value is used. Remove one of them."
                   .formatted(below, line(key)));
         }
       } else {
-        findings.problem(path, "", "A key must be a plain text.", line(tuple.getKeyNode()));
+        findings.problem(path, "", "A key must be a plain string.", line(tuple.getKeyNode()));
       }
     }
     merged.forEach(own::putIfAbsent);
@@ -241,7 +249,7 @@ public final class YamlDocument {
             }
           });
       case Scalar(_, _, var line) ->
-          findings.problem(path, "<<", "Only a section can be merged, '<<: *name'.", line);
+          findings.problem(path, "<<", "Only a section can be merged, as in '<<: *name'.", line);
       case Nothing _ -> {}
     }
     return entries;

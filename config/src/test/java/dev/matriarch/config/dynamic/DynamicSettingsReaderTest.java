@@ -68,7 +68,7 @@ class DynamicSettingsReaderTest {
       assertThat(reading.settings().diskFullLeadsAtLeast()).isEqualTo(Duration.ofSeconds(10));
       assertThat(reading.warnings())
           .containsExactly(
-              "disk_full_leads_at_least is %s s, and the smallest that can be used is 10 s: this is used instead"
+              "disk_full_leads_at_least is %s s, below the minimum of 10 s: the minimum is used instead"
                   .formatted(tooShort));
     }
     var reading = DynamicSettingsReader.read(Map.of(key, "soon"));

@@ -116,8 +116,8 @@ class EffectiveParametersTest {
           assertThat(names).isNull();
           assertThat(EffectiveParameters.warnings(dynamic, local))
               .containsExactly(
-                  "postgresql.parameters.synchronous_standby_names is ignored: the agent writes it"
-                      + " in synchronous mode");
+                  "postgresql.parameters.synchronous_standby_names is ignored: the agent manages"
+                      + " this parameter in synchronous mode");
         }
       }
     }

@@ -103,7 +103,7 @@ class SettingsChangeTest {
       quoteCharacter = '`',
       value = {
         "{'ttl': 'abc'} | ttl is not a time",
-        "{'ttl': 1} | ttl is 1 s, and the smallest that can be used is 2 s",
+        "{'ttl': 1} | ttl is 1 s, below the minimum of 2 s",
         "{'synchronous_mode': 'some'} | synchronous_mode is not off, on or quorum",
         "{'heartbeat': 9} | heartbeat is 9 s, too long",
         "{'postgresql': {'parameters': {'port': 1}}} | parameters.port is not accepted",

@@ -82,10 +82,11 @@ class SynchronousKeysTest {
     assertThat(Loading.problems(minimal() + wrong))
         .extracting(Problem::format)
         .satisfiesExactly(
-            it -> assertThat(it).contains("synchronous_mode is 'quorom': Write off, on or quorum"),
-            it -> assertThat(it).contains("synchronous_mode_strict is 'maybe': Write true or"),
-            it -> assertThat(it).contains("synchronous_node_count is '0': Write on how many"),
-            it -> assertThat(it).contains("maximum_lag_on_syncnode is '-2': Write a size"));
+            it ->
+                assertThat(it).contains("synchronous_mode is 'quorom': Specify off, on or quorum"),
+            it -> assertThat(it).contains("synchronous_mode_strict is 'maybe': Specify true or"),
+            it -> assertThat(it).contains("synchronous_node_count is '0': Specify the number of"),
+            it -> assertThat(it).contains("maximum_lag_on_syncnode is '-2': Specify a size"));
   }
 
   @Test
@@ -103,10 +104,9 @@ class SynchronousKeysTest {
             new SyncPolicy(SyncMode.QUORUM, false, 1, OptionalLong.empty(), SyncPolicy.PATIENCE));
     assertThat(reading.warnings())
         .containsExactlyInAnyOrder(
-            "synchronous_mode is not off, on or quorum: quorum is used instead, the safe one",
+            "synchronous_mode is not off, on or quorum: quorum is used instead, as the safe choice",
             "synchronous_mode_strict is not true or false: the default, false, is used instead",
-            "synchronous_node_count is 0, and the smallest that can be used is 1: this is used"
-                + " instead",
+            "synchronous_node_count is 0, below the minimum of 1: the minimum is used instead",
             "maximum_lag_on_syncnode is not a size: the default, no limit, is used instead");
   }
 

@@ -176,7 +176,8 @@ class VariablesTest {
                     .doesNotContain("hidden-word"),
             it ->
                 assertThat(it)
-                    .startsWith("PATRONI_LOG_LOGGERS: log.loggers is '- a': Write names"));
+                    .startsWith(
+                        "PATRONI_LOG_LOGGERS: log.loggers is '- a': Specify name-value pairs"));
   }
 
   @Test
@@ -187,12 +188,12 @@ class VariablesTest {
     assertThat(problems(new ConfigurationSource(Optional.empty(), Map.of("PATRONI_SCOPE", "demo"))))
         .anySatisfy(it ->
             assertThat(it)
-                .startsWith("restapi.listen is missing: Write ")
+                .startsWith("restapi.listen is missing: Specify ")
                 .endsWith("Or set PATRONI_RESTAPI_LISTEN."));
     assertThat(problems(new ConfigurationSource(Optional.empty(), Map.of("HOME", "/root"))))
         .containsExactly(
-            "There is no configuration: name a file, or set variables, PATRONI_SCOPE and"
-                + " PATRONI_NAME first.");
+            "No configuration was found. Specify a file, or set environment variables, starting"
+                + " with PATRONI_SCOPE and PATRONI_NAME.");
   }
 
   @Test
@@ -223,7 +224,7 @@ class VariablesTest {
             it -> assertThat(it).startsWith("PATRONI_KUBERNETES_… has no effect: "),
             it ->
                 assertThat(it)
-                    .isEqualTo("no longer needed, and without effect: PATRONI_NAMESPACE"));
+                    .isEqualTo("these keys are not needed and have no effect: PATRONI_NAMESPACE"));
   }
 
   @Test
@@ -253,7 +254,8 @@ class VariablesTest {
 
     assertThat(loaded.settings().name()).isEqualTo(new NodeId("node1"));
     assertThat(loaded.warnings())
-        .containsExactly("PATRONI_NAME has no effect: PATRONI_CONFIGURATION has the whole");
+        .containsExactly(
+            "PATRONI_NAME has no effect: PATRONI_CONFIGURATION contains the entire configuration");
     assertThat(
             problems(
                 new ConfigurationSource(
@@ -268,7 +270,9 @@ class VariablesTest {
     assertThat(
             loaded(source(file("node.yml", whole), Map.of("PATRONI_CONFIGURATION", whole)))
                 .warnings())
-        .containsExactly("PATRONI_CONFIGURATION has no effect: a file is named, which counts");
+        .containsExactly(
+            "PATRONI_CONFIGURATION has no effect: the specified configuration file takes"
+                + " precedence");
   }
 
   @Test
@@ -296,7 +300,7 @@ class VariablesTest {
     assertThat(problems(source(directory, Map.of())))
         .singleElement()
         .asString()
-        .startsWith("50-broken.yml: The file is not YAML at line ");
+        .startsWith("50-broken.yml: The file is not valid YAML at line ");
   }
 
   @Test

@@ -140,16 +140,17 @@ final class TakeoverTest {
 
     var notes = ((Takeover.Begin) Takeover.of(settings())).notes();
 
-    assertThat(notes.getFirst()).contains(dataDir.toString(), "2026-03-01", "not with bootstrap");
+    assertThat(notes.getFirst()).contains(dataDir.toString(), "2026-03-01", "instead of bootstrap");
     assertThat(notes)
         .contains(
-            "patroni.dynamic.json: synchronous_mode is 'quorum', in bootstrap.dcs not set",
-            "patroni.dynamic.json: postgresql.parameters.max_connections is '500', in bootstrap.dcs"
-                + " '100'",
-            "patroni.dynamic.json: postgresql.parameters.work_mem is not set, in bootstrap.dcs"
-                + " '4MB'")
+            "patroni.dynamic.json: synchronous_mode is 'quorum', but in bootstrap.dcs it is not"
+                + " set",
+            "patroni.dynamic.json: postgresql.parameters.max_connections is '500', but in"
+                + " bootstrap.dcs it is '100'",
+            "patroni.dynamic.json: postgresql.parameters.work_mem is not set, but in bootstrap.dcs"
+                + " it is '4MB'")
         .anyMatch(it -> it.contains("slots.cdc.type is 'physical'"))
-        .anyMatch(it -> it.contains("pause is not taken over"))
+        .anyMatch(it -> it.contains("pause is not carried over"))
         .anyMatch(it -> it.contains("max_wal_senders is '2'") && it.contains("10 is used instead"))
         .noneMatch(it -> it.contains(" ttl is") || it.contains("use_slots"));
   }
@@ -201,11 +202,11 @@ final class TakeoverTest {
 
     assertThat(((Takeover.Begin) Takeover.of(settings())).notes())
         .containsExactly(
-            "postgresql.parameters.archive_command was 'test ! -f '/a/%f' && cp %p /a/%f' on this"
-                + " member's PostgreSQL and will be what PostgreSQL has by default",
-            "postgresql.parameters.shared_preload_libraries was 'timescaledb' on this member's"
-                + " PostgreSQL and will be what PostgreSQL has by default",
-            "postgresql.parameters.wal_level was 'logical' on this member's PostgreSQL and will be"
-                + " 'replica'");
+            "postgresql.parameters.archive_command was 'test ! -f '/a/%f' && cp %p /a/%f'"
+                + " on this member and will change to the PostgreSQL default",
+            "postgresql.parameters.shared_preload_libraries was 'timescaledb'"
+                + " on this member and will change to the PostgreSQL default",
+            "postgresql.parameters.wal_level was 'logical'"
+                + " on this member and will change to 'replica'");
   }
 }

@@ -6,7 +6,7 @@ set -euo pipefail
 
 version=${1:-}
 [[ $version =~ ^1[3-9]$ ]] || { echo 'usage: postgresql.sh VERSION, 13 to 19' >&2; exit 2; }
-die() { printf 'PostgreSQL %s cannot be had: %s\n' "$version" "$1" >&2; exit 2; }
+die() { printf 'could not obtain PostgreSQL %s: %s\n' "$version" "$1" >&2; exit 2; }
 
 # PostgreSQL's user has to get there, which it does not below /root.
 cache=/var/cache/matriarch-tests/postgresql
@@ -22,9 +22,9 @@ done
 # Takes packages from the mirror that this host's own apt uses. $@: the releases to look in; the last one has PostgreSQL.
 from_debian() {
   local key=/usr/share/keyrings/debian-archive-keyring.gpg mirror release name inst names apt
-  command -v apt-get >/dev/null || die 'there is no apt-get here'
+  command -v apt-get >/dev/null || die 'apt-get is not available'
   mirror=$(apt-get --print-uris update | sed -n "s#^'\(.*/debian\)/dists/.*#\1#p" | sort | head -n 1)
-  [[ -n $mirror ]] || die 'the sources of apt-get name no mirror of Debian'
+  [[ -n $mirror ]] || die 'no Debian mirror is configured for apt-get'
   mkdir -p "$work"/{lists/partial,archives/partial,tree}
   for release in "$@"; do
     [[ $release != *-security ]] && name=$mirror || name=$mirror-security
@@ -66,7 +66,7 @@ settle() {
 # Its programs know the folder that they are made for.
 from_conda_forge() {
   local place=usr/lib/postgresql/$version
-  command -v micromamba >/dev/null || die 'no release of Debian has it, and there is no micromamba here to take it from conda-forge'
+  command -v micromamba >/dev/null || die 'no Debian release has it, and micromamba is not available to install it from conda-forge'
   mkdir -p "$work/new/usr/lib/postgresql"
   try micromamba create --yes --quiet --no-rc --override-channels --channel conda-forge --root-prefix "$work/root" \
     --prefix "$work/new/$place" --relocate-prefix "$target/$place" "postgresql=$version"
@@ -92,6 +92,6 @@ if [[ ! -x $bin/initdb ]]; then
   chmod -R go+rX "$work/new"
   rm -rf "$target"
   mv "$work/new" "$target"
-  "$bin/postgres" --version >&2 || { rm -rf "$target"; die 'its programs do not run here'; }
+  "$bin/postgres" --version >&2 || { rm -rf "$target"; die 'its binaries do not run on this machine'; }
 fi
 echo "$bin"

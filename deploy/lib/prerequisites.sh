@@ -20,8 +20,8 @@ prerequisites_say_release() {
   case $(prerequisites_release ID)-$(prerequisites_release VERSION_ID) in
     debian-12 | debian-13) ;;
     *)
-      say "This is known to work on Debian 12 and 13, and here is $(prerequisites_release). If something cannot be installed, install it" \
-        'by hand: a JDK 25, Maven, PostgreSQL 13 to 19 (server, client and contrib), HAProxy, iproute2, procps.'
+      say "This script is tested on Debian 12 and 13, but this system is $(prerequisites_release). If a package cannot be installed, install it" \
+        'manually: a JDK 25, Maven, PostgreSQL 13 to 19 (server, client and contrib), HAProxy, iproute2, procps.'
       ;;
   esac
 }
@@ -52,16 +52,16 @@ prerequisites_find_java25() {
 
 prerequisites_no_java25() {
   local codename
-  say 'error: no Java 25 JDK found (looked at MATRIARCH_JAVA_HOME, JAVA_HOME and /usr/lib/jvm/*25*)'
+  say 'error: could not find a Java 25 JDK (searched MATRIARCH_JAVA_HOME, JAVA_HOME and /usr/lib/jvm/*25*)'
   codename=$(prerequisites_release VERSION_CODENAME)
   if [[ -n $codename ]] && command -v apt-get >/dev/null; then
-    say "$(prerequisites_release) has no package of it. Install Eclipse Temurin 25:"
+    say "$(prerequisites_release) has no package for it. Install Eclipse Temurin 25:"
     say '  apt-get install -y wget ca-certificates'
     say '  wget -O /etc/apt/keyrings/adoptium.asc https://packages.adoptium.net/artifactory/api/gpg/key/public'
     say "  echo 'deb [signed-by=/etc/apt/keyrings/adoptium.asc] https://packages.adoptium.net/artifactory/deb $codename main' >/etc/apt/sources.list.d/adoptium.list"
     say '  apt-get update && apt-get install -y temurin-25-jdk'
   fi
-  say 'Or unpack the archive of any Java 25 JDK and set MATRIARCH_JAVA_HOME to its folder.'
+  say 'Or unpack the archive of any Java 25 JDK and set MATRIARCH_JAVA_HOME to its directory.'
 }
 
 # prerequisites_install NAME... installs what is absent of: postgresql (any supported version), postgresql-NN, haproxy, iproute2,
@@ -101,16 +101,16 @@ prerequisites_install() {
 
 # A release of Debian has one version; the PostgreSQL project has packages of all, and Debian the program that adds them.
 prerequisites_no_postgresql() {
-  say "error: PostgreSQL $1 is not installed, and $(prerequisites_release) has no package of it."
+  say "error: PostgreSQL $1 is not installed, and $(prerequisites_release) has no package for it."
   if command -v apt-get >/dev/null; then
-    say "The PostgreSQL project has: apt-get install -y postgresql-common ca-certificates && /usr/share/postgresql-common/pgdg/apt.postgresql.org.sh"
+    say "To add the PostgreSQL apt repository, run: apt-get install -y postgresql-common ca-certificates && /usr/share/postgresql-common/pgdg/apt.postgresql.org.sh"
   fi
   exit 2
 }
 
 prerequisites_install_packages() {
   prerequisites_can_install "$@"
-  say "installing with apt-get, because absent: $*"
+  say "installing missing packages with apt-get: $*"
   prerequisites_hold_services
   if [[ " $*" == *' postgresql'* ]]; then
     prerequisites_no_default_cluster
@@ -121,7 +121,7 @@ prerequisites_install_packages() {
   for package in haproxy etcd-server; do
     service=${package%-server}
     if [[ " $* " == *" $package "* ]] && systemctl disable "$service" >/dev/null 2>&1; then
-      say "the service $service stays off: systemctl enable --now $service turns it on"
+      say "the service $service is disabled. To enable it, run: systemctl enable --now $service"
     fi
   done
 }
@@ -130,8 +130,8 @@ prerequisites_install_packages() {
 prerequisites_on_path() { PATH=$PATH:/usr/sbin:/sbin command -v "$1" >/dev/null; }
 
 prerequisites_can_install() {
-  command -v apt-get >/dev/null || die "these packages are missing and there is no apt-get here: $*" 2
-  ((EUID == 0)) || die "these packages are missing and only root can install them: apt-get install $*" 2
+  command -v apt-get >/dev/null || die "these packages are missing, and apt-get is not available: $*" 2
+  ((EUID == 0)) || die "these packages are missing. Run as root: apt-get install $*" 2
 }
 
 # A package that is installed for tests must not bring up its service: policy-rc.d forbids it, as in container images.

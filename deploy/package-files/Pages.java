@@ -19,27 +19,27 @@ final class Pages {
   private static final String REST =
       """
       .SH EXIT STATUS
-      0: done. 1: failed, and "Error:" on standard error says why. 2: used wrongly.
+      0 on success; 1 on failure, with an "Error:" message on standard error; 2 on a usage error.
       .SH ENVIRONMENT
       .TP
       .B PATRONICTL_CONFIG_FILE
-      The configuration of an agent, where \\fB\\-c\\fR is not given.
+      An agent's configuration file, used if \\fB\\-c\\fR is not specified.
       .TP
       .B MATRIARCH_JAVA_OPTIONS
-      More options for Java. The AOT cache fits the usual ones only: run \\fBmatriarch prepare\\fR after a change.
+      Additional JVM options. The AOT cache depends on them: run \\fBmatriarch prepare\\fR after a change.
       .TP
       .B MATRIARCH_CACHE_DIR
-      Where AOT caches are that \\fBmatriarch prepare\\fR has made.
+      The directory for the AOT caches that \\fBmatriarch prepare\\fR builds.
       .TP
       .B MATRIARCH_JAVA_HOME
-      Another Java 25 than the usual one.
+      The Java 25 installation to use instead of the default.
       .SH FILES
       .TP
       .I /etc/matriarch/matriarch.yml
-      The configuration of this host's agent.
+      The configuration file of this host's agent.
       .TP
       .I /etc/matriarch/NAME.yml
-      That of another agent on this host, the service matriarch@NAME.
+      The configuration file of an additional agent on this host, run by the service matriarch@NAME.
       .SH SEE ALSO
       .BR systemctl (1),
       .BR journalctl (1),

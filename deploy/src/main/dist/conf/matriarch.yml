@@ -1,5 +1,5 @@
-# One member of a cluster of three. "matriarch init" writes this file for each member, with its name and addresses, generated
-# passwords, and the certificates that it names. "matriarch --generate-sample-config" shows more keys.
+# One member of a three-member cluster. "matriarch init" writes this file for each member, with its name, addresses and generated
+# passwords, and creates the certificates. "matriarch --generate-sample-config" shows more keys.
 scope: main
 name: node1
 
@@ -23,10 +23,10 @@ cluster:
     keyfile: /etc/matriarch/member.key
     cafile: /etc/matriarch/ca.crt
 
-# Used once, by the node that makes the cluster.
+# Used only once, by the member that bootstraps the cluster. Later, use "matriarch edit-config".
 bootstrap:
   dcs:
-    synchronous_mode: quorum    # an acknowledged commit is on two members
+    synchronous_mode: quorum    # a commit is acknowledged once it is on two members
     maximum_lag_on_failover: 1048576
     postgresql:
       use_pg_rewind: true

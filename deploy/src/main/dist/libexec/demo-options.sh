@@ -8,16 +8,16 @@ demo_usage() {
   cat <<'TEXT'
 usage: demo [--check] [--rounds N] [--keep] [--postgresql MAJOR] [--dir DIR]
 
-Starts a cluster of three on this machine, with HAProxy on port 54320 (primary) and 54321 (replicas), and shows it until
-Ctrl-C. Runs as root; PostgreSQL runs as postgres.
+Starts a three-member cluster on this machine, with HAProxy on port 54320 (primary) and 54321 (replicas), and shows its
+status until Ctrl-C. Must run as root; PostgreSQL runs as user postgres.
 
-  --check      without a terminal: kill the primary again and again while rows are written, judge what was lost, stop
-               everything; exit status 0 only if all was as it must be
-  --rounds N   how often --check kills the primary (2)
-  --keep       keep the folder after a --check that passed
+  --check      run non-interactively: kill the primary repeatedly while writing rows, check for lost rows, then stop
+               everything; the exit status is 0 only if the check passed
+  --rounds N   the number of times --check kills the primary (default: 2)
+  --keep       keep the demo directory after a successful --check
   --postgresql MAJOR
-               the version of PostgreSQL, 13 to 19 (default: the newest that is installed)
-  --dir DIR    the folder of the demo; one that an earlier demo made is used again (default: a new one in /tmp)
+               the PostgreSQL version, 13 to 19 (default: the newest installed)
+  --dir DIR    the demo directory; that of an earlier demo is reused (default: a new directory in /tmp)
 TEXT
 }
 
@@ -27,17 +27,17 @@ demo_options() {
       --check) check=yes ;;
       --keep) keep=yes ;;
       --rounds)
-        [[ ${2:-} =~ ^[1-9][0-9]*$ ]] || die '--rounds needs a number above 0' 2
+        [[ ${2:-} =~ ^[1-9][0-9]*$ ]] || die '--rounds requires a positive number' 2
         rounds=$2
         shift
         ;;
       --postgresql)
-        [[ ${2:-} =~ ^1[3-9]$ ]] || die '--postgresql needs a major version from 13 to 19' 2
+        [[ ${2:-} =~ ^1[3-9]$ ]] || die '--postgresql requires a major version from 13 to 19' 2
         postgresql=$2
         shift
         ;;
       --dir)
-        [[ -n ${2:-} ]] || die '--dir needs a folder' 2
+        [[ -n ${2:-} ]] || die '--dir requires a directory' 2
         folder=$2
         shift
         ;;

@@ -10,7 +10,7 @@ source "$home/libexec/example.sh"
 make_folder() {
   local pg_bin
   pg_bin=$(server_programs "${postgresql:-}") ||
-    die "PostgreSQL ${postgresql:-13 to 19} is missing: apt-get install postgresql${postgresql:+-$postgresql}" 2
+    die "PostgreSQL ${postgresql:-13 to 19} is not installed. Run: apt-get install postgresql${postgresql:+-$postgresql}" 2
   # shellcheck disable=SC2034
   made_folder=no
   if [[ -z $folder ]]; then
@@ -23,15 +23,15 @@ make_folder() {
   # PostgreSQL's sockets lie below, and a path of a socket has 107 characters at most.
   ((${#folder} <= 70)) || die "the path is too long for PostgreSQL's sockets: $folder" 2
   if [[ -e $folder/demo.properties ]]; then
-    say "using the demo in $folder again"
+    say "reusing the demo in $folder"
     check_not_running
     check_version
     return 0
   fi
-  [[ -z $(ls -A -- "$folder") ]] || die "$folder is not empty and holds no demo" 2
+  [[ -z $(ls -A -- "$folder") ]] || die "$folder is not empty and contains no demo" 2
   chmod 755 "$folder"
   setpriv --reuid=postgres --regid=postgres --clear-groups test -x "$folder" ||
-    die "the user postgres cannot enter $folder; choose another --dir" 2
+    die "user postgres cannot access $folder; choose another --dir" 2
   choose_ports
   write_files
 }
@@ -39,7 +39,7 @@ make_folder() {
 check_not_running() {
   local node
   for node in "${nodes[@]}"; do
-    [[ -z $(node_processes "$node") ]] || die "the demo in $folder runs already" 2
+    [[ -z $(node_processes "$node") ]] || die "the demo in $folder is already running" 2
   done
 }
 
@@ -47,7 +47,7 @@ check_version() {
   local before
   before=$(sed -n 's/^ *bin_dir: //p' "$folder/node1.yml")
   [[ -z ${postgresql:-} || $before == "$pg_bin" ]] ||
-    die "the demo in $folder runs the programs in $before; choose another --dir for PostgreSQL $postgresql" 2
+    die "the demo in $folder uses the binaries in $before; choose another --dir for PostgreSQL $postgresql" 2
 }
 
 choose_ports() {
@@ -62,7 +62,7 @@ choose_ports() {
     take_port 8008 && rest_port_of[$node]=$next
     take_port 7400 && cluster_port_of[$node]=$next
   done
-  ((primary_port == 54320)) || say "port 54320 is in use; the primary is reached by port $primary_port"
+  ((primary_port == 54320)) || say "port 54320 is in use; using port $primary_port for the primary"
 }
 
 # Sets next to the first port from $1 on that is free, and takes it.
@@ -115,10 +115,10 @@ write_haproxy() {
 write_tools() {
   write_tool start <<TOOL
 node=\${1:?usage: start NODE}
-[[ -e $folder/\$node.yml ]] || { echo "there is no node \$node" >&2; exit 2; }
+[[ -e $folder/\$node.yml ]] || { echo "member \$node does not exist" >&2; exit 2; }
 pid=\$(cat $folder/\$node/agent.pid 2>/dev/null || true)
 if [[ -n \$pid ]] && tr '\\0' ' ' 2>/dev/null <"/proc/\$pid/cmdline" | grep -qF $folder/\$node.yml; then
-  echo "the agent of \$node runs already, pid \$pid" >&2
+  echo "the agent of \$node is already running, pid \$pid" >&2
   exit 1
 fi
 export MATRIARCH_JAVA_HOME='${MATRIARCH_JAVA_HOME:-}' MATRIARCH_CACHE_DIR='${MATRIARCH_CACHE_DIR:-}'
@@ -130,7 +130,7 @@ node=\${1:?usage: crash NODE}
 source $home/libexec/node-processes.sh
 folder=$folder
 pids=\$(node_processes "\$node")
-[[ -n \$pids ]] || { echo "nothing of \$node runs" >&2; exit 1; }
+[[ -n \$pids ]] || { echo "\$node is not running" >&2; exit 1; }
 # shellcheck disable=SC2086
 kill -KILL \$pids 2>/dev/null || true
 TOOL

@@ -52,7 +52,7 @@ await_end() {
   local node=$1 pids deadline=$((SECONDS + stop_patience_seconds))
   while pids=$(node_processes "$node") && [[ -n $pids ]]; do
     if ((SECONDS > deadline)); then
-      say "these processes of $node did not stop within $stop_patience_seconds s and are killed:"
+      say "these processes of $node did not stop within $stop_patience_seconds s and will be killed:"
       # shellcheck disable=SC2086
       ps -o pid=,args= -p "$(tr '\n' ',' <<<"$pids" | sed 's/,$//')" >&2 || true
       # shellcheck disable=SC2086

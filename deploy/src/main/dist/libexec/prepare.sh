@@ -8,12 +8,15 @@ prepare_usage() {
 usage: matriarch prepare [--force] [--without-postgres]
        matriarch prepare --where
 
-Makes the AOT cache, once for each version of Matriarch and Java, which halves the start of the agent. It takes about a minute on an
-idle host and several on a busy one, and says what it is doing. It runs three agents and two empty PostgreSQL servers on loopback, in a new folder below
-${TMPDIR:-/tmp}, lets them fail over, and removes all that. Where there is no PostgreSQL, or with --without-postgres, it runs a
-witness alone, whose cache has less in it. Nothing is done when there is a good cache already.
---force makes it again, --where only prints its path.
-The cache is kept in MATRIARCH_CACHE_DIR, by default /var/cache/matriarch for root and ~/.cache/matriarch for others.
+Builds the AOT cache, which halves the agent's startup time. Run it once for each version of Matriarch and Java. It takes about a minute
+on an idle host, and several on a busy one. It starts three agents and two empty PostgreSQL servers on the loopback address, in a new
+directory under ${TMPDIR:-/tmp}, performs failovers, and then removes them. It does nothing if a valid cache exists.
+
+  --force             rebuild the cache even if a valid one exists
+  --without-postgres  run only a witness, which gives a less complete cache (the default if PostgreSQL is not installed)
+  --where             only print the path of the cache
+
+The cache is stored in MATRIARCH_CACHE_DIR (default: /var/cache/matriarch for root, ~/.cache/matriarch for other users).
 TEXT
 }
 
@@ -43,14 +46,14 @@ prepare() {
   done
   mkdir -p "${cache%/*}" 2>/dev/null || true
   if [[ ! -w ${cache%/*} ]]; then
-    say "cannot write to ${cache%/*}; set MATRIARCH_CACHE_DIR"
+    say "could not write to ${cache%/*}; set MATRIARCH_CACHE_DIR"
     return 1
   fi
   exec {prepare_lock}>"${cache%/*}/lock"
   flock "$prepare_lock"
   choose_cache
   if [[ -z $anew && -n $use_cache ]]; then
-    say "the AOT cache is there: $use_cache"
+    say "the AOT cache is up to date: $use_cache"
     return 0
   fi
   train "$with_postgres"
@@ -65,31 +68,31 @@ train() {
   if [[ $1 == yes ]] && can_rehearse; then
     make_rehearsal
     config=$folder/first.yml rest_port=${rest_port_of[first]}
-    say "making the AOT cache with a small cluster on loopback, in $folder: a minute, or several on a busy host"
+    say "building the AOT cache with a temporary cluster in $folder; this takes a minute, or several on a busy host"
   else
     write_witness
     config=$training/witness.yml
-    say 'making the AOT cache with a witness: half a minute, or some on a busy host'
+    say 'building the AOT cache with a witness; this takes half a minute, or longer on a busy host'
   fi
-  progress '1 of 4: an agent starts'
+  progress '1 of 4: starting an agent'
   "$java/bin/java" "${jvm_flags[@]}" -XX:AOTCacheOutput="$training/cache.aot" -jar "$jar" run "$config" \
     >"$training/log" 2>&1 </dev/null {prepare_lock}>&- &
   training_pid=$!
-  await_agent || training_failed 'the agent of the training did not answer'
-  progress '2 of 4: it does what agents do'
+  await_agent || training_failed 'the training agent did not respond'
+  progress '2 of 4: exercising the agent'
   [[ -z ${folder:-} ]] || rehearse
   exercise
-  progress '3 of 4: it stops, and Java writes the cache'
+  progress '3 of 4: stopping the agent and writing the cache'
   kill -TERM "$training_pid"
-  await_cache || training_failed 'the agent of the training did not stop'
+  await_cache || training_failed 'the training agent did not stop'
   [[ -s $training/cache.aot ]] || training_failed 'the JVM wrote no cache'
-  progress '4 of 4: the cache is tried'
+  progress '4 of 4: verifying the cache'
   chmod 644 "$training/cache.aot"
-  refusal=$(probe "$training/cache.aot") || training_failed "the JVM refuses the cache that it wrote: ${refusal%%$'\n'*}"
+  refusal=$(probe "$training/cache.aot") || training_failed "the JVM rejects the cache that it wrote: ${refusal%%$'\n'*}"
   mv -f "$training/cache.aot" "$cache"
   remember_verdict
   find "${cache%/*}" -maxdepth 1 -name '*.aot*' ! -name "${cache##*/}*" -mtime +7 -delete
-  say "made $cache ($(($(stat -c %s "$cache") / 1048576)) MB) in $((SECONDS - begin)) s"
+  say "built $cache ($(($(stat -c %s "$cache") / 1048576)) MB) in $((SECONDS - begin)) s"
 }
 
 # Uses begin of its caller.
@@ -104,7 +107,7 @@ end_training() {
 }
 
 training_failed() {
-  say "no AOT cache: $1; the agent works without. The end of its log:"
+  say "could not build the AOT cache: $1. Agents also work without it. Last lines of the log:"
   grep -v '\[aot\]\|AOT' "$training/log" | tail -n 15 >&2 || true
   exit 1
 }

@@ -62,14 +62,14 @@ start_node() {
 rehearse() {
   start_node second
   start_node witness
-  progress 'two more agents start, then they change the leader'
+  progress 'starting two more agents and switching over'
   await_either && settle || return 0
   [[ $primary == second ]] || { hand_over first second && settle; } || return 0
   hand_over second first && settle || return 0
-  progress 'PostgreSQL is made to crash'
+  progress 'simulating a PostgreSQL crash'
   crash first && settle || return 0
   hand_over first second && settle || return 0
-  progress 'an agent is lost'
+  progress 'simulating the loss of a member'
   kill_node second
   await first /primary || return 0
   start_node second

@@ -172,7 +172,7 @@ final class Agent {
   }
 
   private static int cannotStart(String reason) {
-    LOG.error("the agent cannot start: {}", reason);
+    LOG.error("could not start the agent: {}", reason);
     return 1;
   }
 
@@ -189,7 +189,7 @@ final class Agent {
     HangUp.handle(this::reload);
     var settings = file.get();
     LOG.info(
-        "matriarch {}: node {} of cluster {}",
+        "starting matriarch {} as member {} of cluster {}",
         Version.current(),
         settings.name(),
         settings.scope());
@@ -217,7 +217,7 @@ final class Agent {
     try {
       system = ActorSystem.create(Node.create(parts), SYSTEM, setup());
     } catch (RuntimeException e) {
-      LOG.error("the agent cannot start: {}", reason(e));
+      LOG.error("could not start the agent: {}", reason(e));
       return false;
     }
     running.set(Optional.of(system));
@@ -261,7 +261,8 @@ final class Agent {
       ServiceNotice.send(socket, notice);
     } catch (IOException e) {
       LOG.warn(
-          "systemd does not learn that the agent works, and goes on waiting: {}", e.getMessage());
+          "could not notify systemd of the agent's state, so systemd keeps waiting: {}",
+          e.getMessage());
     }
   }
 
@@ -295,7 +296,8 @@ final class Agent {
   private String reason(RuntimeException failure) {
     for (Throwable it = failure; it != null; it = it.getCause()) {
       if (it instanceof BindException) {
-        return "cluster.listen %s cannot be had (%s): another program listens there, or the address is not of this host"
+        return ("could not bind to %s (cluster.listen): %s. Check that the address belongs to this"
+                + " host and that no other process uses the port.")
             .formatted(file.get().cluster().listen(), it.getMessage());
       }
     }
@@ -334,8 +336,9 @@ final class Agent {
     return running
         .get()
         .map(system -> AskPattern.ask(system, message::apply, timeout, system.scheduler()))
-        .orElseGet(
-            () -> CompletableFuture.failedStage(new IllegalStateException("no actor system")));
+        .orElseGet(() ->
+            CompletableFuture.failedStage(
+                new IllegalStateException("the agent is starting or stopping")));
   }
 
   private boolean fileSwitchesTls() {
@@ -379,7 +382,7 @@ final class Agent {
             voterFile(settings),
             settings.scope(),
             settings.name())
-        .withFallback(ConfigFactory.parseMap(values, "the agent's file"))
+        .withFallback(ConfigFactory.parseMap(values, "the agent's configuration file"))
         .withFallback(ConfigFactory.load());
   }
 

@@ -128,7 +128,8 @@ final class AgentDoctor {
     if (!reloaded.inForce().equals(file.asLoaded())) {
       findings.add(
           Check.CONFIGURATION.warning(
-              "the file has changed since the agent read it", "Run `matriarch reload`."));
+              "the configuration file has changed since the agent loaded it",
+              "Run `matriarch reload`."));
     }
     var hasNewAgentFiles =
         !reloaded.forNextStart().contains("cluster.tls")
@@ -150,7 +151,7 @@ final class AgentDoctor {
                 .ofRestart(dynamic.get())
                 .map(why ->
                     Check.RESTART.error(
-                        "PostgreSQL would not start again: " + why,
+                        "PostgreSQL would fail to restart: " + why,
                         "Correct that before the next restart or failover."))
                 .orElseGet(() -> Check.RESTART.ok("a trial start of PostgreSQL found no problem")));
   }

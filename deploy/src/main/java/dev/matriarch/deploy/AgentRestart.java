@@ -103,8 +103,9 @@ final class AgentRestart {
       throws IOException, InterruptedException {
     if (view.get().filter(AgentRestartRules::mustStayReachable).isPresent()
         && switchesTls.getAsBoolean()) {
-      return "cluster.tls was added or removed, so the other agents could not reach this one after"
-          + " its restart. Change the files of all members, then run `matriarch apply-tls`.";
+      return "cluster.tls was added or removed, so the other agents could not reach this agent"
+                 + " after its restart. Change the configuration files of all members, then run"
+                 + " `matriarch apply-tls`.";
     }
     var began = now();
     var problem = with.validate();
@@ -169,7 +170,7 @@ final class AgentRestart {
           LOG.info("resumed the cluster, which was paused for the restart of this agent");
         } else {
           LOG.warn(
-              "could not end the pause for the restart of this agent in time. If the cluster is"
+              "could not resume the cluster after the restart of this agent. If the cluster is"
                   + " still paused, run `matriarch resume`.");
         }
         Files.delete(pauseMarker);

@@ -75,7 +75,7 @@ final class ConfigurationCheck {
     settings.postgresql().ifPresent(it -> lines.put("postgresql.pg_hba", it.pgHba()));
     return lines.entrySet().stream()
         .flatMap(key -> HbaCheck.bySyntax(key.getValue()).stream().map(it -> it.in(key.getKey())))
-        .map(it -> it + "; PostgreSQL would not start with it")
+        .map(it -> it + "; PostgreSQL would fail to start")
         .toList();
   }
 

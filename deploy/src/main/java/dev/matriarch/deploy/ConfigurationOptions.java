@@ -19,20 +19,22 @@ final class ConfigurationOptions {
       fallbackValue = "",
       paramLabel = "FILE",
       description = {
-        "Check a configuration file, or a directory of them, and print what is wrong with it.",
-        "Without FILE the variables PATRONI_... say all."
+        "Validate a configuration file or directory, and report all errors and warnings.",
+        "Without FILE, the PATRONI_* environment variables are validated."
       })
   private Optional<Path> validated = Optional.empty();
 
   @Option(
       names = {"-p", "--print"},
-      description = "With --validate-config: print what file and variables say together.")
+      description =
+          "With --validate-config: print the effective configuration, including environment"
+              + " variables.")
   private boolean shows;
 
   @Option(
       names = {"-i", "--ignore-listen-port"},
       hidden = true,
-      description = "Ports are not tried.")
+      description = "Accepted for compatibility with Patroni; ports are never checked.")
   private boolean ignoresPorts;
 
   @Option(
@@ -40,7 +42,9 @@ final class ConfigurationOptions {
       arity = "0..1",
       fallbackValue = "",
       paramLabel = "FILE",
-      description = "Write a configuration with all keys, for this host, to FILE or print it.")
+      description =
+          "Write a commented sample configuration for this host to FILE (default: standard"
+              + " output).")
   private Optional<Path> sample = Optional.empty();
 
   @Option(
@@ -49,15 +53,14 @@ final class ConfigurationOptions {
       fallbackValue = "",
       paramLabel = "FILE",
       description =
-          "Write a configuration with the settings of a PostgreSQL server that is running on this"
-              + " host to FILE, or print it.")
+          "Generate a configuration from a PostgreSQL server that is running on this host, and"
+              + " write it to FILE (default: standard output).")
   private Optional<Path> ofServer = Optional.empty();
 
   @Option(
       names = "--dsn",
       paramLabel = "DSN",
-      description =
-          "With --generate-config: how to reach PostgreSQL as a superuser, as psql takes it.")
+      description = "With --generate-config: the libpq connection string for a superuser.")
   private String dsn = "";
 
   /** The exit status; empty if there is nothing to do. */

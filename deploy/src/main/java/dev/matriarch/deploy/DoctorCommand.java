@@ -40,7 +40,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "doctor",
     description = {
-      "Check a host before its first start, or a running cluster. Changes nothing.",
+      "Check a running cluster, or a host before its first start. Makes no changes.",
       "Exit status: 0 if there is no error, otherwise 1."
     },
     mixinStandardHelpOptions = true)
@@ -53,7 +53,7 @@ final class DoctorCommand implements Callable<Integer> {
   @Option(
       names = {"-f", "--format"},
       paramLabel = "FORMAT",
-      description = "One of ${COMPLETION-CANDIDATES}.")
+      description = "Output format: ${COMPLETION-CANDIDATES}.")
   private OutputFormat format = OutputFormat.PRETTY;
 
   @Option(
@@ -63,15 +63,15 @@ final class DoctorCommand implements Callable<Integer> {
 
   @Option(
       names = "--strict",
-      description = "Also exit with 1 for a warning, or a check that could not be made.")
+      description = "Also exit with status 1 on a warning, or if a check could not be performed.")
   private boolean strict;
 
   @Option(
       names = "--listen",
       paramLabel = "SECONDS",
       description =
-          "Before the first start: keep this member's ports open so long, and keep trying those of"
-              + " the others. Run it on all hosts at the same time.")
+          "Before the first start: listen on this member's ports for SECONDS, and try to"
+              + " connect to the other members. Run it on all hosts at the same time.")
   private int listenSeconds;
 
   @Option(
@@ -86,7 +86,8 @@ final class DoctorCommand implements Callable<Integer> {
   public Integer call() {
     if (listenSeconds < 0 || listenSeconds > LISTEN_MAX_SECONDS) {
       throw new ParameterException(
-          spec.commandLine(), "--listen takes 0 to %d seconds".formatted(LISTEN_MAX_SECONDS));
+          spec.commandLine(),
+          "--listen must be between 0 and %d seconds".formatted(LISTEN_MAX_SECONDS));
     }
     var source = source();
     var findings = new ArrayList<Finding>();
@@ -180,7 +181,7 @@ final class DoctorCommand implements Callable<Integer> {
       if (Files.exists(Agent.voterFile(settings))) {
         findings.add(
             Check.AGENT.warning(
-                "the agent has run before, and does not answer",
+                "the agent has run on this host before, but is not responding",
                 "Check `systemctl status matriarch` and the agent's log."));
       }
     } else {

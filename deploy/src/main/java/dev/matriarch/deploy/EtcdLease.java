@@ -50,8 +50,8 @@ record EtcdLease(EtcdSettings etcd, StoreDesk desk, MemberFile file) implements 
           .filter(it -> !it.equals(settings.restApi().url()))
           .filter(it -> !new PeerCalls(client).ask(Map.of(name, it)).isEmpty())
           .map(it ->
-              ("another agent is '%s' already, and answers at %s: give each member a name of its"
-                      + " own, or stop that agent first")
+              ("an agent named '%s' is already running at %s. Give each member a unique name, or"
+                      + " stop that agent first.")
                   .formatted(name, it));
     } catch (StoreException _) {
       return Optional.empty();

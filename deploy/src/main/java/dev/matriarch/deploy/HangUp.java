@@ -39,7 +39,10 @@ final class HangUp {
           .getMethod("handle", signal, handler)
           .invoke(null, signal.getConstructor(String.class).newInstance("HUP"), handling);
     } catch (ReflectiveOperationException e) {
-      LOG.warn("SIGHUP has no effect, `matriarch reload` has: Java does not hand it on", e);
+      LOG.warn(
+          "could not install the SIGHUP handler. Use `matriarch reload` to reload the"
+              + " configuration.",
+          e);
     }
   }
 

@@ -18,7 +18,8 @@ final class JavaFiles {
     try {
       var _ = Mac.getInstance("HmacSHA256");
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this Java cannot log in to PostgreSQL", e);
+      throw new IllegalStateException(
+          "this Java runtime lacks HmacSHA256, which PostgreSQL authentication requires", e);
     }
   }
 }

@@ -21,8 +21,8 @@ record LeftStore(Optional<LeavingNote> note) {
   Optional<String> warning() {
     return note.filter(LeavingNote::left)
         .map(it ->
-            ("the cluster has left etcd, so etcd3 has no effect: take it out, and write below"
-                    + " 'cluster' '%s'")
+            ("the cluster no longer uses etcd, so etcd3 has no effect. Remove that section, and"
+                    + " add '%s' to the 'cluster' section.")
                 .formatted(it.section()));
   }
 }

@@ -96,8 +96,8 @@ final class Logging {
     var failure = unwritable(file);
     if (failure.isPresent()) {
       root.error(
-          "log.dir: {} cannot be written ({}), and the log stays on standard error. Let the agent's"
-              + " user write there, or name another directory, and start the agent again",
+          "could not write to {} (log.dir): {}. Logging to standard error instead. Give the"
+              + " agent's user write access or choose another directory, then restart the agent.",
           file,
           failure.get());
       return;

@@ -37,6 +37,7 @@ import dev.matriarch.deploy.simulate.SimulateCommand;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -50,7 +51,7 @@ import picocli.CommandLine.Spec;
  */
 @Command(
     name = "matriarch",
-    description = "PostgreSQL high availability without an external store.",
+    description = "PostgreSQL high availability with built-in leader election.",
     mixinStandardHelpOptions = true,
     versionProvider = Version.class)
 public final class Matriarch implements Callable<Integer> {
@@ -135,10 +136,12 @@ public final class Matriarch implements Callable<Integer> {
   /** Building a command's parser takes reflection, so only those that are named are built. */
   private static List<Class<?>> needed(List<String> words) {
     var named =
-        COMMANDS.stream()
-            .filter(it -> words.contains(it.getAnnotation(Command.class).name()))
-            .toList();
+        COMMANDS.stream().filter(it -> isNamed(it.getAnnotation(Command.class), words)).toList();
     return named.isEmpty() || words.contains("--help") || words.contains("-h") ? COMMANDS : named;
+  }
+
+  private static boolean isNamed(Command command, List<String> words) {
+    return words.contains(command.name()) || Stream.of(command.aliases()).anyMatch(words::contains);
   }
 
   private static void explain(Exception failure, PrintWriter err) {

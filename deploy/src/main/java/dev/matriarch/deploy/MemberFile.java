@@ -81,7 +81,9 @@ final class MemberFile implements Supplier<AgentSettings> {
     try {
       new LeavingFile(now.file().cluster().dataDir()).forgetVoid(now.file().store().isPresent());
     } catch (IOException e) {
-      LOG.error("votes on the way out of the store may be left: {}", e.getMessage());
+      LOG.error(
+          "could not remove the voter state of an abandoned attempt to leave etcd: {}",
+          e.getMessage());
     }
     inForce.set(new InForce(now.file(), exit(now.file()), now.rest()));
   }
@@ -117,7 +119,7 @@ final class MemberFile implements Supplier<AgentSettings> {
         warn(warnings);
         problems.stream().map(Problem::format).forEach(it -> LOG.error("{}: {}", source, it));
         LOG.error(
-            "{} has {} problems: the agent goes on with the settings that it has",
+            "could not reload {} (problems: {}); the previous configuration remains in effect",
             source,
             problems.size());
         yield false;
@@ -132,15 +134,15 @@ final class MemberFile implements Supplier<AgentSettings> {
             .forNextStart()
             .forEach(key ->
                 LOG.warn(
-                    "{}: {} has changed, and counts from the agent's next start on", source, key));
+                    "{}: {} has changed, and takes effect when the agent restarts", source, key));
         inForce.set(new InForce(reloaded.inForce(), now.exit(), rest));
         restExpiries.set(Expiry.of(settings.restApi()));
         memberTls.set(MemberTls.of(reloaded.inForce()));
         Logging.setLevels(settings.log());
         LOG.info(
             reloaded.inForce().equals(before)
-                ? "{} was read again: the settings in force are as before"
-                : "{} was read again: its settings are in force",
+                ? "reloaded {}: no changes were applied"
+                : "reloaded {}: the changes are in effect",
             source);
         tryLogin(before, reloaded.inForce());
         yield true;
@@ -158,10 +160,11 @@ final class MemberFile implements Supplier<AgentSettings> {
     try (var _ =
         PgConnection.local(now.postgresql().orElseThrow())
             .open(PgConnection.SHORT_JOB, PgConnection.STATEMENT_TIMEOUT)) {
-      LOG.info("PostgreSQL takes the new password of '{}'", name);
+      LOG.info("PostgreSQL accepts the new password of role '{}'", name);
     } catch (SQLException e) {
       LOG.warn(
-          "PostgreSQL does not let '{}' in with the new password, correct one of them: {}",
+          "could not log in to PostgreSQL as '{}' with the new password: {}. Correct the"
+              + " password in the configuration file or in PostgreSQL.",
           name,
           e.getMessage());
     }

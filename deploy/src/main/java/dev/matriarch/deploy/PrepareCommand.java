@@ -7,10 +7,11 @@ import picocli.CommandLine.Command;
 /** The launcher does this itself, before there is a Java that could; here it is only listed. */
 @Command(
     name = "prepare",
-    description = "Make a cache with which agents start in half the time; see prepare --help.")
+    description = "Build a cache that halves the agent's startup time; see prepare --help.")
 final class PrepareCommand implements Callable<Integer> {
   @Override
   public Integer call() {
-    throw new CliFailure("run this as bin/matriarch prepare: the launcher makes the cache");
+    throw new CliFailure(
+        "this command is implemented by the launcher script. Run bin/matriarch prepare.");
   }
 }

@@ -32,8 +32,8 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "recover-majority",
     description = {
-      "Go on with this member alone, after most members were lost for good.",
-      "Commits that only the lost members hold are lost. Its agent must not run."
+      "Recover the cluster from this member after a majority of the members was lost permanently.",
+      "Commits that exist only on the lost members are lost. This member's agent must be stopped."
     },
     mixinStandardHelpOptions = true)
 final class RecoverMajorityCommand implements Callable<Integer> {
@@ -41,13 +41,15 @@ final class RecoverMajorityCommand implements Callable<Integer> {
 
   @Mixin private final Connection connection = new Connection();
 
-  @Option(names = "--show", description = "Only show what this member knows and holds.")
+  @Option(
+      names = "--show",
+      description = "Only show this member's last known state; change nothing.")
   private boolean shows;
 
   @Option(
       names = "--cluster",
       paramLabel = "NAME",
-      description = "The cluster's name, in place of the question.")
+      description = "Confirm with the cluster name instead of being prompted.")
   private Optional<String> given = Optional.empty();
 
   @Override
@@ -55,19 +57,21 @@ final class RecoverMajorityCommand implements Callable<Integer> {
     var settings = settings();
     var path = Agent.voterFile(settings);
     if (!Files.exists(path)) {
-      throw new CliFailure("there is no %s: this member knows of no cluster".formatted(path));
+      throw new CliFailure(
+          "voter state file %s does not exist: this member has not joined a cluster"
+              .formatted(path));
     }
     var owner = Files.getOwner(path).getName();
     if (!owner.equals(System.getProperty("user.name"))) {
       throw new CliFailure(
-          "%s belongs to %s: run this as that user, as with `sudo -u %s`"
+          "%s is owned by %s. Run the command as that user, for example with `sudo -u %s`."
               .formatted(path, owner, owner));
     }
     try (var store = StateFile.open(new FileDisk(), path, settings.scope(), settings.name())) {
       recover(settings, path, store);
       return 0;
     } catch (FileInUseException running) {
-      throw new CliFailure("the agent runs: `systemctl stop matriarch` first");
+      throw new CliFailure("the agent is running. Stop it first with `systemctl stop matriarch`.");
     }
   }
 
@@ -87,22 +91,25 @@ final class RecoverMajorityCommand implements Callable<Integer> {
         survivor
             .record()
             .filter(it -> it.systemIdentifier().isPresent())
-            .orElseThrow(() -> new CliFailure(path + " knows of no cluster"));
+            .orElseThrow(() -> new CliFailure(path + " contains no cluster state"));
     show(out, survivor, record);
     if (shows) {
       return;
     }
     var name =
-        given.orElseGet(
-            () -> new Prompt(out).text("To go on without the others type the cluster's name", "-"));
+        given.orElseGet(() ->
+            new Prompt(out)
+                .text("To continue without the other members, type the cluster name", "-"));
     if (!name.equals(settings.scope())) {
-      throw new CliFailure("Aborting, nothing was changed: the cluster is " + settings.scope());
+      throw new CliFailure(
+          "Aborting, nothing was changed: the cluster name is " + settings.scope());
     }
     var kept = path.resolveSibling(path.getFileName() + "." + Instant.now().getEpochSecond());
     Files.copy(path, kept);
     store.save(store.stored().revision() + 1, MajorityRecovery.of(survivor));
     out.println(
-        "Success: %s votes alone. Start its agent; the others follow it. The old file is %s"
+        ("Success: %s is the only voting member. Start its agent; the other members will follow"
+                + " it. The previous voter state file is saved as %s")
             .formatted(settings.name(), kept));
   }
 
@@ -110,17 +117,19 @@ final class RecoverMajorityCommand implements Callable<Integer> {
     var others = new TreeSet<>(record.voterNodes());
     others.remove(survivor.node());
     out.println(
-        "This member is %s, of database cluster %s"
+        "Member: %s (system identifier %s)"
             .formatted(survivor.node(), record.systemIdentifier().orElseThrow()));
     out.println(
-        "The newest leader that it knows: %s, on timeline %d"
+        "Last known leader: %s, on timeline %d"
             .formatted(record.elected().map(NodeId::value).orElse("none"), record.timeline()));
     out.println(
-        "Its WAL, when it was asked last: "
-            + survivor.reported().map(Position::toString).orElse("nobody has asked"));
+        "Last reported WAL position: "
+            + survivor.reported().map(Position::toString).orElse("unknown"));
     out.println(
-        "Commits that only these hold are lost: "
+        "Commits are lost if they exist only on: "
             + others.stream().map(NodeId::value).collect(Collectors.joining(", ")));
-    out.println("Is another member left? Take the one with the most WAL, as `matriarch list` says");
+    out.println(
+        "If several members survived, recover from the one with the highest WAL position (see"
+            + " `matriarch list`).");
   }
 }

@@ -31,7 +31,8 @@ import picocli.CommandLine.Spec;
 /** {@code patronictl remove}: removes the state of a cluster, and leaves its data directories. */
 @Command(
     name = "remove",
-    description = "Remove the state of a cluster: its keys in etcd, or this member's voter file.",
+    description =
+        "Remove the state of a cluster: its keys in etcd, or this member's voter state file.",
     mixinStandardHelpOptions = true)
 final class RemoveClusterCommand implements Callable<Integer> {
   private static final String PHRASE = "Yes I am aware";
@@ -42,10 +43,10 @@ final class RemoveClusterCommand implements Callable<Integer> {
   @Option(
       names = {"-f", "--format"},
       hidden = true,
-      description = "Patroni's; no table is printed here.")
+      description = "Accepted for compatibility with Patroni; has no effect.")
   void format(OutputFormat given) {}
 
-  @Parameters(paramLabel = "CLUSTER", description = "The name of the cluster.")
+  @Parameters(paramLabel = "CLUSTER", description = "The cluster name.")
   private String scope = "";
 
   @Override
@@ -61,7 +62,7 @@ final class RemoveClusterCommand implements Callable<Integer> {
         };
     if (!scope.equals(settings.scope())) {
       throw new CliFailure(
-          "the configuration is of the cluster %s, not %s. To remove a member, use `matriarch remove`."
+          "the configuration is for cluster %s, not %s. To remove a member, use `matriarch remove`."
               .formatted(settings.scope(), scope));
     }
     if (isAnyAgentRunning()) {
@@ -94,7 +95,8 @@ final class RemoveClusterCommand implements Callable<Integer> {
       try (var _ = new FileDisk().lock(file)) {
         Files.move(file, kept);
       } catch (FileInUseException e) {
-        throw new CliFailure("the agent is running: `systemctl stop matriarch` first");
+        throw new CliFailure(
+            "the agent is running. Stop it first with `systemctl stop matriarch`.");
       } catch (IOException e) {
         throw new CliFailure("could not rename %s: %s".formatted(file, e));
       }

@@ -9,15 +9,15 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "run",
-    description = "Run the agent of this node in the foreground.",
+    description = "Run this member's agent in the foreground.",
     mixinStandardHelpOptions = true)
 final class RunCommand implements Callable<Integer> {
   @Parameters(
       arity = "0..1",
       paramLabel = "FILE",
       description = {
-        "The configuration of this node: a file, or a directory with files *.yml.",
-        "Without it the variables PATRONI_... say all."
+        "The configuration file, or a directory of *.yml files.",
+        "Without FILE, the configuration is read from the PATRONI_* environment variables."
       })
   private Optional<Path> file = Optional.empty();
 

@@ -88,7 +88,7 @@ final class ServiceNotice {
   static MemorySegment address(String socket, Arena arena) throws IOException {
     var name = socket.getBytes(StandardCharsets.UTF_8);
     if (name.length < 2 || name.length >= PATH_MAX || (name[0] != '/' && name[0] != '@')) {
-      throw new IOException("\"%s\" is no address of a socket".formatted(socket));
+      throw new IOException("\"%s\" is not a valid socket address".formatted(socket));
     }
     if (name[0] == '@') {
       name[0] = 0;

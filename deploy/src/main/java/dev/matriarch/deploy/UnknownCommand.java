@@ -15,7 +15,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
  * suggested only for a slight misspelling.
  */
 final class UnknownCommand implements IParameterExceptionHandler {
-  private static final String STANDBY_CLUSTER = "there are no standby clusters";
+  private static final String STANDBY_CLUSTER = "standby clusters are not supported";
 
   /** What to do instead. */
   private static final Map<String, String> OF_PATRONI =
@@ -47,9 +47,9 @@ final class UnknownCommand implements IParameterExceptionHandler {
         .getErr()
         .println(
             Optional.ofNullable(OF_PATRONI.get(name))
-                .map(it -> "Error: there is no command '%s' here: %s.".formatted(name, it))
+                .map(it -> "Error: command '%s' is not available: %s.".formatted(name, it))
                 .orElseGet(() ->
-                    "Error: there is no command '%s'. %s"
+                    "Error: unknown command '%s'. %s"
                         .formatted(name, closest(name, command.getSubcommands().keySet()))));
     return CommandLine.ExitCode.USAGE;
   }
@@ -60,6 +60,6 @@ final class UnknownCommand implements IParameterExceptionHandler {
         .or(() -> NearestKey.of(name, CHANGE_THE_LEADER, 2))
         .or(() -> NearestKey.of(name, commands).filter(it -> !CHANGE_THE_LEADER.contains(it)))
         .map("Did you mean '%s'?"::formatted)
-        .orElse("`matriarch --help` lists them.");
+        .orElse("Run `matriarch --help` for a list of commands.");
   }
 }

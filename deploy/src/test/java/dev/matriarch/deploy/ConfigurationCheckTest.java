@@ -37,7 +37,9 @@ final class ConfigurationCheckTest {
         Files.writeString(folder.resolve("a.yml"), example.replace("/etc/matriarch", "" + folder));
 
     assertThat(validate(file)).isZero();
-    assertThat(err.toString().lines()).filteredOn(it -> it.contains(".password is the")).hasSize(4);
+    assertThat(err.toString().lines())
+        .filteredOn(it -> it.contains(".password is a publicly known"))
+        .hasSize(4);
     assertThat(err.toString()).doesNotContain("requires no login", "is not protected");
     assertThat(out.toString()).isEqualToIgnoringNewLines("the configuration is valid");
   }
@@ -95,7 +97,7 @@ final class ConfigurationCheckTest {
     var file = folder.resolve("tls.yml");
 
     assertThat(validate(Files.writeString(file, text.formatted(other.certificate())))).isZero();
-    assertThat(err.toString()).contains("other members refuse this one's certificate");
+    assertThat(err.toString()).contains("other members will reject this member's certificate");
     assertThat(validate(Files.writeString(file, text.formatted(file)))).isEqualTo(1);
     assertThat(err.toString()).contains("cluster.tls.cafile is '" + file);
   }
@@ -173,13 +175,13 @@ final class ConfigurationCheckTest {
     assertThat(validate(file)).isZero();
     assertThat(err.toString())
         .contains("warning: " + copy)
-        .contains("synchronous_mode is 'on', in bootstrap.dcs not set")
+        .contains("synchronous_mode is 'on', but in bootstrap.dcs it is not set")
         .contains("authentication.superuser has no password")
         .contains("wal_max_senders is '10' and is left out, because PostgreSQL ");
 
     Files.writeString(copy, "{");
     assertThat(validate(file)).isEqualTo(1);
-    assertThat(err.toString()).contains(copy + " is damaged");
+    assertThat(err.toString()).contains(copy + " is corrupt");
   }
 
   @Test

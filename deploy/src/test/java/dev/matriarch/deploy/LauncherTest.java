@@ -257,7 +257,7 @@ final class LauncherTest {
 
     assertThat(started.usesCache()).isFalse();
     assertThat(started.status()).isZero();
-    assertThat(started.err()).contains("this JVM refuses it (matriarch prepare makes a new one)");
+    assertThat(started.err()).contains("this JVM rejects it (run matriarch prepare to rebuild it)");
   }
 
   @Test
@@ -280,7 +280,7 @@ final class LauncherTest {
     assertThat(launch("run", "b.yml").usesCache()).isTrue();
     var again = launch("run", "a.yml");
     assertThat(again.usesCache()).isFalse();
-    assertThat(again.err()).contains("now without, in case the cache is to blame");
+    assertThat(again.err()).contains("without the AOT cache, in case it caused a crash");
     assertThat(launch("run", "a.yml").usesCache()).isTrue();
   }
 

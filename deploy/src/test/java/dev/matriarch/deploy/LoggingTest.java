@@ -206,6 +206,6 @@ final class LoggingTest {
         .hasSize(2)
         .first()
         .asString()
-        .contains("ERROR: log.dir: " + file + "/matriarch.log cannot be written");
+        .contains("ERROR: could not write to " + file + "/matriarch.log (log.dir)");
   }
 }

@@ -138,7 +138,7 @@ final class RestTlsTest {
     var address = "https://127.0.0.1:" + port;
     assertThat(command("list", "-c", folder.resolve("node.yml").toString()))
         .contains(address, "HTTP status 503");
-    assertThat(command("list", "--url", address)).contains("no TLS with it", "ctl.cacert");
+    assertThat(command("list", "--url", address)).contains("TLS handshake failed", "ctl.cacert");
     assertThat(command("-k", "list", "--url", address)).contains("HTTP status 503");
 
     write(port, "two.crt\n  keyfile: " + folder.resolve("one.key"));

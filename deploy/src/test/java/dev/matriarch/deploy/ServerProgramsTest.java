@@ -54,6 +54,6 @@ final class ServerProgramsTest {
     var refused = run("../deploy/demo", "--postgresql", "12");
 
     assertThat(refused)
-        .isEqualTo(new Ended(2, "error: --postgresql needs a major version from 13 to 19"));
+        .isEqualTo(new Ended(2, "error: --postgresql requires a major version from 13 to 19"));
   }
 }

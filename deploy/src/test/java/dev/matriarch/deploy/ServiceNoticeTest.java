@@ -59,7 +59,7 @@ final class ServiceNoticeTest {
         .hasMessage(nobody + ": errno 2");
     assertThatThrownBy(() -> ServiceNotice.send("vsock:2:1", ServiceNotice.READY))
         .isInstanceOf(IOException.class)
-        .hasMessage("\"vsock:2:1\" is no address of a socket");
+        .hasMessage("\"vsock:2:1\" is not a valid socket address");
   }
 
   /** Java cannot listen to datagrams at such an address either. */

@@ -37,13 +37,16 @@ final class ScriptLane {
     var name = String.join(" ", argv.subList(argv.size() - 3, argv.size()));
     switch (new PgCommand(osUser, argv, Map.of()).run(NO_LIMIT)) {
       case PgCommand.Result.Exited(var code, _, _) when code == 0 ->
-          LOG.info("callback {}: {} is done", name, argv.getFirst());
+          LOG.info("callback {}: {} succeeded", name, argv.getFirst());
       case PgCommand.Result.Exited(var code, _, var said) ->
-          LOG.warn("callback {}: {} exited with {}: {}", name, argv.getFirst(), code, said);
+          LOG.warn("callback {}: {} exited with status {}: {}", name, argv.getFirst(), code, said);
       case PgCommand.Result.TimedOut(var limit, _) ->
-          LOG.warn("callback {}: {} was ended after {}", name, argv.getFirst(), limit);
+          LOG.warn("callback {}: {} timed out after {}", name, argv.getFirst(), limit);
       case PgCommand.Result.NotRun(var reason) when Thread.currentThread().isInterrupted() ->
-          LOG.info("callback {}: {}, for a newer one or the agent's end", name, reason);
+          LOG.info(
+              "callback {}: {} (superseded by a newer callback, or the agent is stopping)",
+              name,
+              reason);
       case PgCommand.Result.NotRun(var reason) -> LOG.warn("callback {}: {}", name, reason);
     }
   }

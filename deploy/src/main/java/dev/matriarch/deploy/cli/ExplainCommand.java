@@ -23,7 +23,9 @@ import picocli.CommandLine.Spec;
 /** {@code explain}: why each member is what it is. */
 @Command(
     name = "explain",
-    description = "Say why each member is, or is not, leader, candidate and synchronous.",
+    description =
+        "Explain why each member is or is not the leader, a failover candidate and a synchronous"
+            + " standby.",
     mixinStandardHelpOptions = true)
 public final class ExplainCommand implements Callable<Integer> {
   private static final List<String> QUESTIONS = List.of("leader", "candidate", "synchronous");
@@ -35,10 +37,10 @@ public final class ExplainCommand implements Callable<Integer> {
   @Option(
       names = {"-f", "--format"},
       paramLabel = "FORMAT",
-      description = "One of ${COMPLETION-CANDIDATES}.")
+      description = "Output format: ${COMPLETION-CANDIDATES}.")
   private OutputFormat format = OutputFormat.PRETTY;
 
-  @Parameters(arity = "0..1", paramLabel = "NODE", description = "Only this member.")
+  @Parameters(arity = "0..1", paramLabel = "MEMBER", description = "Show only this member.")
   private Optional<String> node = Optional.empty();
 
   @Override
@@ -46,7 +48,7 @@ public final class ExplainCommand implements Callable<Integer> {
     try (var agents = TargetCluster.agents(connection, spec)) {
       var explanation = agents.explanation();
       var title =
-          " Cluster: %s, as %s sees it, term %d "
+          " Cluster: %s, as seen by %s, term %d "
               .formatted(
                   explanation.path("scope").asText(),
                   explanation.path("seen_by").asText(),
@@ -73,7 +75,7 @@ public final class ExplainCommand implements Callable<Integer> {
     }
     if (rows.isEmpty() && node.isPresent()) {
       throw new CliFailure(
-          "%s is no member of the cluster; members are: %s"
+          "member \"%s\" does not exist. Members: %s."
               .formatted(node.get(), String.join(", ", names)));
     }
     return new Table(COLUMNS, rows);

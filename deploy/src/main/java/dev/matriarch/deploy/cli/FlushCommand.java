@@ -23,7 +23,7 @@ import picocli.CommandLine.Spec;
 /** {@code flush}: what is scheduled does not happen. */
 @Command(
     name = "flush",
-    description = "Take back a scheduled switchover, or the scheduled restarts of members.",
+    description = "Cancel a scheduled switchover or scheduled restarts.",
     mixinStandardHelpOptions = true)
 public final class FlushCommand implements Callable<Integer> {
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -35,14 +35,15 @@ public final class FlushCommand implements Callable<Integer> {
       description = "Only members with this role: ${COMPLETION-CANDIDATES}.")
   private ChosenMembers.Role role = ChosenMembers.Role.ANY;
 
-  @Option(names = "--force", description = "Do not ask.")
+  @Option(names = "--force", description = "Do not ask for confirmation.")
   private boolean force;
 
   @Parameters(
       arity = "1..*",
-      paramLabel = "WORD",
+      paramLabel = "TARGET",
       description =
-          "The last is restart or switchover. Before it may stand the cluster's name, and members.")
+          "What to cancel: restart or switchover, optionally preceded by the cluster name and"
+              + " member names.")
   private List<String> words = new ArrayList<>();
 
   @Override
@@ -60,7 +61,7 @@ public final class FlushCommand implements Callable<Integer> {
         case "switchover" -> switchover(agents, names);
         default ->
             throw new ParameterException(
-                spec.commandLine(), "say at the end what to take back: restart or switchover");
+                spec.commandLine(), "the last argument must be restart or switchover");
       }
     }
     return 0;
@@ -80,7 +81,7 @@ public final class FlushCommand implements Callable<Integer> {
                       : "No switchover is scheduled");
       default ->
           throw new CliFailure(
-              "the switchover is not taken back, details: %d, %s"
+              "could not cancel the switchover (status %d): %s"
                   .formatted(reply.status(), reply.text()));
     }
   }
@@ -98,7 +99,7 @@ public final class FlushCommand implements Callable<Integer> {
     if (!force) {
       EachMember.confirm("flush the scheduled restarts of", chosen, out);
     }
-    EachMember.requireAll("taken back", chosen, flush(agents, chosen));
+    EachMember.requireAll("canceled", chosen, flush(agents, chosen));
   }
 
   /** Asks for a confirmation also if nothing is scheduled, and prints a line for each member. */

@@ -23,7 +23,7 @@ import picocli.CommandLine.Spec;
 /** {@code history}: the fail-overs and switchovers of the past. */
 @Command(
     name = "history",
-    description = "Show the fail-overs and switchovers of the past.",
+    description = "Show the history of failovers and switchovers.",
     mixinStandardHelpOptions = true)
 public final class HistoryCommand implements Callable<Integer> {
   private static final List<String> COLUMNS =
@@ -35,20 +35,21 @@ public final class HistoryCommand implements Callable<Integer> {
   @Option(
       names = {"-e", "--extended"},
       description =
-          "Also show the kind of each failover, the milliseconds until writes were accepted and in"
-              + " each phase, and the evidence that the old leader was lost.")
+          "Also show the kind of each failover, the time until writes were accepted and the"
+              + " duration of each phase (in milliseconds), and how the loss of the leader was"
+              + " detected.")
   private boolean extended;
 
   @Option(
       names = {"-f", "--format"},
       paramLabel = "FORMAT",
-      description = "One of ${COMPLETION-CANDIDATES}.")
+      description = "Output format: ${COMPLETION-CANDIDATES}.")
   private OutputFormat format = OutputFormat.PRETTY;
 
   @Parameters(
       arity = "0..1",
       paramLabel = "CLUSTER",
-      description = "The name that the cluster must have.")
+      description = "The cluster name; the command fails if it does not match.")
   private List<String> scopes = new ArrayList<>();
 
   @Override
@@ -61,6 +62,9 @@ public final class HistoryCommand implements Callable<Integer> {
       var shown = extended ? FailoverColumns.beside(rows, agents.failovers()) : rows;
       if (Dialect.of(spec).isPatroni()) {
         shown = shown.withEveryCell(it -> it.orElse(TextNode.valueOf("")));
+      }
+      if (format == OutputFormat.PRETTY) {
+        shown = FailoverColumns.forPeople(shown);
       }
       spec.commandLine().getOut().println(shown.render(format, ""));
     }

@@ -23,12 +23,14 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code leave-store}: the members elect their leader, and etcd is not needed any more. */
+/** {@code leave-etcd}: the members elect their leader, and etcd is not needed any more. */
 @Command(
-    name = "leave-store",
+    name = "leave-etcd",
+    aliases = "leave-store",
     description = {
-      "Have the agents elect the primary, in place of etcd.",
-      "PostgreSQL goes on. Until the members have elected the primary nothing is final."
+      "Switch the cluster from etcd to the built-in leader election.",
+      "PostgreSQL keeps running. The cluster stays on etcd unless the members elect the current"
+          + " primary."
     },
     mixinStandardHelpOptions = true)
 public final class LeaveStoreCommand implements Callable<Integer> {
@@ -48,7 +50,7 @@ public final class LeaveStoreCommand implements Callable<Integer> {
   @Spec private CommandSpec spec = CommandSpec.create();
   @Mixin private final Connection connection = new OrderConnection();
 
-  @Option(names = "--force", description = "Do not ask.")
+  @Option(names = "--force", description = "Do not ask for confirmation.")
   private boolean force;
 
   @Override
@@ -60,17 +62,19 @@ public final class LeaveStoreCommand implements Callable<Integer> {
       var silent = cluster.members().stream().filter(Member::isSilent).map(Member::name).toList();
       if (!silent.isEmpty()) {
         throw new CliFailure(
-            "%s: not heard. All members have to be there".formatted(String.join(", ", silent)));
+            "unreachable members: %s. All members must be running to leave etcd."
+                .formatted(String.join(", ", silent)));
       }
       var leader =
           cluster.members().stream()
               .filter(Member::leads)
               .findFirst()
-              .orElseThrow(() -> new CliFailure("nobody leads"));
+              .orElseThrow(() -> new CliFailure("the cluster has no leader"));
       if (!force
           && !new Prompt(out)
               .confirm(
-                  "Are these all members, and shall they elect the primary in place of etcd?")) {
+                  "Is this member list complete, and do you want to switch from etcd to the"
+                      + " built-in leader election?")) {
         throw new CliFailure("Aborting, nothing was changed");
       }
       var reply = agents.post(Optional.of(leader.agent()), PATH, Map.of());
@@ -107,17 +111,19 @@ public final class LeaveStoreCommand implements Callable<Integer> {
       var nobodyHasLeft = awaited.size() == cluster.members().size();
       if (nobodyHasLeft && !isUnderWay && (isBegun || time.compareTo(BEGINS_WITHIN) > 0)) {
         throw new CliFailure(
-            "it was called off, and etcd keeps the lease. The leader's log says why");
+            "the switch was canceled, and the cluster still uses etcd. See the leader's log for the"
+                + " reason.");
       }
       if (time.compareTo(PATIENCE) > 0) {
         throw new CliFailure(
-            "%s: not known whether the agent has heard of it. Let etcd run until it has"
+            "could not confirm that these members have left etcd: %s. Keep etcd running until they have."
                 .formatted(String.join(", ", awaited)));
       }
     }
     out.println(
-        "Success: the members elect the primary. Write them into each file, as the agents' logs say"
-            + " at their next start, and take etcd3 out");
+        "Success: the cluster uses the built-in leader election. In each configuration file,"
+            + " add cluster.members and remove etcd3. Each agent logs the member list at its next"
+            + " start.");
   }
 
   /** Empty: no answer, as while an agent begins a new life. */

@@ -33,19 +33,19 @@ public final class ListCommand implements Callable<Integer> {
 
   @Option(
       names = {"-t", "--timestamp"},
-      description = "Print the time first.")
+      description = "Print a timestamp before the table.")
   private boolean timestamp;
 
   @Option(
       names = {"-f", "--format"},
       paramLabel = "FORMAT",
-      description = "One of ${COMPLETION-CANDIDATES}.")
+      description = "Output format: ${COMPLETION-CANDIDATES}.")
   private OutputFormat format = OutputFormat.PRETTY;
 
   @Parameters(
       arity = "0..*",
       paramLabel = "CLUSTER",
-      description = "The name that the cluster must have.")
+      description = "The cluster name; the command fails if it does not match.")
   private List<String> scopes = new ArrayList<>();
 
   @Override

@@ -33,7 +33,7 @@ import picocli.CommandLine.Spec;
 /** {@code query}: SQL on the PostgreSQL of a member. Its {@code -c} is the SQL, as in Patroni. */
 @Command(
     name = "query",
-    description = "Run SQL on a member, and print the rows.",
+    description = "Run an SQL query on a member and print the result.",
     mixinStandardHelpOptions = true)
 public final class QueryCommand implements Callable<Integer> {
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -43,66 +43,66 @@ public final class QueryCommand implements Callable<Integer> {
   @Option(
       names = "--config-file",
       paramLabel = "FILE",
-      description = "The configuration of an agent; before the command it is -c, too.")
+      description = "An agent's configuration file (or -c before the command name).")
   private Optional<Path> configuration = Optional.empty();
 
   @Option(
       names = "--url",
       paramLabel = "URL",
-      description = "The REST API of an agent, http://10.0.0.1:8008; may be repeated.")
+      description = "The REST API URL of an agent, such as http://10.0.0.1:8008; may be repeated.")
   private List<String> urls = new ArrayList<>();
 
   @Option(
       names = {"-c", "--command"},
       paramLabel = "SQL",
-      description = "What to run.")
+      description = "The SQL to run.")
   private Optional<String> command = Optional.empty();
 
   @Option(
       names = {"-f", "--file"},
       paramLabel = "FILE",
-      description = "A file with what to run.")
+      description = "Read the SQL from FILE.")
   private Optional<Path> file = Optional.empty();
 
   @Option(
       names = {"-U", "--username"},
       paramLabel = "USER",
-      description = "The user of PostgreSQL; else PGUSER, or the one who calls.")
+      description = "The database user (default: PGUSER, or the operating system user).")
   private Optional<String> user = Optional.empty();
 
   @Option(
       names = {"-d", "--dbname"},
       paramLabel = "DATABASE",
-      description = "The database; else PGDATABASE, or the one with the user's name.")
+      description = "The database (default: PGDATABASE, or the user name).")
   private Optional<String> database = Optional.empty();
 
   @Option(
       names = "--password",
-      description = "Ask for the password; else it is that of PGPASSWORD or ~/.pgpass.")
+      description = "Prompt for the password instead of using PGPASSWORD or ~/.pgpass.")
   private boolean asksPassword;
 
   @Option(
       names = "--format",
       paramLabel = "FORMAT",
-      description = "One of ${COMPLETION-CANDIDATES}.")
+      description = "Output format: ${COMPLETION-CANDIDATES}.")
   private OutputFormat format = OutputFormat.TSV;
 
   @Option(
       names = "--delimiter",
       paramLabel = "TEXT",
-      description = "Between the columns of TSV, instead of a tab.")
+      description = "The column delimiter for TSV output (default: tab).")
   private String delimiter = "\t";
 
   @Parameters(
       arity = "0..1",
       paramLabel = "CLUSTER",
-      description = "The name that the cluster must have.")
+      description = "The cluster name; the command fails if it does not match.")
   private List<String> scopes = new ArrayList<>();
 
   @Override
   public Integer call() throws InterruptedException {
     if (command.isPresent() == file.isPresent()) {
-      throw new CliFailure("say what to run: either -c SQL or -f FILE");
+      throw new CliFailure("specify either -c SQL or -f FILE");
     }
     var sql = command.orElseGet(() -> file.map(QueryCommand::read).orElseThrow());
     var out = spec.commandLine().getOut();
@@ -172,7 +172,7 @@ public final class QueryCommand implements Callable<Integer> {
     try {
       return Files.readString(file);
     } catch (IOException failure) {
-      throw new CliFailure("cannot read " + file + ": " + failure);
+      throw new CliFailure("could not read " + file + ": " + failure);
     }
   }
 }

@@ -43,22 +43,26 @@ public final class ReinitCommand implements Callable<Integer> {
   @Spec private CommandSpec spec = CommandSpec.create();
   @Mixin private final Connection connection = new OrderConnection();
 
-  @Option(names = "--force", description = "Do not ask, and end a copy that is under way.")
+  @Option(
+      names = "--force",
+      description = "Do not ask for confirmation, and cancel a base backup that is in progress.")
   private boolean force;
 
   @Option(
       names = "--from-leader",
       hidden = true,
-      description = "Patroni's; here data are always copied from the leader.")
+      description =
+          "Accepted for compatibility with Patroni; the base backup is always taken from the"
+              + " leader.")
   void fromLeader(boolean given) {}
 
-  @Option(names = "--wait", description = "Return when they stream again.")
+  @Option(names = "--wait", description = "Wait until the members are streaming again.")
   private boolean waits;
 
   @Parameters(
       arity = "0..*",
       paramLabel = "MEMBER",
-      description = "The members; the cluster's name may stand before them.")
+      description = "The members to reinitialize, optionally after the cluster name.")
   private List<String> names = new ArrayList<>();
 
   @Override
@@ -98,7 +102,7 @@ public final class ReinitCommand implements Callable<Integer> {
     var chosen = ChosenMembers.named(cluster, names);
     if (chosen.getLast().leads()) {
       throw new CliFailure(
-          "%s leads, and the others copy from it: `matriarch switchover` first"
+          "%s is the leader and cannot be reinitialized. Run `matriarch switchover` first."
               .formatted(chosen.getLast().name()));
     }
     MemberListing.print(cluster, spec.commandLine().getOut());
@@ -114,7 +118,9 @@ public final class ReinitCommand implements Callable<Integer> {
       return replicas;
     }
     if (force) {
-      spec.commandLine().getErr().println("warning: no member was named, nothing is reinitialized");
+      spec.commandLine()
+          .getErr()
+          .println("warning: no member was specified, so nothing is reinitialized");
       return List.of();
     }
     var question =
@@ -168,7 +174,9 @@ public final class ReinitCommand implements Callable<Integer> {
       new Waiting(out, Optional.empty()).until(start::notStreaming);
       var name = start.member().name();
       out.println(
-          dialect.isPatroni() ? "Reinitialize is completed on: " + name : name + " streams again");
+          dialect.isPatroni()
+              ? "Reinitialize is completed on: " + name
+              : name + " is streaming again");
     }
   }
 }

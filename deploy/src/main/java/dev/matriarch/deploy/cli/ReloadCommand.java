@@ -23,7 +23,7 @@ import picocli.CommandLine.Spec;
 /** {@code reload}: agents read their files again. */
 @Command(
     name = "reload",
-    description = "Have the agents of members read their files again.",
+    description = "Reload the configuration files of the agents.",
     mixinStandardHelpOptions = true)
 public final class ReloadCommand implements Callable<Integer> {
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -35,13 +35,13 @@ public final class ReloadCommand implements Callable<Integer> {
       description = "Only members with this role: ${COMPLETION-CANDIDATES}.")
   private ChosenMembers.Role role = ChosenMembers.Role.ANY;
 
-  @Option(names = "--force", description = "Do not ask.")
+  @Option(names = "--force", description = "Do not ask for confirmation.")
   private boolean force;
 
   @Parameters(
       arity = "0..*",
       paramLabel = "MEMBER",
-      description = "Only these members; the cluster's name may stand before them.")
+      description = "Only these members (default: all), optionally after the cluster name.")
   private List<String> names = new ArrayList<>();
 
   @Override
@@ -65,7 +65,7 @@ public final class ReloadCommand implements Callable<Integer> {
       var done = EachMember.order("reload", chosen, it -> reload(agents, it), spec.commandLine());
       if (!done.isEmpty()) {
         out.println(
-            "What has changed, and what is wrong with a file, is in the logs of the agents");
+            "See the agents' logs for the applied changes and for any configuration errors.");
       }
       EachMember.requireAll("reloaded", chosen, done);
     }

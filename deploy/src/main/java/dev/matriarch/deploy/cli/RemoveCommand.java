@@ -26,10 +26,12 @@ public final class RemoveCommand implements Callable<Integer> {
   @Spec private CommandSpec spec = CommandSpec.create();
   @Mixin private final Connection connection = new OrderConnection();
 
-  @Option(names = "--force", description = "Do not ask.")
+  @Option(names = "--force", description = "Do not ask for confirmation.")
   private boolean force;
 
-  @Parameters(paramLabel = "MEMBER", description = "The member. Its agent must not run.")
+  @Parameters(
+      paramLabel = "MEMBER",
+      description = "The member to remove. Its agent must be stopped.")
   private String name = "";
 
   @Override
@@ -39,18 +41,20 @@ public final class RemoveCommand implements Callable<Integer> {
       var cluster = agents.cluster();
       if (name.equals(cluster.scope())) {
         throw new CliFailure(
-            "%s is the whole cluster: `patronictl remove %s` removes its state"
+            ("%s is the cluster name, not a member. To remove the state of the cluster, run"
+                    + " `patronictl remove %s`.")
                 .formatted(name, name));
       }
       var leader =
           cluster.members().stream()
               .filter(Member::leads)
               .findFirst()
-              .orElseThrow(() -> new CliFailure("nobody leads, so nobody can take a vote"));
+              .orElseThrow(
+                  () -> new CliFailure("could not remove the member: the cluster has no leader"));
       MemberListing.print(cluster, out);
       if (!force
           && !new Prompt(out)
-              .confirm("Take the vote of %s, which will not return?".formatted(name))) {
+              .confirm("Are you sure you want to remove member %s permanently?".formatted(name))) {
         throw new CliFailure("Aborting, nothing was changed");
       }
       var reply = agents.post(Optional.of(leader.agent()), "/remove", Map.of("member", name));
@@ -58,7 +62,8 @@ public final class RemoveCommand implements Callable<Integer> {
         throw new CliFailure(reply.text());
       }
       out.println(
-          "Success: %s. Remove it from the files of the others, too".formatted(reply.text()));
+          "Success: %s. Also remove it from cluster.members on the other members."
+              .formatted(reply.text()));
     }
     return 0;
   }

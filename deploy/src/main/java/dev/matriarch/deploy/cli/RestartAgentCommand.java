@@ -29,8 +29,8 @@ import picocli.CommandLine.Spec;
     name = "restart-agent",
     description = {
       "Restart agents, for example after an upgrade. PostgreSQL keeps running.",
-      "Restarts one agent at a time, the leader's last, and waits until each is back. There is no"
-          + " failover: if the timeouts are too short, the cluster is paused meanwhile."
+      "Restarts one agent at a time, the leader's last, and waits until each is back. There is"
+          + " no failover: if the timeouts are too short, the cluster is paused during the restart."
     },
     mixinStandardHelpOptions = true)
 public final class RestartAgentCommand implements Callable<Integer> {
@@ -88,7 +88,7 @@ public final class RestartAgentCommand implements Callable<Integer> {
       throw new CliFailure(
           """
           the agents of these members are too old for restart-agent: %s. No agent was restarted.
-          Restart each of them once as "Upgrade the agents" in maintain.md describes.\
+          Restart each of them once as described in operation/upgrades.md in the manual.\
           """
               .formatted(ChosenMembers.names(old)));
     }
@@ -123,7 +123,7 @@ public final class RestartAgentCommand implements Callable<Integer> {
     var now = leader(agents.cluster());
     if (leader.isPresent() && !now.equals(leader)) {
       throw new CliFailure(
-          "the leader changed from %s to %s meanwhile. Check `matriarch history`."
+          "the leader changed from %s to %s during the restart. Check `matriarch history`."
               .formatted(leader.get(), now.orElse("none")));
     }
   }

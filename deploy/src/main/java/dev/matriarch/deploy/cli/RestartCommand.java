@@ -39,7 +39,7 @@ import picocli.CommandLine.Spec;
 /** {@code restart}: PostgreSQL is stopped and started, its agent goes on. */
 @Command(
     name = "restart",
-    description = "Restart the PostgreSQL of members, one after the other.",
+    description = "Restart PostgreSQL on members, one at a time.",
     mixinStandardHelpOptions = true)
 public final class RestartCommand implements Callable<Integer> {
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -49,8 +49,8 @@ public final class RestartCommand implements Callable<Integer> {
   @Option(
       names = "--rolling",
       description =
-          "Go on only when all is well again, and let another member lead before the leader's"
-              + " turn.")
+          "Wait until the cluster is healthy after each restart, and switch over before"
+              + " restarting the leader.")
   private boolean rolling;
 
   @Option(
@@ -59,10 +59,12 @@ public final class RestartCommand implements Callable<Integer> {
       description = "Only members with this role: ${COMPLETION-CANDIDATES}.")
   private ChosenMembers.Role role = ChosenMembers.Role.ANY;
 
-  @Option(names = "--any", description = "Only one of them, by chance.")
+  @Option(
+      names = "--any",
+      description = "Restart only one of the selected members, chosen at random.")
   private boolean any;
 
-  @Option(names = "--pending", description = "Only where a setting waits for a restart.")
+  @Option(names = "--pending", description = "Restart only members with a pending restart.")
   private boolean pending;
 
   @Option(
@@ -77,13 +79,13 @@ public final class RestartCommand implements Callable<Integer> {
       description = "Time limit for each member, such as 30 or 2min (default: 5min).")
   private Optional<String> timeout = Optional.empty();
 
-  @Option(names = "--force", description = "Do not ask.")
+  @Option(names = "--force", description = "Do not ask for confirmation.")
   private boolean force;
 
   @Parameters(
       arity = "0..*",
       paramLabel = "MEMBER",
-      description = "Only these members; the cluster's name may stand before them.")
+      description = "Only these members (default: all), optionally after the cluster name.")
   private List<String> names = new ArrayList<>();
 
   @Override
@@ -93,10 +95,10 @@ public final class RestartCommand implements Callable<Integer> {
     var asPatroni = dialect.isPatroni() && !rolling;
     var later = asPatroni ? Optional.<String>empty() : schedule.at();
     if (rolling && later.isPresent()) {
-      throw new CliFailure("--rolling begins at once: leave it or --scheduled out");
+      throw new CliFailure("--rolling and --scheduled cannot be used together");
     }
     if (rolling && any) {
-      throw new CliFailure("--rolling is for several members, and --any for one: leave one out");
+      throw new CliFailure("--rolling and --any cannot be used together");
     }
     var out = spec.commandLine().getOut();
     var waiting =
@@ -261,13 +263,14 @@ public final class RestartCommand implements Callable<Integer> {
 
   private static int number(String version) {
     return ServerVersion.parse(version)
-        .orElseThrow(() -> new CliFailure("--pg-version takes one like 17 or 17.2"));
+        .orElseThrow(() -> new CliFailure("--pg-version must be a version such as 17 or 17.2"));
   }
 
   private static Duration duration(String text) {
     return Quantity.duration(text)
         .filter(Duration::isPositive)
-        .orElseThrow(() -> new CliFailure("--timeout takes a time above 0, like 30 or 2min"));
+        .orElseThrow(
+            () -> new CliFailure("--timeout must be a positive duration such as 30 or 2min"));
   }
 
   /** The agents look again: much can change while somebody thinks about a question. */

@@ -18,7 +18,7 @@ import picocli.CommandLine.Spec;
 /** {@code topology}: who replicates from whom. */
 @Command(
     name = "topology",
-    description = "Show which member replicates from which.",
+    description = "Show the replication topology.",
     mixinStandardHelpOptions = true)
 public final class TopologyCommand implements Callable<Integer> {
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -28,7 +28,7 @@ public final class TopologyCommand implements Callable<Integer> {
   @Parameters(
       arity = "0..*",
       paramLabel = "CLUSTER",
-      description = "The name that the cluster must have.")
+      description = "The cluster name; the command fails if it does not match.")
   private List<String> scopes = new ArrayList<>();
 
   @Override

@@ -10,7 +10,7 @@ public final class Version implements IVersionProvider {
   public static String current() {
     try (var text = Version.class.getResourceAsStream("version.txt")) {
       if (text == null) {
-        throw new IllegalStateException("version.txt is missing in the jar");
+        throw new IllegalStateException("version.txt is missing from the jar");
       }
       return new String(text.readAllBytes(), StandardCharsets.UTF_8).strip();
     } catch (IOException failure) {

@@ -19,16 +19,25 @@ import picocli.CommandLine.Spec;
 /** {@code version}: of this program, and of the members where a cluster is named. */
 @Command(
     name = "version",
-    description = "Print the version of this program, and of a cluster's agents and servers.",
+    description =
+        "Print the version of this command, and of the agents and PostgreSQL servers of a cluster.",
     mixinStandardHelpOptions = true)
 public final class VersionCommand implements Callable<Integer> {
   @Spec private CommandSpec spec = CommandSpec.create();
   @Mixin private final Connection connection = new Connection();
 
-  @Parameters(index = "0", arity = "0..1", paramLabel = "CLUSTER")
+  @Parameters(
+      index = "0",
+      arity = "0..1",
+      paramLabel = "CLUSTER",
+      description = "The cluster name; also print the versions of its members.")
   private List<String> scopes = new ArrayList<>();
 
-  @Parameters(index = "1..*", arity = "0..*", paramLabel = "MEMBER")
+  @Parameters(
+      index = "1..*",
+      arity = "0..*",
+      paramLabel = "MEMBER",
+      description = "Only these members (default: all).")
   private List<String> members = new ArrayList<>();
 
   @Override
@@ -60,7 +69,7 @@ public final class VersionCommand implements Callable<Integer> {
             form.formatted(
                 status.path("patroni").path("version").asText("unknown"),
                 postgres(status.path("server_version").asInt())))
-        .orElse("does not answer");
+        .orElse("unreachable");
   }
 
   private static String postgres(int version) {

@@ -16,20 +16,20 @@ final class Watch {
   private static final double DEFAULT_SECONDS = 2;
   private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss");
 
-  @Option(names = "-W", description = "Print again every two seconds.")
+  @Option(names = "-W", description = "Refresh every two seconds.")
   private boolean watching;
 
   @Option(
       names = {"-w", "--watch"},
       paramLabel = "SECONDS",
-      description = "Print again after so many seconds.")
+      description = "Refresh at this interval.")
   private Optional<Double> seconds = Optional.empty();
 
   void print(PrintWriter out, boolean timestamp, Supplier<String> text)
       throws InterruptedException {
     var pause = seconds.or(() -> watching ? Optional.of(DEFAULT_SECONDS) : Optional.empty());
     if (pause.filter(it -> it <= 0).isPresent()) {
-      throw new CliFailure("--watch takes a number of seconds above 0");
+      throw new CliFailure("--watch must be a positive number of seconds");
     }
     if (pause.isEmpty()) {
       print(out, timestamp, text.get());

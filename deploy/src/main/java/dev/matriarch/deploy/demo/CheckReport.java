@@ -19,7 +19,7 @@ record CheckReport(
   String render() {
     var lines = new ArrayList<String>();
     lines.add(table().render());
-    lines.add("Milliseconds since the kill; the last column since the restart of the killed node.");
+    lines.add("Milliseconds since the kill; last column: since the killed member was restarted.");
     lines.add(
         "rows acknowledged: %d, lost: %d (%d bytes of WAL at most, %d allowed), refused: %d"
             .formatted(
@@ -33,12 +33,12 @@ record CheckReport(
     var columns =
         List.of(
             new Column("Killed", Align.LEFT),
-            new Column("Seen down", Align.RIGHT),
+            new Column("Detected", Align.RIGHT),
             new Column("New leader", Align.LEFT),
-            new Column("Leads", Align.RIGHT),
+            new Column("Promoted", Align.RIGHT),
             new Column("First write", Align.RIGHT),
-            new Column("Streams again", Align.RIGHT));
-    return new TextTable(" Fail-overs ", columns, rounds.stream().map(CheckReport::row).toList());
+            new Column("Streaming", Align.RIGHT));
+    return new TextTable(" Failovers ", columns, rounds.stream().map(CheckReport::row).toList());
   }
 
   private static List<String> row(Phases phases) {

@@ -82,7 +82,7 @@ final class CheckWriter implements AutoCloseable {
     insert.setLong(1, id);
     try (var answer = insert.executeQuery()) {
       if (!answer.next()) {
-        throw new SQLException("no answer to the insertion of row " + id);
+        throw new SQLException("no result for the insert of row " + id);
       }
       // The driver returns after the server's last word on the statement, which is its commit.
       add(new Acknowledged(id, answer.getInt(1), answer.getLong(2), clock.nowMs()));

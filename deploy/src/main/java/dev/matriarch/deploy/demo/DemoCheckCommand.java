@@ -23,17 +23,17 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "demo-check",
     hidden = true,
-    description = "Kill the primary of a running demo, and count what was lost.",
+    description = "Kill the primary of a running demo, and check for lost rows.",
     mixinStandardHelpOptions = true)
 public final class DemoCheckCommand implements Callable<Integer> {
   private static final long LAG_MAX_BYTES = 1048576;
 
   @Spec private CommandSpec spec = CommandSpec.create();
 
-  @Option(names = "--dir", required = true, description = "The folder of the demo.")
+  @Option(names = "--dir", required = true, description = "The demo directory.")
   private Path directory = Path.of("");
 
-  @Option(names = "--rounds", description = "How often to kill the primary.")
+  @Option(names = "--rounds", description = "The number of times to kill the primary.")
   private int rounds = 2;
 
   private final List<Phases> done = new ArrayList<>();
@@ -84,7 +84,7 @@ public final class DemoCheckCommand implements Callable<Integer> {
         done.add(phases);
         say(
             out,
-            "round %d: %s took over from %s, rows are accepted again after %.0f ms"
+            "round %d: %s took over from %s, writes are accepted again after %.0f ms"
                 .formatted(round, phases.successor(), phases.killed(), phases.firstWriteMs()));
       } catch (CliFailure failure) {
         faults.add("round %d: %s".formatted(round, failure.getMessage()));

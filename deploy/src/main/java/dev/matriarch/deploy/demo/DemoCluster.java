@@ -43,7 +43,7 @@ record DemoCluster(
     try (var reader = Files.newBufferedReader(file)) {
       values.load(reader);
     } catch (IOException failure) {
-      throw new CliFailure("no demo in " + directory + ": cannot read " + file);
+      throw new CliFailure("no demo in " + directory + ": could not read " + file);
     }
     var nodes =
         Stream.of(required(values, "nodes", file).split(" "))
@@ -66,7 +66,7 @@ record DemoCluster(
     return nodes.stream()
         .filter(node -> node.name().equals(name))
         .findFirst()
-        .orElseThrow(() -> new CliFailure("the demo has no node " + name));
+        .orElseThrow(() -> new CliFailure("the demo has no member " + name));
   }
 
   /** The connection of an administrator to a port of this machine. */

@@ -6,6 +6,7 @@ import dev.matriarch.deploy.cli.table.TextTable;
 import dev.matriarch.deploy.cli.table.TextTable.Align;
 import dev.matriarch.deploy.cli.table.TextTable.Column;
 import dev.matriarch.deploy.demo.DemoCluster.DemoNode;
+import dev.matriarch.protocol.status.DisplayText;
 import java.net.URI;
 import java.util.List;
 import java.util.Optional;
@@ -46,7 +47,7 @@ final class DemoScreen {
     return List.of(
         node.name(),
         member.map(Member::role).orElse(""),
-        member.map(Member::state).orElse("no answer"),
+        member.map(it -> DisplayText.memberState(it.state())).orElse("unreachable"),
         member.map(it -> it.text("timeline")).orElse(""),
         member.map(DemoScreen::lag).orElse(""),
         Integer.toString(node.postgresPort()),
@@ -69,15 +70,15 @@ final class DemoScreen {
     var page = page(cluster, report);
     return """
 
-    See it in a browser: %s
+    Web UI: %s
     Try this in another terminal:
       cd %s
       %-16s # the primary, through HAProxy; -p %d: a replica
-      %-16s # kill -9: agent, guardian and PostgreSQL of the leader
-      %-16s # bring it back
-      %-16s # the same as in the browser, with keys
+      %-16s # kill -9 the leader: agent, guardian and PostgreSQL
+      %-16s # start it again
+      %-16s # monitor and control the cluster in the terminal
     Logs: %s/*.log
-    Ctrl-C stops everything; the data stay where they are.\
+    Ctrl-C stops everything; the data is kept.\
     """
         .formatted(
             page,

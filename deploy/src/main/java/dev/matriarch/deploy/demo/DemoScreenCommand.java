@@ -29,7 +29,7 @@ public final class DemoScreenCommand implements Callable<Integer> {
 
   @Spec private CommandSpec spec = CommandSpec.create();
 
-  @Option(names = "--dir", required = true, description = "The folder of the demo.")
+  @Option(names = "--dir", required = true, description = "The demo directory.")
   private Path directory = Path.of("");
 
   @Override

@@ -53,7 +53,7 @@ final class FailoverRound {
     until(
         clock,
         WHOLE,
-        () -> "one leader and all others streaming from it; seen last: " + watch.members(),
+        () -> "one leader with all other members streaming from it; last seen: " + watch.members(),
         watch::isWhole);
   }
 
@@ -65,7 +65,7 @@ final class FailoverRound {
     var killed =
         watch
             .primary(cluster.nodes())
-            .orElseThrow(() -> new CliFailure("no node calls itself the primary"));
+            .orElseThrow(() -> new CliFailure("no member reports that it is the primary"));
     var killedMs = clock.nowMs();
     NodeProcesses.kill(killed);
     until(
@@ -77,7 +77,7 @@ final class FailoverRound {
     var successor = nameOf(first.serverPort());
     var restartedMs = clock.nowMs();
     start(killed);
-    until(clock, REJOIN, () -> killed.name() + " streaming again", () -> streams(killed));
+    until(clock, REJOIN, () -> killed.name() + " to stream again", () -> streams(killed));
     return new Phases(
         killed.name(),
         successor,
@@ -137,7 +137,7 @@ final class FailoverRound {
     while (!condition.getAsBoolean()) {
       if (clock.nowMs() > deadlineMs) {
         throw new CliFailure(
-            "waited %d s in vain for %s".formatted(patience.toSeconds(), wish.get()));
+            "timed out after %d s waiting for %s".formatted(patience.toSeconds(), wish.get()));
       }
       TimeUnit.MILLISECONDS.sleep(POLL_MS);
     }

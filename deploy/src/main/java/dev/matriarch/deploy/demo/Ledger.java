@@ -62,14 +62,14 @@ final class Ledger {
       lostBytes = Math.max(lostBytes, bytes);
       if (bytes > lagMaxBytes) {
         faults.add(
-            "%d rows with %d bytes of WAL were lost at once; %d are allowed"
+            "%d rows with %d bytes of WAL were lost in one failover; the limit is %d bytes"
                 .formatted(tail.size(), bytes, lagMaxBytes));
       }
       faults.addAll(twoPrimaries(kill, until, rows));
     }
     if (excused < lost.size()) {
       faults.add(
-          "%d acknowledged rows are missing that no fail-over explains: %s"
+          "%d acknowledged rows are missing, and no failover explains it: %s"
               .formatted(lost.size() - excused, ids(lost)));
     }
     return new Verdict(rows.size(), lost.size(), lostBytes, List.copyOf(faults));

@@ -65,7 +65,7 @@ final class NodeProcesses {
       kill(pids);
       TimeUnit.MILLISECONDS.sleep(10);
     }
-    throw new CliFailure("processes of " + node.name() + " cannot be killed: " + find(node));
+    throw new CliFailure("processes of " + node.name() + " could not be killed: " + find(node));
   }
 
   private static void kill(Set<Long> pids) throws IOException, InterruptedException {

@@ -64,7 +64,7 @@ final class StoredRows {
       }
       TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
     }
-    return Optional.of(node.name() + " does not have the rows of the primary: " + last);
+    return Optional.of(node.name() + " does not have the same rows as the primary: " + last);
   }
 
   private List<Long> read(int port, String query) throws SQLException {

@@ -92,7 +92,9 @@ record ArchiveChecks(Account account) {
     if (!isOn(parameters)) {
       findings.add(
           ARCHIVE.note(
-              "archive_mode is off", "Point-in-time recovery needs a WAL archive: see backup.md."));
+              "archive_mode is off",
+              "Point-in-time recovery needs a WAL archive: see production/backup.md in the"
+                  + " manual."));
     } else if (parameters.getOrDefault("archive_library", "").isBlank()) {
       var command = parameters.getOrDefault("archive_command", "");
       if (command.isBlank()) {
@@ -132,7 +134,8 @@ record ArchiveChecks(Account account) {
     }
     if (backlog > 0) {
       return ARCHIVE.warning(
-          "%d WAL files wait to be archived, the oldest for more than 5 minutes".formatted(backlog),
+          "%d WAL files are waiting to be archived, the oldest for more than 5 minutes"
+              .formatted(backlog),
           hint);
     }
     return archived

@@ -30,7 +30,7 @@ public final class CertificateChecks {
   private static Finding expiry(Expiry expiry, Instant now) {
     var subject =
         "%s in %s".formatted(expiry.certificate().getSubjectX500Principal(), expiry.key());
-    var hint = "Replace it and run `matriarch reload`: see tls.md.";
+    var hint = "Replace it and run `matriarch reload`: see production/tls.md in the manual.";
     if (expiry.at().isBefore(now)) {
       return CERTIFICATES.error("%s expired at %s".formatted(subject, expiry.at()), hint);
     }

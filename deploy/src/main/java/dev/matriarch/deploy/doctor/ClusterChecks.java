@@ -56,7 +56,7 @@ public final class ClusterChecks {
         .map(it ->
             Check.AGENT
                 .unknown(
-                    "the host was not checked: its REST API does not answer",
+                    "the host was not checked: its REST API is unreachable",
                     "Run `matriarch doctor` on that host.")
                 .about(it))
         .forEach(findings::add);
@@ -94,18 +94,20 @@ public final class ClusterChecks {
             .findFirst()
             .flatMap(it -> it.optional("candidate"));
     if (verdict.isEmpty()) {
-      return TAKEOVER.unknown("the agent that was asked gives no verdict", "Upgrade the agents.");
+      return TAKEOVER.unknown(
+          "the queried agent does not report failover candidates", "Upgrade the agents.");
     }
     var because = verdict.get().path("because").asText();
     if (verdict.get().path("holds").asBoolean()) {
-      return TAKEOVER.ok("could take over: " + because);
+      return TAKEOVER.ok("is a failover candidate: " + because);
     }
     var tags = member.json().path("tags");
     var isExcluded =
         tags.path("nofailover").asBoolean() || tags.path("failover_priority").asInt(1) <= 0;
     return isExcluded
-        ? TAKEOVER.note("cannot take over: " + because, "Change its tags unless that is intended.")
-        : TAKEOVER.warning("cannot take over: " + because, SEE_EXPLAIN);
+        ? TAKEOVER.note(
+            "is not a failover candidate: " + because, "Change its tags unless that is intended.")
+        : TAKEOVER.warning("is not a failover candidate: " + because, SEE_EXPLAIN);
   }
 
   /**

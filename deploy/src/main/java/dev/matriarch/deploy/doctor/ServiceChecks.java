@@ -61,7 +61,8 @@ record ServiceChecks(Path etc) {
     }
     var hint =
         isAutomatic
-            ? "Write `manual` into %s and run `systemctl daemon-reload`, or run `systemctl disable postgresql`."
+            ? ("Set the start mode in %s to `manual` and run `systemctl daemon-reload`, or run"
+                    + " `systemctl disable postgresql`.")
                 .formatted(cluster.resolve("start.conf"))
             : "Run `systemctl disable %s`.".formatted(unit);
     var data = last(conf, "data_directory[ \\t=]+'([^']*)'").map(Path::of);

@@ -88,7 +88,8 @@ record Dsn(Map<String, String> words) {
 
   private static CliFailure notOne() {
     return new CliFailure(
-        "--dsn is no connection string: write 'host=/var/run/postgresql port=5432 user=postgres'");
+        "--dsn is not a valid connection string. Use the form 'host=/var/run/postgresql"
+            + " port=5432 user=postgres'.");
   }
 
   Optional<String> word(String name) {

@@ -31,9 +31,9 @@ public final class GeneratedFile {
       Files.createFile(path, mode);
       Files.writeString(path, text);
     } catch (FileAlreadyExistsException e) {
-      throw new CliFailure(path + " exists: name another file, or move it away");
+      throw new CliFailure(path + " already exists. Specify another file, or move it away.");
     } catch (IOException e) {
-      throw new CliFailure("cannot write %s: %s".formatted(path, e));
+      throw new CliFailure("could not write %s: %s".formatted(path, e));
     }
   }
 }

@@ -76,7 +76,7 @@ record RunningServer(
       }
     } catch (SQLException e) {
       throw new CliFailure(
-          "PostgreSQL cannot be asked: %s. Name it with --dsn, 'host=… port=… user=postgres'"
+          "could not query PostgreSQL: %s. Specify the server with --dsn 'host=… port=… user=postgres'."
               .formatted(e.getMessage()));
     }
   }
@@ -125,7 +125,7 @@ record RunningServer(
         "jdbc:postgresql://%s:%s/%s"
             .formatted(address, port, dsn.word("dbname").orElse("postgres"));
     return Optional.ofNullable(new Driver().connect(url, properties))
-        .orElseThrow(() -> new SQLException("there is no way to " + host));
+        .orElseThrow(() -> new SQLException("could not connect to " + host));
   }
 
   private static Optional<String> socketDirectory(String port) {

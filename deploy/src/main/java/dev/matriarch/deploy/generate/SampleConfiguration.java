@@ -19,7 +19,7 @@ public final class SampleConfiguration {
           sample.replaceAll("(%s):(\\d+)".formatted(Pattern.quote(host.address())), "'[$1]:$2'");
     }
     return """
-    # Made for %s at %s. Change what is said of the other members, and the passwords.
+    # Generated for %s at %s. Change the passwords, and the names and addresses of the other members.
     #
     """
             .formatted(host.name(), host.address())

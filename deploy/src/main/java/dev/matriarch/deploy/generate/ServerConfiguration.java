@@ -47,9 +47,9 @@ public final class ServerConfiguration {
     style.setDefaultFlowStyle(DumperOptions.FlowStyle.BLOCK);
     style.setSplitLines(false);
     return """
-    # Made for %s from the PostgreSQL that runs in %s.
-    # With this member alone the node is a cluster of its own. Add the others below cluster.members, in the file of
-    # each; correct the role for replication, and let it in from their hosts in pg_hba.
+    # Generated for %s from the PostgreSQL server running in %s.
+    # This describes a single-member cluster. To add members, list them in cluster.members on every member, set the
+    # credentials of the replication role, and allow that role to connect from their hosts in pg_hba.
     """
             .formatted(host.name(), server.dataDir())
         + new Yaml(style).dump(configuration(host, server));

@@ -33,7 +33,7 @@ public final class CertificateCommand {
     @Parameters(
         index = "0",
         paramLabel = "DIRECTORY",
-        description = "The directory with the CA, as \"matriarch init\" wrote it.")
+        description = "The directory with the CA, as created by \"matriarch init\".")
     private Path path = Path.of("");
 
     /** Does the work, and returns the lines to print. */

@@ -41,7 +41,7 @@ record ClusterDirectory(Path path) {
   }
 
   void create(NewCluster cluster, List<Member> members) {
-    requireAbsent(path, "Name another directory with --dir.");
+    requireAbsent(path, "Specify another directory with --dir.");
     var ca = Openssl.newCa();
     var files =
         new PrivateFiles()
@@ -112,7 +112,7 @@ record ClusterDirectory(Path path) {
       requireAbsent(caKey(), "Restore its certificate as %s.".formatted(bundle()));
     } else if (Files.exists(path.resolve(MemberFolder.CERTIFICATE))) {
       throw new CliFailure(
-          "%s is a member's folder. Name the directory that \"matriarch init\" wrote."
+          "%s is a member's folder. Specify the directory that \"matriarch init\" created."
               .formatted(path));
     } else if (authorities().size() > 1) {
       throw new CliFailure(
@@ -168,8 +168,8 @@ record ClusterDirectory(Path path) {
     var end = authorities().getFirst().getNotAfter().toInstant();
     if (Instant.now().plus(Duration.ofDays(days)).isAfter(end)) {
       throw new CliFailure(
-          ("the CA expires at %s, in less than %d days. Replace it with \"certificate new-ca\", or"
-                  + " give fewer --days.")
+          ("the CA expires at %s, in less than %d days. Replace it with \"certificate new-ca\","
+                  + " or use a lower --days.")
               .formatted(end, days));
     }
     return new Openssl.Pair(PrivateFiles.read(caKey()), PrivateFiles.read(bundle()));
@@ -178,7 +178,7 @@ record ClusterDirectory(Path path) {
   private List<X509Certificate> authorities() {
     if (!Files.exists(bundle())) {
       throw new CliFailure(
-          "%s has no CA. Name the directory that \"matriarch init\" or \"certificate new-ca\" wrote."
+          "%s has no CA. Specify the directory that \"matriarch init\" or \"certificate new-ca\" created."
               .formatted(path));
     }
     return MemberFolder.certificates(bundle());

@@ -31,13 +31,13 @@ public final class InitCommand implements Callable<Integer> {
       index = "0",
       arity = "0..1",
       paramLabel = "CLUSTER",
-      description = "The cluster name. It is asked for if omitted.")
+      description = "The cluster name (prompted for if omitted).")
   private Optional<String> name = Optional.empty();
 
   @Parameters(
       index = "1..*",
       paramLabel = "[NAME=]HOST",
-      description = "The members: IP addresses or host names. They are asked for if omitted.")
+      description = "The members, as IP addresses or host names (prompted for if omitted).")
   private List<String> hosts = new ArrayList<>();
 
   @Option(
@@ -108,7 +108,7 @@ public final class InitCommand implements Callable<Integer> {
                 .isPresent();
     if (!isValid) {
       throw new CliFailure(
-          "--clients: \"%s\" is not a network. Write ADDRESS/BITS, such as 10.1.0.0/16."
+          "--clients: \"%s\" is not a network. Use the form ADDRESS/BITS, such as 10.1.0.0/16."
               .formatted(text));
     }
   }

@@ -49,18 +49,20 @@ public final class InstallCommand implements Callable<Integer> {
 
   @Option(
       names = "--certificates",
-      description = "Install only the key and the certificates, replacing the present ones.")
+      description = "Install only the key and the certificates, replacing the current ones.")
   private boolean onlyCertificates;
 
   @Option(
       names = "--to",
       paramLabel = "DIRECTORY",
-      description = "Install there instead of /etc/matriarch, and leave systemd services alone.")
+      description =
+          "Install into DIRECTORY instead of /etc/matriarch, and do not change systemd services.")
   private Optional<Path> to = Optional.empty();
 
   @Option(
       names = "--force",
-      description = "Do not ask after a warning. The configuration is never overwritten.")
+      description =
+          "Do not ask for confirmation after a warning. The configuration is never overwritten.")
   private boolean force;
 
   /** What the operator has to confirm. */
@@ -72,7 +74,7 @@ public final class InstallCommand implements Callable<Integer> {
     var target = new MemberFolder(to.orElse(ETC).toAbsolutePath().normalize());
     if (!Files.isRegularFile(source.file(CERTIFICATE))) {
       throw new CliFailure(
-          "could not find %s. Name the folder of one member, as \"matriarch init\" wrote it."
+          "could not find %s. Specify the folder of one member, as created by \"matriarch init\"."
               .formatted(source.file(CERTIFICATE)));
     }
     if (Files.exists(target.path()) && !Files.isWritable(target.path())) {
@@ -153,7 +155,7 @@ public final class InstallCommand implements Callable<Integer> {
     say(
         replaces
             ? "A running agent uses the new files within a minute."
-            : "Name member.crt, member.key and ca.crt in cluster.tls to use them.");
+            : "To use them, set member.crt, member.key and ca.crt in cluster.tls.");
   }
 
   /** The other members presumably have the same CAs as this one, and must keep accepting it. */
@@ -165,14 +167,14 @@ public final class InstallCommand implements Callable<Integer> {
     }
     if (!source.isSignedBy(installed.authorities())) {
       warnings.add(
-          "this host does not trust the CA of the new certificate yet. Members that do not trust it"
-              + " either will refuse this member. First install only the new ca.crt on all"
+          "this host does not trust the CA of the new certificate yet. Members that do not"
+              + " trust it either will reject this member. First install only the new ca.crt on all"
               + " members.");
     }
     if (!installed.isSignedBy(source.authorities())) {
       warnings.add(
-          "the new ca.crt lacks the CA of this host's present certificate. This member will refuse"
-              + " members whose certificates are still from that CA.");
+          "the new ca.crt does not include the CA of this host's current certificate. This"
+              + " member will reject members whose certificates are still from that CA.");
     }
   }
 

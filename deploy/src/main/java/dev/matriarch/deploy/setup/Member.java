@@ -84,7 +84,7 @@ record Member(String name, String host, boolean isWitness) {
     var address = address(host);
     if (address.isEmpty() && !HOST_NAME.matcher(host).matches()) {
       throw new CliFailure(
-          "\"%s\" is not a host name or an IP address. Write NAME=HOST or HOST, without a port."
+          "\"%s\" is not a host name or an IP address. Use NAME=HOST or HOST, without a port."
               .formatted(text));
     }
     if (ListenAddress.isLoopback(host) || address.filter(Member::isUnreachable).isPresent()) {

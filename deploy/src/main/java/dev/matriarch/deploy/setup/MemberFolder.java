@@ -49,7 +49,8 @@ record MemberFolder(Path path) {
           .flatMap(it -> it.stream().limit(1))
           .map(it -> Member.parse(commonName() + "=" + it.get(1), 0, false))
           .findFirst()
-          .orElseThrow(() -> new CliFailure(file(CERTIFICATE) + " names no host"));
+          .orElseThrow(
+              () -> new CliFailure(file(CERTIFICATE) + " contains no host name or IP address"));
     } catch (CertificateParsingException e) {
       throw new CliFailure("could not read %s: %s".formatted(file(CERTIFICATE), e.getMessage()));
     }

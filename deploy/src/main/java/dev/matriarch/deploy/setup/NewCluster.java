@@ -115,7 +115,7 @@ final class NewCluster {
         SERVERS
             .matcher(shipped("haproxy/haproxy.cfg"))
             .replaceAll(it -> Matcher.quoteReplacement(servers(it)))
-            .replaceFirst("(?m)^# Put in the addresses of your members. ", "# ");
+            .replaceFirst("(?m)^# Replace the addresses with those of your members. ", "# ");
     return members.stream().anyMatch(Member::isIpv6) ? text.replace("bind *:", "bind :::") : text;
   }
 

@@ -50,7 +50,7 @@ final class Journey {
       var speed =
           "%d seeds, %.1f cluster-minutes in %.1f s: %.0f cluster-minutes per second%s"
               .formatted(walks, minutes, seconds, minutes / seconds, small.render());
-      var unwell = notWell == 0 ? "" : "\n%d walks did not recover".formatted(notWell);
+      var unwell = notWell == 0 ? "" : "\n%d runs did not recover".formatted(notWell);
       return speed + "\nreached: " + text(cluster, marks) + unwell;
     }
 
@@ -72,7 +72,7 @@ final class Journey {
     String render() {
       return busyNs == 0
           ? ""
-          : "; of three nodes %.0f on one processor"
+          : "; three-member clusters: %.0f per CPU"
               .formatted(virtualMs / 60_000.0 / (busyNs / 1e9));
     }
   }
@@ -115,7 +115,7 @@ final class Journey {
     try {
       one.get();
     } catch (ExecutionException e) {
-      throw new IllegalStateException("a walk ended the simulator", e.getCause());
+      throw new IllegalStateException("a simulation run crashed", e.getCause());
     }
   }
 

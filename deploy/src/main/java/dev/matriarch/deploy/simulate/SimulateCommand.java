@@ -18,19 +18,19 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "simulate",
     description = {
-      "Walk simulated clusters through faults, and check that nothing unsafe happens.",
+      "Run simulated clusters with injected faults, and check the safety invariants.",
       "",
-      "Each seed is one cluster of 3 or 5 nodes, 40 seconds of crashes, cut links, hanging agents,"
-          + " lost stores and operators, and then its recovery. It is the code that the agent runs;"
-          + " PostgreSQL, the network and the clocks are modelled. The same seed gives the same"
-          + " walk.",
+      "Each seed simulates one cluster of 3 or 5 members for 40 seconds of crashes, network"
+          + " partitions, frozen agents, lost voter state and operator requests, followed by"
+          + " recovery. The election code is the agent's own; PostgreSQL, the network and the"
+          + " clocks are modeled. The same seed always gives the same run.",
       ""
     },
     footer = {
       "",
-      "Exit status: 0 all walks went well (with --without: a walk noticed), 1 something happened"
-          + " that never may (with --without: nobody noticed), or of many walks none reached a"
-          + " situation that matters, 2 used wrongly.",
+      "Exit status: 0 if all runs passed (with --without: a run detected the disabled rule); 1 if"
+          + " an invariant was violated (with --without: no run detected it), or if a large set of"
+          + " runs missed a required situation; 2 on a usage error.",
       "",
       "Examples:",
       "  matriarch simulate --seeds 10000 --jobs 2",
@@ -55,34 +55,39 @@ public final class SimulateCommand implements Callable<Integer> {
       names = "--seeds",
       paramLabel = "N",
       description =
-          "How many seeds; " + SEEDS + ", with --without at most " + SEEDS_WITHOUT_A_RULE + ".")
+          "The number of seeds (default: "
+              + SEEDS
+              + "; with --without, up to "
+              + SEEDS_WITHOUT_A_RULE
+              + ".")
   private Optional<Integer> seeds = Optional.empty();
 
-  @Option(names = "--seed", paramLabel = "S", description = "The first seed; 0.")
+  @Option(names = "--seed", paramLabel = "S", description = "The first seed (default: 0).")
   private long seed;
 
   @Option(
       names = "--jobs",
       paramLabel = "J",
-      description = "How many walks at the same time; 1. The result does not depend on it.")
+      description = "The number of parallel runs (default: 1). Does not affect the result.")
   private int jobs = 1;
 
-  @Option(names = "--trace", description = "Tell the story of one seed.")
+  @Option(names = "--trace", description = "Print the events of one seed.")
   private boolean trace;
 
   @Option(
       names = "--without",
       paramLabel = "RULE",
-      description = "Switch a rule off, and look for a seed that notices; see --list-rules.")
+      description = "Disable a rule, and search for a seed that detects it; see --list-rules.")
   private Optional<String> without = Optional.empty();
 
   @Option(
       names = "--store",
       description =
-          "Clusters whose lease a store such as etcd keeps; they have rules of their own.")
+          "Simulate clusters that keep the leader lease in a DCS such as etcd. These have their own"
+              + " rules.")
   private boolean store;
 
-  @Option(names = "--list-rules", description = "Print the rules that --without can switch off.")
+  @Option(names = "--list-rules", description = "List the rules that --without can disable.")
   private boolean listRules;
 
   @Override
@@ -105,13 +110,13 @@ public final class SimulateCommand implements Callable<Integer> {
     result.failure().ifPresent(it -> explain(out, it));
     var missed = rule.isEmpty() && many >= SEEDS_THAT_REACH_ALL && !result.missed().isEmpty();
     if (missed) {
-      out.println("never reached, so nothing is proven of it: " + result.missed());
+      out.println("situations that were never reached, and so not tested: " + result.missed());
     }
     return missed ? 1 : status(result.failure().isPresent());
   }
 
   private static String line(Simulated.Rule rule) {
-    var rare = rule.isRare() ? "; walks hardly ever need it" : "";
+    var rare = rule.isRare() ? "; rarely exercised" : "";
     return "%-20s %s%s".formatted(rule.name(), rule.sentence(), rare);
   }
 
@@ -122,16 +127,16 @@ public final class SimulateCommand implements Callable<Integer> {
         jobs >= 1 && jobs <= JOBS_MAX, "--jobs must be 1 to %d, not %d".formatted(JOBS_MAX, jobs));
     require(
         seed <= Long.MAX_VALUE - seeds.orElse(SEEDS_WITHOUT_A_RULE),
-        "there are no seeds above " + Long.MAX_VALUE);
+        "the highest possible seed is " + Long.MAX_VALUE);
     var rare = without.map(this::rule).filter(Simulated.Rule::isRare);
     require(
         rare.isEmpty() || seeds.isPresent() || trace,
         rare.map(Simulated.Rule::name).orElse("")
-            + " is hardly ever needed in a walk, and has a test of its own; with --seeds N walks"
-            + " look for it all the same");
+            + " is rarely exercised by a run, and has its own test. Use --seeds N to search for it"
+            + " anyway.");
     require(
         !trace || seeds.orElse(1) == 1,
-        "--trace tells of one seed: leave --seeds out, and say which with --seed");
+        "--trace applies to a single seed. Use --seed instead of --seeds.");
   }
 
   private void require(boolean holds, String otherwise) {
@@ -147,7 +152,7 @@ public final class SimulateCommand implements Callable<Integer> {
         .orElseThrow(() ->
             new ParameterException(
                 spec.commandLine(),
-                "there is no rule '%s'; the rules are %s"
+                "unknown rule '%s'. Rules: %s"
                     .formatted(
                         name,
                         Simulated.rules(store).stream()
@@ -179,7 +184,7 @@ public final class SimulateCommand implements Callable<Integer> {
         .ifPresent(failure -> {
           out.println();
           if (without.isPresent()) {
-            out.println("the simulator notices that %s is off".formatted(without.get()));
+            out.println("the simulator detected that %s is disabled".formatted(without.get()));
           }
           out.println(what(report, failure));
           out.println("to replay it: " + command(report.seed()));
@@ -189,9 +194,9 @@ public final class SimulateCommand implements Callable<Integer> {
   private static String what(WalkReport report, WalkReport.Failure failure) {
     var kind =
         switch (failure.kind()) {
-          case VIOLATION -> "what never may happen";
-          case NOT_WELL -> "the cluster does not recover";
-          case ERROR -> "the program failed";
+          case VIOLATION -> "invariant violated";
+          case NOT_WELL -> "the cluster did not recover";
+          case ERROR -> "internal error";
         };
     return "seed %d after %.3f s, %s: %s"
         .formatted(report.seed(), report.virtualMs() / 1000.0, kind, failure.what());

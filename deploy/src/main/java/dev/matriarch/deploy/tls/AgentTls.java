@@ -70,7 +70,7 @@ public final class AgentTls implements SSLEngineProvider {
             case Credentials.Usable(var found) -> {
               if (!found.equals(inForce.credentials())) {
                 inForce = new InForce(found, found.context());
-                LOG.info("new files of cluster.tls are in force: {}", found);
+                LOG.info("loaded the new cluster.tls files: {}", found);
               }
               yield found.warning();
             }
@@ -80,7 +80,10 @@ public final class AgentTls implements SSLEngineProvider {
                         .map(Object::toString)
                         .collect(
                             Collectors.joining(
-                                " ", "new files cannot be used, the former stay in force: ", "")));
+                                " ",
+                                "could not load the new cluster.tls files, so the previous ones"
+                                    + " remain in use: ",
+                                "")));
           };
       if (!warning.equals(before)) {
         warning.ifPresent(it -> LOG.warn("{}", it));

@@ -60,7 +60,9 @@ public record Credentials(
   public Optional<String> warning() {
     return withoutKey()
         .refusalOf(withoutKey())
-        .map("cluster.tls.certfile: other members refuse this one's certificate: %s."::formatted)
+        .map(
+            "cluster.tls.certfile: other members will reject this member's certificate: %s."
+                ::formatted)
         .or(() ->
             expiries().stream()
                 .filter(it -> it.isDue(Instant.now()))

@@ -84,7 +84,7 @@ final class MemberTrust implements X509TrustManager {
       checkName(chain[0]);
     } catch (CertificateException e) {
       var text =
-          "an agent with the certificate of %s is refused: %s"
+          "rejected the TLS certificate of %s presented by another agent: %s"
               .formatted(chain[0].getSubjectX500Principal(), reason(chain[0], e));
       if (isNews(text)) {
         LOG.warn("{}", text);
@@ -106,7 +106,7 @@ final class MemberTrust implements X509TrustManager {
     var found = SubjectNames.of(shown);
     if (!names.isEmpty() && names.stream().noneMatch(it -> SubjectNames.match(it, found))) {
       throw new CertificateException(
-          "cluster.tls.names has none of its names, " + String.join(", ", found));
+          "none of the certificate's names is in cluster.tls.names: " + String.join(", ", found));
     }
   }
 
@@ -114,18 +114,18 @@ final class MemberTrust implements X509TrustManager {
     try {
       shown.checkValidity();
     } catch (CertificateExpiredException _) {
-      return "it expired at %s, renew it".formatted(shown.getNotAfter().toInstant());
+      return "the certificate expired at %s; renew it".formatted(shown.getNotAfter().toInstant());
     } catch (CertificateNotYetValidException _) {
-      return "it is not valid before %s, look whether the clock is right"
+      return "the certificate is not valid before %s; check the system clock"
           .formatted(shown.getNotBefore().toInstant());
     }
     var text = Optional.ofNullable(e.getMessage()).orElseGet(e::toString);
     if (text.contains("unable to find valid certification path")) {
-      return "no authority in cafile has signed it; if one in between has, add the certificate of"
-          + " that one to the member's certfile";
+      return "the certificate is not signed by a CA in cafile; if an intermediate CA signed it, add"
+          + " that CA's certificate to the member's certfile";
     }
     return text.toLowerCase(Locale.ROOT).contains("extended key usage")
-        ? "its extended key usage must have both serverAuth and clientAuth"
+        ? "the certificate's extended key usage must include both serverAuth and clientAuth"
         : text;
   }
 }

@@ -51,7 +51,7 @@ public record PublicCredentials(
         texts.add(Base64.getEncoder().encodeToString(certificate.getEncoded()));
       }
     } catch (CertificateException e) {
-      throw new IllegalStateException("a parsed certificate has an encoding", e);
+      throw new IllegalStateException("could not encode a certificate", e);
     }
     return texts;
   }

@@ -94,7 +94,7 @@ final class EditConfigTest {
               ttl: 30
               """);
       assertThat(run(young, "show-config").err())
-          .startsWith("Error: no agent tells the settings of the cluster main");
+          .startsWith("Error: could not read the dynamic configuration of cluster main");
       assertThat(run(agent, "show-config", "other").status()).isEqualTo(1);
     }
   }
@@ -150,9 +150,9 @@ final class EditConfigTest {
               "/config?expected=%s {\"ttl\":60,\"loop_wait\":7}".formatted(VERSION));
       Files.writeString(file, "ttl: [");
       assertThat(run(agent, "edit-config", "--force", "--apply", file.toString()).err())
-          .startsWith("Error: %s: The file is not YAML at line 1, column 7".formatted(file));
+          .startsWith("Error: %s: The file is not valid YAML at line 1, column 7".formatted(file));
       assertThat(run(agent, "edit-config", "--apply", "/nowhere.yml").err())
-          .startsWith("Error: cannot read /nowhere.yml");
+          .startsWith("Error: could not read /nowhere.yml");
     }
   }
 
@@ -179,7 +179,7 @@ final class EditConfigTest {
       }
     }
     try (var agent = agent("{}")) {
-      assertThat(kept(agent, "sed -i 's/30/[/'", "The file is not YAML at line 6"))
+      assertThat(kept(agent, "sed -i 's/30/[/'", "The file is not valid YAML at line 6"))
           .contains("ttl: [");
       assertThat(kept(agent, "f() { echo 'ttl: 1' >\"$1\"; return 3; }; f", "status 3"))
           .isEqualTo("ttl: 1\n");
@@ -191,7 +191,7 @@ final class EditConfigTest {
   /** The text in the file that the message names. */
   private String kept(RecordedAgent agent, String editor, String why) throws IOException {
     var failure = catchThrowableOfType(CliFailure.class, () -> edit(agent, editor));
-    assertThat(failure).hasMessageContaining(why).hasMessageContaining("Your text is kept");
+    assertThat(failure).hasMessageContaining(why).hasMessageContaining("Your changes were saved");
     var file = Path.of(failure.toString().replaceFirst("(?s).*--replace (\\S+)`.*", "$1"));
     var text = Files.readString(file);
     Files.delete(file);

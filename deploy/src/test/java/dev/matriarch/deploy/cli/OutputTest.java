@@ -77,8 +77,7 @@ final class OutputTest {
 
     assertThat(invoked.status()).isEqualTo(1);
     assertThat(invoked.err())
-        .isEqualToIgnoringNewLines(
-            "Error: db9 is no member of the cluster; members are: db1, db2, db3");
+        .isEqualToIgnoringNewLines("Error: member \"db9\" does not exist. Members: db1, db2, db3.");
   }
 
   @Test
@@ -144,11 +143,11 @@ final class OutputTest {
       assertThat(invoked.err())
           .isEqualToIgnoringNewLines(
               """
-              Error: no agent answers:
+              Error: could not reach any agent:
                 http://127.0.0.1:1/cluster: connection refused
                 %s/cluster: HTTP status 503
-                %s/cluster: the answer is no JSON; is this an agent?
-              Use --url http://HOST:PORT to ask the agent of another member.
+                %s/cluster: the response is not valid JSON. Check that this is the address of an agent.
+              Use --url http://HOST:PORT to connect to the agent of another member.
               """
                   .formatted(broken.url(), noAgent.url()));
     }
@@ -159,7 +158,7 @@ final class OutputTest {
     var invoked = Invoked.run("list", "other", "--url", agent.url());
 
     assertThat(invoked.status()).isEqualTo(1);
-    assertThat(invoked.err()).contains("the agents belong to the cluster main, not to other");
+    assertThat(invoked.err()).contains("the agents belong to cluster main, not other");
   }
 
   @Test
@@ -177,6 +176,18 @@ final class OutputTest {
         .get()
         .asString()
         .matches("\\d{4}-\\d{2}-\\d{2} \\d{2}:\\d{2}:\\d{2}");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"leave-etcd", "leave-store"})
+  void leavingEtcdWorksUnderBothNames(String name) throws IOException {
+    var cluster = "{\"members\": [], \"scope\": \"main\"}";
+    try (var leaderless = RecordedAgent.start(Map.of("/cluster", cluster))) {
+      var invoked = Invoked.run(name, "--force", "--url", leaderless.url());
+
+      assertThat(invoked.status()).isEqualTo(1);
+      assertThat(invoked.err()).isEqualToIgnoringNewLines("Error: the cluster has no leader");
+    }
   }
 
   @Test
@@ -204,26 +215,27 @@ final class OutputTest {
       try (var agents = RecordedAgent.start(Map.of("/cluster", said))) {
         var shown = Invoked.run("list", "--url", agents.url()).out();
         assertThat(shown)
-            .containsPattern("\\| db2 +\\| +\\| Replica \\| not heard +\\|")
+            .containsPattern("\\| db2 +\\| +\\| Replica \\| unreachable +\\|")
             .endsWith(
                 """
                  db1: no commit has succeeded for 10 s
-                 db2: not heard since 2026-03-01 10:20:02
-                 db3: creating replica from db1, 1224 of 4896 MB (25 %); why: no data
+                 db2: unreachable since 2026-03-01 10:20:02
+                 db3: creating replica from db1, 1224 of 4896 MB (25 %); reason: no data
                  LAST
                 """
                     .replace(
                         "LAST",
                         role.equals("leader")
-                            ? "2 of 3 members are heard: if one more agent stops, the primary stops"
-                                + " too"
-                            : "There is no leader; `matriarch explain` says why"));
+                            ? "2 of 3 members are reachable: if one more agent stops, quorum is"
+                                + " lost and the primary stops"
+                            : "The cluster has no leader. Run `matriarch explain` for the"
+                                + " reason."));
         assertThat(Invoked.run("topology", "--url", agents.url()).out())
-            .contains("not heard since");
+            .contains("unreachable since");
         assertThat(Invoked.run("list", "-f", "tsv", "--url", agents.url()).out())
             .contains("not heard");
         assertThat(Invoked.run("version", "main", "--url", agents.url()).out())
-            .contains("db2: does not answer");
+            .contains("db2: unreachable");
       }
     }
   }
@@ -241,7 +253,7 @@ final class OutputTest {
           var answer = Invoked.run(it, "main", "db1");
           assertThat(answer.status()).isEqualTo(2);
           assertThat(answer.err())
-              .startsWith("Error: there is no command '%s' here: ".formatted(it));
+              .startsWith("Error: command '%s' is not available: ".formatted(it));
         });
     assertThat(Invoked.run("swichover").err()).contains("Did you mean 'switchover'?");
     assertThat(Invoked.run("status").err()).contains("Did you mean 'list'?");

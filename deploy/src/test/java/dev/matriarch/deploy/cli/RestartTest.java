@@ -133,15 +133,15 @@ final class RestartTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "restart db9 | db9 is no member of the cluster main; members are: db1, db2, db3, w",
+        "restart db9 | member \"db9\" does not exist in cluster main. Members: db1, db2, db3, w",
         "restart --scheduled 2030-01-01T00:00 | --scheduled: '2030-01-01T00:00' has no time zone",
         "restart --scheduled 2016-01-01T00:00Z | --scheduled: 2016-01-01T00:00:00+00:00 is in the"
             + " past",
-        "restart --timeout soon | --timeout takes a time above 0",
-        "restart --pg-version new | --pg-version takes one like 17 or 17.2",
-        "restart --rolling --any | --rolling is for several members",
-        "reinit main | say which members: db1, db2, db3, w",
-        "reinit --from-leader db2 db1 | db1 leads, and the others copy from it",
+        "restart --timeout soon | --timeout must be a positive duration",
+        "restart --pg-version new | --pg-version must be a version such as 17 or 17.2",
+        "restart --rolling --any | --rolling and --any cannot be used together",
+        "reinit main | specify at least one member. Members: db1, db2, db3, w",
+        "reinit --from-leader db2 db1 | db1 is the leader and cannot be reinitialized",
       })
   void whatCannotBeMeantIsRefused(String command, String message) throws IOException {
     try (var agent = agent(Map.of())) {
@@ -207,12 +207,12 @@ final class RestartTest {
           .contains(
               """
               Restarting the replica db2
-                db2 streams again
+                db2 is streaming again
               Restarting the replica db3
-                db3 streams again
+                db3 is streaming again
               Switching over from the leader db1, which restarts it
                 Successfully switched over to "db2"
-                db1 has been restarted, and streams
+                db1 was restarted and is streaming
               """);
       assertThat(agent.posted())
           .containsExactly(
@@ -243,7 +243,7 @@ final class RestartTest {
                   "/restart {\"role\":\"replica\",\"postgres_version\":\"15.17\",\"restart_pending\":\"true\",\"schedule\":\"%s\"}"
                       .formatted(at.replace("Z", "+00:00"))));
       assertThat(run(agent, "restart", "--rolling", "--scheduled", at).err())
-          .startsWith("Error: --rolling begins at once");
+          .startsWith("Error: --rolling and --scheduled cannot be used together");
     }
   }
 
@@ -251,13 +251,12 @@ final class RestartTest {
   void aRollingRestartDoesNotBeginUnlessAllIsWell() throws IOException {
     var cases =
         Map.of(
-            leads(0), "there is no leader",
-            leads(1).replaceFirst("streaming", "starting"),
-                "db2 is not well, its state is: starting",
+            leads(0), "the cluster has no leader",
+            leads(1).replaceFirst("streaming", "starting"), "db2 is not healthy (state: starting)",
             leads(1)
                     .replace(
                         "\"host\": \"h\",", "\"tags\": {\"nofailover\": true}, \"host\": \"h\","),
-                "no other member can lead instead of db1");
+                "no other member can replace db1 as the leader");
     for (var it : cases.entrySet()) {
       try (var agent = agent(Map.of("/cluster", it.getKey()))) {
         var invoked = run(agent, "restart", "--rolling", "--force");
@@ -265,7 +264,7 @@ final class RestartTest {
         assertThat(invoked.status()).isEqualTo(1);
         assertThat(invoked.err())
             .startsWith("Error: " + it.getValue())
-            .contains("; nothing has been restarted");
+            .contains("; no member was restarted");
         assertThat(agent.posted()).isEmpty();
       }
     }
@@ -279,9 +278,11 @@ final class RestartTest {
           Map.of("/patroni", STATUS.replace("\"streaming\"", "\"in archive recovery\"")));
       var invoked = run(agent, "restart", "--rolling", "--force", "--timeout", "1ms");
 
-      assertThat(invoked.out()).contains("  db2 runs: in archive recovery\n");
+      assertThat(invoked.out()).contains("  db2 is running: in archive recovery\n");
       assertThat(invoked.err())
-          .isEqualTo("Error: db2 runs: in archive recovery, after 0 s; not restarted: db3, db1\n");
+          .isEqualTo(
+              "Error: db2 is running: in archive recovery (timed out after 0 s); not restarted:"
+                  + " db3, db1\n");
       assertThat(agent.posted()).hasSize(1);
       agent.after(
           "/restart",
@@ -309,8 +310,8 @@ final class RestartTest {
               Success: reinitialize for member db2
               db3: the old data directory is kept
               Success: reinitialize for member db3
-              db2 streams again
-              db3 streams again
+              db2 is streaming again
+              db3 is streaming again
               """);
       type("y\n");
       run(agent, "reinit", "main", "db2");

@@ -26,7 +26,7 @@ class TopTest {
   void withoutATerminalItSaysWhatToDo() {
     var invoked = Invoked.run("top", "--url", "127.0.0.1:1");
     assertThat(invoked.status()).isEqualTo(1);
-    assertThat(invoked.err()).contains("top needs a terminal", "ssh give -t", "matriarch list -W");
+    assertThat(invoked.err()).contains("top requires a terminal", "ssh -t", "matriarch list -W");
     assertThat(invoked.out()).isEmpty();
   }
 
@@ -53,7 +53,7 @@ class TopTest {
               .start();
       try (var keys = process.getOutputStream()) {
         await(screen, "live from db1");
-        for (var it : new String[][] {{"\033[B", ""}, {"l", "Let db2 lead in place of db1?"}}) {
+        for (var it : new String[][] {{"\033[B", ""}, {"l", "Switch over to db2, demoting db1?"}}) {
           keys.write(it[0].getBytes(StandardCharsets.US_ASCII));
           keys.flush();
           await(screen, it[1]);

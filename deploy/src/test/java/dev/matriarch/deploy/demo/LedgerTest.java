@@ -58,7 +58,8 @@ final class LedgerTest {
   @Test
   void moreWalThanTheLimitFails() {
     assertThat(judge(199, allBut(4L, 5L)).faults())
-        .containsExactly("2 rows with 200 bytes of WAL were lost at once; 199 are allowed");
+        .containsExactly(
+            "2 rows with 200 bytes of WAL were lost in one failover; the limit is 199 bytes");
   }
 
   @Test
@@ -66,7 +67,7 @@ final class LedgerTest {
     assertThat(judge(1000, allBut(3L, 5L)).faults())
         .singleElement()
         .asString()
-        .contains("1 acknowledged rows are missing that no fail-over explains");
+        .contains("1 acknowledged rows are missing, and no failover explains it");
   }
 
   @Test

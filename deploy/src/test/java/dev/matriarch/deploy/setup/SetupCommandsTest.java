@@ -283,10 +283,10 @@ class SetupCommandsTest {
   @Test
   void aWrongOrDamagedFolderIsNotInstalled() throws IOException {
     init();
-    changesNothing("install --to ./etc ./c", "Name the folder of one member");
+    changesNothing("install --to ./etc ./c", "Specify the folder of one member");
     changesNothing("install --to ./etc ./c/node1", "not an address of this host");
     Files.writeString(folder.resolve("c/node1/member.key"), text("c/node2/member.key"));
-    changesNothing("install --force --to ./etc ./c/node1", "not the key of the certificate");
+    changesNothing("install --force --to ./etc ./c/node1", "does not match the certificate");
     Files.writeString(folder.resolve("c/node2/ca.crt"), Openssl.newCa().certificate());
     changesNothing("install --force --to ./etc ./c/node2", "is not signed by a CA");
     Files.writeString(folder.resolve("c/node3/matriarch.yml"), "scope: main\n");
@@ -344,7 +344,7 @@ class SetupCommandsTest {
     assertThat(accepts("node2", "stale")).isFalse();
     assertThat(folder.resolve("c/old-ca.key")).doesNotExist();
     changesNothing("install --certificates --to ./stale ./c/node1", "does not trust the CA");
-    changesNothing("install --certificates --to ./stale ./c/node1", "lacks the CA");
+    changesNothing("install --certificates --to ./stale ./c/node1", "does not include the CA");
   }
 
   @Test

@@ -44,7 +44,7 @@ final class SimulateCommandTest {
     assertThat(ran.out())
         .containsPattern(
             "5 seeds, \\d+\\.\\d cluster-minutes in \\d+\\.\\d s: \\d+ cluster-minutes per second;"
-                + " of three nodes \\d+ on")
+                + " three-member clusters: \\d+ per CPU")
         .containsPattern("reached: .*elected [1-9]");
     assertThat(ran.err()).isEmpty();
   }
@@ -62,7 +62,7 @@ final class SimulateCommandTest {
     var ran = simulate("--without", "majority");
 
     assertThat(ran.status()).isZero();
-    assertThat(ran.out()).contains("what never may happen");
+    assertThat(ran.out()).contains("invariant violated");
     var replay = REPLAY.matcher(ran.out());
     assertThat(replay.find()).isTrue();
     assertThat(replay.group(2)).isEqualTo("majority");
@@ -96,7 +96,7 @@ final class SimulateCommandTest {
     var ran = simulate("--without", "incarnation");
 
     assertThat(ran.status()).isEqualTo(2);
-    assertThat(ran.err()).contains("incarnation is hardly ever needed").contains("--seeds N");
+    assertThat(ran.err()).contains("incarnation is rarely exercised").contains("--seeds N");
     assertThat(simulate("--without", "incarnation", "--seeds", "3").status()).isEqualTo(1);
   }
 
@@ -151,9 +151,9 @@ final class SimulateCommandTest {
           --seeds many          | 'many'
           --seed -1             | --seed must be 0 or more, not -1
           --jobs 0              | --jobs must be 1 to 256, not 0
-          --without luck        | there is no rule 'luck'; the rules are guardian-margin,
-          --trace --seeds 2     | --trace tells of one seed
-          --seed 9223372036854775807 | there are no seeds above
+          --without luck        | unknown rule 'luck'. Rules: guardian-margin,
+          --trace --seeds 2     | --trace applies to a single seed
+          --seed 9223372036854775807 | the highest possible seed is
           surplus               | surplus
           """)
   void wrongUseIsExplained(String arguments, String message) {
@@ -173,7 +173,7 @@ final class SimulateCommandTest {
     assertThat(told.status()).isZero();
     assertThat(told.out()).contains("is elected for timeline 1");
     assertThat(simulate("--store", "--without", "majority").err())
-        .contains("there is no rule 'majority'; the rules are renewal-confirmed,");
+        .contains("unknown rule 'majority'. Rules: renewal-confirmed,");
   }
 
   @Test

@@ -131,13 +131,13 @@ final class AgentTlsTest {
   @Test
   void whatOthersWillRefuseIsSaidBefore() throws Exception {
     assertThat(warning(root.member("db1"))).isEmpty();
-    assertThat(warning(root.member("db1", -1, ""))).contains("it expired at ");
+    assertThat(warning(root.member("db1", -1, ""))).contains("the certificate expired at ");
     assertThat(warning(root.member("db1", 1, "extendedKeyUsage=serverAuth")))
         .contains("both serverAuth and clientAuth");
     var other = Authority.root(folder, "other").certificate();
     var files = root.member("db1");
     assertThat(warning(with(files, files.certFile(), other)))
-        .contains("no authority in cafile has signed it");
+        .contains("not signed by a CA in cafile");
   }
 
   private static String warning(ClusterSettings.Tls files) {
@@ -150,12 +150,12 @@ final class AgentTlsTest {
   void filesThatCannotBeUsedSayWhatToDo() throws Exception {
     var one = root.member("db1");
     var other = root.member("db2");
-    assertThat(problem(one.certFile(), other.keyFile())).contains("not the key of the certificate");
+    assertThat(problem(one.certFile(), other.keyFile())).contains("does not match the certificate");
     assertThat(problem(one.certFile(), one.certFile())).contains("no private key", "openssl pkey");
     assertThat(problem(one.keyFile(), one.keyFile())).contains("BEGIN CERTIFICATE");
     root.openssl("pkey", "-in", "db1.key", "-out", "secret.key", "-aes128", "-passout", "pass:x");
     assertThat(problem(one.certFile(), folder.resolve("secret.key"))).contains("passphrase");
-    assertThat(problem(folder.resolve("none"), one.keyFile())).contains("cannot be read");
+    assertThat(problem(folder.resolve("none"), one.keyFile())).contains("Could not read the file");
   }
 
   private String problem(Path certificate, Path key) {

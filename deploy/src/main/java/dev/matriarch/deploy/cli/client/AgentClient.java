@@ -189,7 +189,7 @@ public final class AgentClient implements AutoCloseable {
       return new Reply(response.statusCode(), response.body());
     } catch (IOException failure) {
       throw new CliFailure(
-          "%s: %s; look with `matriarch list` at what has become of it"
+          "%s: %s. The outcome is unknown; check `matriarch list`."
               .formatted(to, reason(failure, patience)));
     } catch (InterruptedException stop) {
       Thread.currentThread().interrupt();
@@ -265,8 +265,8 @@ public final class AgentClient implements AutoCloseable {
             .collect(
                 Collectors.joining(
                     "\n",
-                    "no agent answers:\n",
-                    "\nUse --url http://HOST:PORT to ask the agent of another member.")));
+                    "could not reach any agent:\n",
+                    "\nUse --url http://HOST:PORT to connect to the agent of another member.")));
   }
 
   private JsonNode first(String path) {
@@ -323,7 +323,8 @@ public final class AgentClient implements AutoCloseable {
           ? new Answer.Said(json.readTree(response.body()))
           : new Answer.Silent("HTTP status " + response.statusCode(), false);
     } catch (JsonProcessingException noJson) {
-      return new Answer.Silent("the answer is no JSON; is this an agent?", false);
+      return new Answer.Silent(
+          "the response is not valid JSON. Check that this is the address of an agent.", false);
     } catch (IOException failure) {
       return new Answer.Silent(reason(failure, timeout), failure instanceof HttpTimeoutException);
     } catch (InterruptedException stop) {
@@ -334,11 +335,11 @@ public final class AgentClient implements AutoCloseable {
 
   private static String reason(IOException failure, Duration patience) {
     if (failure instanceof HttpConnectTimeoutException) {
-      return "no connection within %d s"
+      return "connection timed out after %d s"
           .formatted(Math.min(PATIENT.toSeconds(), patience.toSeconds()));
     }
     if (failure instanceof HttpTimeoutException) {
-      return "no answer within " + patience.toSeconds() + " s";
+      return "no response within " + patience.toSeconds() + " s";
     }
     if (failure.getCause() instanceof UnresolvedAddressException
         || (failure.getCause() != null
@@ -346,7 +347,7 @@ public final class AgentClient implements AutoCloseable {
       return "unknown host";
     }
     if (failure instanceof SSLHandshakeException) {
-      return "no TLS with it (%s): name its authority in ctl.cacert, or give --insecure"
+      return "TLS handshake failed: %s. Set ctl.cacert to the CA certificate, or use --insecure"
           .formatted(failure.getMessage());
     }
     return failure instanceof ConnectException ? "connection refused" : failure.toString();

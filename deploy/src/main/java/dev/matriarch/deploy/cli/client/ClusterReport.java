@@ -65,7 +65,7 @@ public record ClusterReport(
      */
     public URI agent() {
       if (isSilent()) {
-        throw new CliFailure(name() + " is not heard: does its agent run?");
+        throw new CliFailure(name() + " is unreachable. Check that its agent is running.");
       }
       return Connection.address(text("api_url"));
     }

@@ -27,25 +27,26 @@ public class Connection {
   @Option(
       names = {"-c", "--config-file"},
       paramLabel = "FILE",
-      description = "The configuration of an agent (or PATRONICTL_CONFIG_FILE).")
+      description = "An agent's configuration file (default: PATRONICTL_CONFIG_FILE).")
   private Optional<Path> file = Optional.empty();
 
   @Option(
       names = "--url",
       paramLabel = "URL",
-      description = "The REST API of an agent, http://10.0.0.1:8008; may be repeated.")
+      description = "The REST API URL of an agent, such as http://10.0.0.1:8008; may be repeated.")
   private List<String> urls = new ArrayList<>();
 
   @Option(
       names = {"-k", "--insecure"},
-      description = "Talk to agents whose certificate nobody vouches for.")
+      description = "Do not verify TLS certificates.")
   private boolean insecure;
 
   @Option(
       names = {"-d", "--dcs-url", "--dcs"},
       paramLabel = "URL",
       hidden = true,
-      description = "Patroni's store. There is none here: the agents are asked.")
+      description =
+          "Accepted for compatibility with Patroni; the command connects to the agents instead.")
   private Optional<String> store = Optional.empty();
 
   public Connection() {}
@@ -86,8 +87,8 @@ public class Connection {
         .or(() -> files.stream().findFirst())
         .orElseThrow(() ->
             new CliFailure(
-                "no agent to ask: give --url http://HOST:8008, or -c FILE with an agent's"
-                    + " configuration"))
+                "no agent address is known. Specify --url http://HOST:8008, or -c FILE with an"
+                    + " agent's configuration."))
         .addresses();
   }
 
@@ -101,7 +102,7 @@ public class Connection {
   /** What to say to an operator who relies on something that is not there; empty: nothing. */
   Optional<String> notice() {
     return store.map(
-        it -> "note: %s is not asked, as there is no store; the agents are".formatted(it));
+        it -> "note: the DCS URL %s is ignored; connecting to the agents instead".formatted(it));
   }
 
   /** What an agent wants to see before it changes something, if the file tells it. */
@@ -167,6 +168,6 @@ public class Connection {
   }
 
   private static String notAnAddress(String text) {
-    return "\"" + text + "\" is no address of an agent; it looks like http://10.0.0.1:8008";
+    return "\"" + text + "\" is not a valid agent URL. Use the form http://10.0.0.1:8008.";
   }
 }

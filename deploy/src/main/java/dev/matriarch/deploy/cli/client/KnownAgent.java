@@ -37,7 +37,7 @@ record KnownAgent(ConfigurationSource source, Section root) {
         .read(findings)
         .map(it -> new KnownAgent(source, new Section("", it, findings)))
         .orElseThrow(() ->
-            new CliFailure("cannot read %s: %s".formatted(source, text(findings.problems()))));
+            new CliFailure("could not read %s: %s".formatted(source, text(findings.problems()))));
   }
 
   boolean hasAddress() {
@@ -61,7 +61,7 @@ record KnownAgent(ConfigurationSource source, Section root) {
         own()
             .orElseThrow(() ->
                 new CliFailure(
-                    source + ": restapi.connect_address is missing; give --url instead"));
+                    source + ": restapi.connect_address is missing. Use --url instead."));
     var scheme = text("restapi.certfile").isEmpty() ? "http" : "https";
     var first = Connection.address(scheme + "://" + own);
     var found = new LinkedHashSet<>(List.of(first));

@@ -17,7 +17,8 @@ public final class Later {
   @Option(
       names = "--scheduled",
       paramLabel = "TIME",
-      description = "Do it at this time, as 2027-03-14T02:00+01:00; without it now.")
+      description =
+          "Schedule the operation for TIME, such as 2027-03-14T02:00+01:00 (default: now).")
   private Optional<String> scheduled = Optional.empty();
 
   /**

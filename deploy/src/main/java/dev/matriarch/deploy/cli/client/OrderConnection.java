@@ -8,7 +8,7 @@ public final class OrderConnection extends Connection {
   @Option(
       names = "--reason",
       paramLabel = "TEXT",
-      description = "Why; the log of the agents tells it with the order.")
+      description = "The reason for the request, which is written to the agents' logs.")
   private Optional<String> reason = Optional.empty();
 
   @Override

@@ -66,14 +66,14 @@ public final class Prompt {
       var next = System.in.read();
       if (next < 0) {
         throw new CliFailure(
-            "could not read an answer from standard input. Use --force to skip the questions.");
+            "could not read an answer from standard input. Use --force to skip the prompts.");
       }
       for (; next >= 0 && next != '\n'; next = System.in.read()) {
         answer.write(next);
       }
       return answer.toString(Charset.defaultCharset()).strip();
     } catch (IOException failure) {
-      throw new CliFailure("cannot read the answer: " + failure);
+      throw new CliFailure("could not read from standard input: " + failure);
     }
   }
 }

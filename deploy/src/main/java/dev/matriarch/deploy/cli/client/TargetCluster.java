@@ -37,7 +37,8 @@ public final class TargetCluster {
     var given = own.isGiven() ? own : global(command);
     return given
         .agentFile(System.getenv())
-        .orElseThrow(() -> new CliFailure("name the file of this member's agent with -c"));
+        .orElseThrow(() ->
+            new CliFailure("no configuration file was found. Specify this member's file with -c."));
   }
 
   public static Connection global(CommandSpec command) {
@@ -57,7 +58,7 @@ public final class TargetCluster {
     var cluster = agents.cluster();
     if (!scopes.isEmpty() && !scopes.contains(cluster.scope())) {
       throw new CliFailure(
-          "the agents belong to the cluster %s, not to %s"
+          "the agents belong to cluster %s, not %s"
               .formatted(cluster.scope(), String.join(", ", scopes)));
     }
     return cluster;
@@ -75,7 +76,8 @@ public final class TargetCluster {
         .map(it -> new ObjectMapper().convertValue(it, new TypeReference<Map<String, Object>>() {}))
         .orElseThrow(() ->
             new CliFailure(
-                "no agent tells the settings of the cluster %s: is it founded already?"
+                ("could not read the dynamic configuration of cluster %s from any agent. The"
+                        + " cluster may not be bootstrapped yet.")
                     .formatted(scope)));
   }
 }

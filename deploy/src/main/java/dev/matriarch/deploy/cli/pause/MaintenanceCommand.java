@@ -23,7 +23,9 @@ import picocli.CommandLine.Spec;
 /** {@code maintenance}: one member's PostgreSQL is left to its operator; the others go on. */
 @Command(
     name = "maintenance",
-    description = "Leave one member's PostgreSQL to you; the cluster goes on without it.",
+    description =
+        "Turn maintenance mode on or off for one member. The other members keep automatic"
+            + " failover.",
     mixinStandardHelpOptions = true)
 public final class MaintenanceCommand implements Callable<Integer> {
   private static final String KEY = "maintenance";
@@ -36,13 +38,20 @@ public final class MaintenanceCommand implements Callable<Integer> {
   @Spec private CommandSpec spec = CommandSpec.create();
   @Mixin private final Connection connection = new OrderConnection();
 
-  @Option(names = "--no-wait", description = "Do not wait until commits do without it.")
+  @Option(
+      names = "--no-wait",
+      description = "Do not wait until the member has stopped being a synchronous standby.")
   private boolean atOnce;
 
-  @Parameters(index = "0", paramLabel = "MEMBER", description = "The member.")
+  @Parameters(index = "0", paramLabel = "MEMBER", description = "The member name.")
   private String name = "";
 
-  @Parameters(index = "1", paramLabel = "on|off", description = "on: it is yours. off: it returns.")
+  @Parameters(
+      index = "1",
+      paramLabel = "on|off",
+      description =
+          "on: the agent stops managing PostgreSQL on this member. off: the agent manages it"
+              + " again.")
   private Wish wish = Wish.on;
 
   @Override
@@ -51,7 +60,7 @@ public final class MaintenanceCommand implements Callable<Integer> {
     try (var agents = TargetCluster.agents(connection, spec)) {
       var member = member(agents);
       if (wish == Wish.on && member.leads()) {
-        throw new CliFailure("%s leads: `matriarch switchover` first".formatted(name));
+        throw new CliFailure("%s is the leader. Run `matriarch switchover` first.".formatted(name));
       }
       change(agents);
       if (wish == Wish.on && !atOnce) {
@@ -59,9 +68,10 @@ public final class MaintenanceCommand implements Callable<Integer> {
       }
       out.println(
           wish == Wish.on
-              ? "Success: %s neither leads nor counts for commits. `matriarch maintenance %s off` brings it back"
+              ? ("Success: %s is in maintenance mode, and is neither a failover candidate nor a"
+                      + " synchronous standby. To end it, run `matriarch maintenance %s off`.")
                   .formatted(name, name)
-              : "Success: the agent of %s cares for its PostgreSQL again".formatted(name));
+              : "Success: the agent of %s manages PostgreSQL again".formatted(name));
     }
     return 0;
   }
@@ -73,7 +83,7 @@ public final class MaintenanceCommand implements Callable<Integer> {
         .findFirst()
         .orElseThrow(() ->
             new CliFailure(
-                "there is no member %s, but %s"
+                "member \"%s\" does not exist. Members: %s."
                     .formatted(name, String.join(", ", all.stream().map(Member::name).toList()))));
   }
 
@@ -103,7 +113,7 @@ public final class MaintenanceCommand implements Callable<Integer> {
       return Optional.empty();
     }
     if (!now.json().path("tags").path(KEY).asBoolean()) {
-      return Optional.of(name + " does not know it yet");
+      return Optional.of(name + " has not applied the change yet");
     }
     return now.isSynchronous() ? Optional.of("commits still wait for " + name) : Optional.empty();
   }

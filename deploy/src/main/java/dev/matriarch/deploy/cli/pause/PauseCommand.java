@@ -5,7 +5,9 @@ import picocli.CommandLine.Command;
 /** {@code pause}: no fail-over, and no start or stop of PostgreSQL, until {@code resume}. */
 @Command(
     name = "pause",
-    description = "Leave PostgreSQL to you: no fail-over, no start, no stop, until 'resume'.",
+    description =
+        "Pause the cluster: disable automatic failover, and stop managing PostgreSQL until"
+            + " 'resume'.",
     mixinStandardHelpOptions = true)
 public final class PauseCommand extends PauseOrder {
   public PauseCommand() {

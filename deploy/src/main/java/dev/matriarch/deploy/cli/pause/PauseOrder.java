@@ -20,13 +20,15 @@ abstract sealed class PauseOrder implements Callable<Integer> permits PauseComma
   @Spec private CommandSpec spec = CommandSpec.create();
   @Mixin private final Connection connection = new OrderConnection();
 
-  @Option(names = "--wait", description = "Return when all members that answer know it.")
+  @Option(
+      names = "--wait",
+      description = "Wait until all reachable members have applied the change.")
   private boolean waits;
 
   @Parameters(
       arity = "0..1",
       paramLabel = "CLUSTER",
-      description = "The name that the cluster must have.")
+      description = "The cluster name; the command fails if it does not match.")
   private List<String> scopes = new ArrayList<>();
 
   PauseOrder(boolean on) {

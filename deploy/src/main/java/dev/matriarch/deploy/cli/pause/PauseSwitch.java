@@ -50,7 +50,8 @@ record PauseSwitch(AgentClient agents, Dialect dialect, PrintWriter out, boolean
       for (var member : agents.cluster().members()) {
         if (member.isSilent()) {
           out.println(
-              "  %s does not answer: it will know when it is back".formatted(member.name()));
+              "  %s is unreachable, and will apply the change when it reconnects"
+                  .formatted(member.name()));
         } else {
           waiting.until(() -> notKnownTo(member));
         }
@@ -61,14 +62,17 @@ record PauseSwitch(AgentClient agents, Dialect dialect, PrintWriter out, boolean
           case PATRONICTL -> "Success: cluster management is " + (on ? "paused" : "resumed");
           case MATRIARCH ->
               on
-                  ? "Success: the cluster is paused. `matriarch resume` ends that"
-                  : "Success: the cluster goes on";
+                  ? "Success: the cluster is paused, and automatic failover is disabled. To"
+                      + " enable it, run `matriarch resume`."
+                  : "Success: the cluster is resumed, and automatic failover is enabled";
         });
   }
 
   private Optional<String> notKnownTo(Member member) {
     var knows =
         agents.status(member.agent()).filter(it -> it.path("pause").asBoolean() == on).isPresent();
-    return knows ? Optional.empty() : Optional.of(member.name() + " does not know it yet");
+    return knows
+        ? Optional.empty()
+        : Optional.of(member.name() + " has not applied the change yet");
   }
 }

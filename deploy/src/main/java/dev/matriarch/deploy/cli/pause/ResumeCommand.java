@@ -5,7 +5,8 @@ import picocli.CommandLine.Command;
 /** {@code resume}: the agents care for PostgreSQL again. */
 @Command(
     name = "resume",
-    description = "End a pause: the agents care for PostgreSQL again.",
+    description =
+        "Resume a paused cluster: enable automatic failover, and manage PostgreSQL again.",
     mixinStandardHelpOptions = true)
 public final class ResumeCommand extends PauseOrder {
   public ResumeCommand() {

@@ -89,7 +89,7 @@ public final class ChosenMembers {
    */
   public static List<Member> named(ClusterReport cluster, List<String> words) {
     if (withoutScope(cluster, words).isEmpty()) {
-      throw new CliFailure("say which members: " + names(cluster.members()));
+      throw new CliFailure("specify at least one member. Members: " + names(cluster.members()));
     }
     return of(cluster, words, Role.ANY);
   }
@@ -137,7 +137,7 @@ public final class ChosenMembers {
     for (var name : names) {
       if (!known.contains(name)) {
         throw new CliFailure(
-            "%s is no member of the cluster %s; members are: %s"
+            "member \"%s\" does not exist in cluster %s. Members: %s."
                 .formatted(name, scope, String.join(", ", known)));
       }
     }

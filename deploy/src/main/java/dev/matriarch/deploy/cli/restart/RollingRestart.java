@@ -45,7 +45,7 @@ public final class RollingRestart {
       List<Member> chosen) {
     obstacle(cluster, chosen)
         .ifPresent(it -> {
-          throw new CliFailure(it + "; nothing has been restarted");
+          throw new CliFailure(it + "; no member was restarted");
         });
     var work = new RollingRestart(agents, out, order, cluster);
     var steps = steps(chosen);
@@ -91,7 +91,7 @@ public final class RollingRestart {
   /** A switchover would not do: every standby runs with the old limit, and keeps it as primary. */
   private void restartInPlace(Member leader) {
     out.println(
-        "Only a restart of the primary can lower %s: no switchover"
+        "Lowering %s requires restarting the primary in place, without a switchover"
             .formatted(String.join(", ", LimitChange.of(leader).lowered())));
     restart(leader, "primary");
     var end = position(leader, "location").orElse(0L);
@@ -118,7 +118,7 @@ public final class RollingRestart {
                 .filter(it -> it.leads() && !lowersLimits(it))
                 .filter(_ -> cluster.members().stream().noneMatch(RollingRestart::mayLead))
                 .map(it ->
-                    "no other member can lead instead of %s: restart it without --rolling"
+                    "no other member can replace %s as the leader, so restart it without --rolling"
                         .formatted(it.name()))
                 .findFirst());
   }
@@ -132,15 +132,15 @@ public final class RollingRestart {
   /** The first thing that is not as it should be. */
   static Optional<String> unwell(ClusterReport cluster) {
     if (cluster.members().stream().noneMatch(Member::leads)) {
-      return Optional.of("there is no leader");
+      return Optional.of("the cluster has no leader");
     }
     return cluster.members().stream()
         .filter(it -> !it.isWitness())
         .filter(it -> !it.state().equals(it.leads() ? "running" : "streaming"))
         .map(it ->
             it.isSilent()
-                ? "%s is not heard".formatted(it.name())
-                : "%s is not well, its state is: %s".formatted(it.name(), it.state()))
+                ? "%s is unreachable".formatted(it.name())
+                : "%s is not healthy (state: %s)".formatted(it.name(), it.state()))
         .findFirst();
   }
 
@@ -154,11 +154,12 @@ public final class RollingRestart {
     var reply = order.onlyFor(role).carryOut(member);
     if (reply.status() != 200) {
       throw new CliFailure(
-          "%s was not restarted, details: %d, %s"
+          "could not restart %s (status %d): %s"
               .formatted(member.name(), reply.status(), reply.text()));
     }
     awaitAllWell(member.leads() ? start::notRunning : start::notStreaming);
-    out.println("  %s %s again".formatted(member.name(), member.leads() ? "runs" : "streams"));
+    out.println(
+        "  %s is %s again".formatted(member.name(), member.leads() ? "running" : "streaming"));
   }
 
   /** A primary becomes a standby only by a start: with the switchover it has been restarted. */
@@ -169,12 +170,12 @@ public final class RollingRestart {
         agents.post(Optional.of(leader.agent()), "/switchover", Map.of("leader", leader.name()));
     if (reply.status() != 200) {
       throw new CliFailure(
-          "%s still has to be restarted: Switchover failed, details: %d, %s"
+          "%s was not restarted: Switchover failed, details: %d, %s"
               .formatted(leader.name(), reply.status(), reply.text()));
     }
     out.println("  " + reply.text());
     awaitAllWell(start::notStreaming);
-    out.println("  %s has been restarted, and streams".formatted(leader.name()));
+    out.println("  %s was restarted and is streaming".formatted(leader.name()));
   }
 
   private void awaitAllWell(Supplier<Optional<String>> notBack) {
@@ -188,7 +189,8 @@ public final class RollingRestart {
                   return unwell(cluster)
                       .or(() ->
                           synchronous(cluster) < synchronous
-                              ? Optional.of("fewer standbys are synchronous than before")
+                              ? Optional.of(
+                                  "there are fewer synchronous standbys than before the restart")
                               : Optional.empty());
                 }));
   }

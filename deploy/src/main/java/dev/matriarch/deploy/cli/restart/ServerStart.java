@@ -21,7 +21,7 @@ public record ServerStart(AgentClient agents, Member member, Optional<String> be
     return agents
         .status(member.agent())
         .map(this::notRunning)
-        .orElseGet(() -> Optional.of("the agent of %s does not answer".formatted(member.name())));
+        .orElseGet(() -> Optional.of("the agent of %s is unreachable".formatted(member.name())));
   }
 
   private Optional<String> notRunning(JsonNode status) {
@@ -43,7 +43,7 @@ public record ServerStart(AgentClient agents, Member member, Optional<String> be
                 .status(member.agent())
                 .map(it -> it.path("replication_state").asText("not streaming yet"))
                 .filter(it -> !it.equals("streaming"))
-                .map(it -> "%s runs: %s".formatted(member.name(), it)));
+                .map(it -> "%s is running: %s".formatted(member.name(), it)));
   }
 
   /** In steps: each is printed, and a copy may take hours. */

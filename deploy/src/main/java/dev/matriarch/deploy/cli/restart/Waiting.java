@@ -31,7 +31,7 @@ public record Waiting(PrintWriter out, Optional<Duration> limit) {
       }
       var waited = Duration.ofNanos(System.nanoTime() - begun);
       if (limit.filter(it -> waited.compareTo(it) >= 0).isPresent()) {
-        throw new CliFailure("%s, after %d s".formatted(now.get(), waited.toSeconds()));
+        throw new CliFailure("%s (timed out after %d s)".formatted(now.get(), waited.toSeconds()));
       }
       try {
         TimeUnit.NANOSECONDS.sleep(LOOK_EVERY.toNanos());

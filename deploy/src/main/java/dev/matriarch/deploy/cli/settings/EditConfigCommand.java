@@ -27,7 +27,7 @@ import picocli.CommandLine.Spec;
 /** {@code edit-config}: other settings for all members. */
 @Command(
     name = "edit-config",
-    description = "Change the settings of the cluster; without options in an editor.",
+    description = "Change the dynamic configuration. Without options, opens it in an editor.",
     mixinStandardHelpOptions = true)
 public final class EditConfigCommand implements Callable<Integer> {
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -36,39 +36,40 @@ public final class EditConfigCommand implements Callable<Integer> {
   @Option(
       names = {"-s", "--set"},
       paramLabel = "KEY=VALUE",
-      description = "Set one setting, as postgresql.use_slots=true; null removes it.")
+      description = "Set a key, such as postgresql.use_slots=true. The value null removes the key.")
   private Map<String, String> settings = new LinkedHashMap<>();
 
   @Option(
       names = {"-p", "--pg"},
       paramLabel = "NAME=VALUE",
-      description = "Set one parameter of PostgreSQL, as work_mem=8MB; null removes it.")
+      description =
+          "Set a PostgreSQL parameter, such as work_mem=8MB. The value null removes the parameter.")
   private Map<String, String> parameters = new LinkedHashMap<>();
 
   @Option(
       names = "--apply",
       paramLabel = "FILE",
-      description = "Set what a YAML file says, and keep the rest; - is the standard input.")
+      description = "Merge a YAML file into the dynamic configuration (- for standard input).")
   private Optional<String> applied = Optional.empty();
 
   @Option(
       names = "--replace",
       paramLabel = "FILE",
-      description = "Take a YAML file for all settings; - is the standard input.")
+      description = "Replace the dynamic configuration with a YAML file (- for standard input).")
   private Optional<String> replacing = Optional.empty();
 
   @Option(
       names = {"-q", "--quiet"},
-      description = "Do not show what changes.")
+      description = "Do not show the diff.")
   private boolean quiet;
 
-  @Option(names = "--force", description = "Do not ask.")
+  @Option(names = "--force", description = "Do not ask for confirmation.")
   private boolean force;
 
   @Parameters(
       arity = "0..1",
       paramLabel = "CLUSTER",
-      description = "The name that the cluster must have.")
+      description = "The cluster name; the command fails if it does not match.")
   private List<String> scopes = new ArrayList<>();
 
   @Override
@@ -111,10 +112,10 @@ public final class EditConfigCommand implements Callable<Integer> {
     try {
       return file.equals("-")
           ? SettingsText.read(
-              "the standard input", new String(System.in.readAllBytes(), StandardCharsets.UTF_8))
+              "standard input", new String(System.in.readAllBytes(), StandardCharsets.UTF_8))
           : SettingsText.read(file, Files.readString(Path.of(file)));
     } catch (IOException failure) {
-      throw new CliFailure("cannot read " + file + ": " + failure);
+      throw new CliFailure("could not read " + file + ": " + failure);
     }
   }
 }

@@ -38,11 +38,11 @@ public record Editor(String command) {
               .waitFor();
       if (status != 0) {
         throw new CliFailure(
-            "the editor ended with status %d, and nothing was changed; EDITOR names another one"
+            "the editor exited with status %d; nothing was changed. Set EDITOR to use another editor."
                 .formatted(status));
       }
     } catch (IOException failure) {
-      throw new CliFailure("cannot start the editor: " + failure);
+      throw new CliFailure("could not start the editor: " + failure);
     } catch (InterruptedException stop) {
       Thread.currentThread().interrupt();
       throw new CliFailure("interrupted");

@@ -27,7 +27,9 @@ public record OneSetting(List<String> path, Optional<Object> value) {
   public static OneSetting of(String key, String value) {
     var path = List.of(key.split("\\.", -1));
     if (path.contains("")) {
-      throw new CliFailure("\"%s\" is no key of a setting; it looks like ttl".formatted(key));
+      throw new CliFailure(
+          "\"%s\" is not a valid key. Use a name such as ttl or postgresql.use_slots."
+              .formatted(key));
     }
     var depth = PARAMETERS.size();
     if (path.size() > depth && path.subList(0, depth).equals(PARAMETERS)) {
@@ -37,7 +39,7 @@ public record OneSetting(List<String> path, Optional<Object> value) {
         parse(value)
             .orElseThrow(() ->
                 new CliFailure(
-                    "the value of %s is no YAML: put it in quotes, -s '%s=\"…\"'"
+                    "the value of %s is not valid YAML. Put it in quotes: -s '%s=\"…\"'"
                         .formatted(key, key)));
     return new OneSetting(path, json(read));
   }

@@ -40,7 +40,7 @@ public record SettingsDialog(
       Files.writeString(file, text);
       try {
         editor.edit(file);
-        var written = SettingsText.read("the text", Files.readString(file));
+        var written = SettingsText.read("the edited configuration", Files.readString(file));
         change(MergePatch.apply(Map.of(), written));
       } catch (CliFailure failure) {
         if (!Files.readString(file).equals(text)) {
@@ -51,13 +51,13 @@ public record SettingsDialog(
       }
       Files.delete(file);
     } catch (IOException failure) {
-      throw new CliFailure("cannot edit a temporary file: " + failure);
+      throw new CliFailure("could not edit the temporary file: " + failure);
     }
   }
 
   private static CliFailure keeping(Path file, CliFailure failure) {
     return new CliFailure(
-        "%s%nYour text is kept: `matriarch edit-config --replace %s` goes on with it"
+        "%s%nYour changes were saved. To apply them, run `matriarch edit-config --replace %s`"
             .formatted(failure.getMessage(), file));
   }
 
@@ -83,7 +83,7 @@ public record SettingsDialog(
     var reply = agents.configure(wanted, SettingsChange.version(current));
     switch (reply.status()) {
       case 200 -> out.println("Configuration changed");
-      case 400 -> throw new CliFailure("the agents refuse these settings:\n" + reply.text());
+      case 400 -> throw new CliFailure("the configuration was rejected:\n" + reply.text());
       default -> throw new CliFailure("%s (status %d)".formatted(reply.text(), reply.status()));
     }
   }

@@ -45,7 +45,7 @@ public final class SettingsText {
    */
   public static Map<String, @Nullable Object> read(String from, String text) {
     if (text.lines().allMatch(it -> it.isBlank() || it.startsWith("#"))) {
-      throw new CliFailure(from + " is empty; write {} if no setting is to remain");
+      throw new CliFailure(from + " is empty. Use {} to remove all keys.");
     }
     var findings = new Findings();
     var document = YamlDocument.parse(text, findings);

@@ -14,7 +14,7 @@ import picocli.CommandLine.Spec;
 /** {@code show-config}: the settings that are equal for all members. */
 @Command(
     name = "show-config",
-    description = "Show the settings of the cluster.",
+    description = "Show the dynamic configuration.",
     mixinStandardHelpOptions = true)
 public final class ShowConfigCommand implements Callable<Integer> {
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -23,7 +23,7 @@ public final class ShowConfigCommand implements Callable<Integer> {
   @Parameters(
       arity = "0..1",
       paramLabel = "CLUSTER",
-      description = "The name that the cluster must have.")
+      description = "The cluster name; the command fails if it does not match.")
   private List<String> scopes = new ArrayList<>();
 
   @Override

@@ -15,7 +15,7 @@ import picocli.CommandLine.Spec;
 /** {@code dsn}: where a PostgreSQL is, as {@code psql} takes it. */
 @Command(
     name = "dsn",
-    description = "Print host and port of the leader's PostgreSQL, or of another one.",
+    description = "Print the connection string (host and port) of the leader or another member.",
     mixinStandardHelpOptions = true)
 public final class DsnCommand implements Callable<Integer> {
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -25,7 +25,7 @@ public final class DsnCommand implements Callable<Integer> {
   @Parameters(
       arity = "0..1",
       paramLabel = "CLUSTER",
-      description = "The name that the cluster must have.")
+      description = "The cluster name; the command fails if it does not match.")
   private List<String> scopes = new ArrayList<>();
 
   @Override

@@ -15,13 +15,13 @@ public final class OneServer {
   @Option(
       names = {"-r", "--role"},
       paramLabel = "ROLE",
-      description = "One with this role: ${COMPLETION-CANDIDATES}.")
+      description = "Use a member with this role: ${COMPLETION-CANDIDATES}.")
   private Optional<Role> role = Optional.empty();
 
   @Option(
       names = {"-m", "--member"},
       paramLabel = "MEMBER",
-      description = "This member.")
+      description = "Use this member.")
   private Optional<String> member = Optional.empty();
 
   public Role role(Role otherwise) {
@@ -42,9 +42,9 @@ public final class OneServer {
     if (fitting.isEmpty()) {
       throw new CliFailure(
           member
-              .map("%s has no PostgreSQL"::formatted)
+              .map("%s does not run PostgreSQL"::formatted)
               .orElseGet(() ->
-                  "no member of the cluster %s has the role %s"
+                  "no member of cluster %s has the role %s"
                       .formatted(
                           cluster.scope(), role(otherwise).name().toLowerCase(Locale.ROOT))));
     }
@@ -53,7 +53,7 @@ public final class OneServer {
 
   public void requireOneOption() {
     if (role.isPresent() && member.isPresent()) {
-      throw new CliFailure("--role and --member exclude each other: leave one out");
+      throw new CliFailure("--role and --member cannot be used together");
     }
   }
 

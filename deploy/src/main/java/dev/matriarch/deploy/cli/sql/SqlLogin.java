@@ -84,7 +84,7 @@ public record SqlLogin(String user, String database, Optional<String> password) 
     var connection =
         new Driver().connect("jdbc:postgresql://%s/%s".formatted(servers, name), properties);
     if (connection == null) {
-      throw new SQLException("there is no way to " + servers);
+      throw new SQLException("could not connect to " + servers);
     }
     return connection;
   }
@@ -92,7 +92,7 @@ public record SqlLogin(String user, String database, Optional<String> password) 
   private String hint(SQLException failure) {
     var message = String.valueOf(failure.getMessage());
     return password.isEmpty() && message.contains("password")
-        ? "\nGive it with --password, which asks for it, in PGPASSWORD, or in ~/.pgpass"
+        ? "\nUse --password to be prompted for the password, or put it in PGPASSWORD or ~/.pgpass."
         : "";
   }
 }

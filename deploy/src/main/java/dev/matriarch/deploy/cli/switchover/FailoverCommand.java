@@ -21,22 +21,23 @@ import picocli.CommandLine.Spec;
  */
 @Command(
     name = "failover",
-    description = "Make a certain member lead; without a leader commits may be lost.",
+    description =
+        "Fail over to a specific member. If the cluster has no leader, commits may be lost.",
     mixinStandardHelpOptions = true)
 public final class FailoverCommand implements Callable<Integer> {
   @Spec private CommandSpec spec = CommandSpec.create();
   @Mixin private final Connection connection = new OrderConnection();
 
-  @Option(names = "--candidate", paramLabel = "MEMBER", description = "The member to lead.")
+  @Option(names = "--candidate", paramLabel = "MEMBER", description = "The member to promote.")
   private Optional<String> candidate = Optional.empty();
 
-  @Option(names = "--force", description = "Do not ask.")
+  @Option(names = "--force", description = "Do not ask for confirmation.")
   private boolean force;
 
   @Parameters(
       arity = "0..1",
       paramLabel = "CLUSTER",
-      description = "The name that the cluster must have.")
+      description = "The cluster name; the command fails if it does not match.")
   private List<String> scopes = new ArrayList<>();
 
   @Override

@@ -21,7 +21,7 @@ import picocli.CommandLine.Spec;
 /** {@code switchover}: another member leads, and nothing is lost. */
 @Command(
     name = "switchover",
-    description = "Let another member lead.",
+    description = "Switch over to another member without data loss.",
     mixinStandardHelpOptions = true)
 public final class SwitchoverCommand implements Callable<Integer> {
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -31,22 +31,22 @@ public final class SwitchoverCommand implements Callable<Integer> {
   @Option(
       names = {"--leader", "--primary", "--master"},
       paramLabel = "MEMBER",
-      description = "The member that leads now.")
+      description = "The current leader.")
   private Optional<String> leader = Optional.empty();
 
   @Option(
       names = "--candidate",
       paramLabel = "MEMBER",
-      description = "The member to lead; without it the best one.")
+      description = "The member to promote (default: the best candidate).")
   private Optional<String> candidate = Optional.empty();
 
-  @Option(names = "--force", description = "Do not ask.")
+  @Option(names = "--force", description = "Do not ask for confirmation.")
   private boolean force;
 
   @Parameters(
       arity = "0..1",
       paramLabel = "CLUSTER",
-      description = "The name that the cluster must have.")
+      description = "The cluster name; the command fails if it does not match.")
   private List<String> scopes = new ArrayList<>();
 
   @Override

@@ -1,6 +1,8 @@
 package dev.matriarch.deploy.cli.table;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import dev.matriarch.protocol.status.DisplayText;
 import dev.matriarch.protocol.status.FailoverPhase;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -23,9 +25,7 @@ public final class FailoverColumns {
     pointers.put("Kind", "/kind");
     pointers.put("Until Writable", "/until_writable_ms");
     for (var phase : FailoverPhase.values()) {
-      var name = phase.text();
-      pointers.put(
-          name.substring(0, 1).toUpperCase(Locale.ROOT) + name.substring(1), "/phases_ms/" + name);
+      pointers.put(capitalized(phase.text()), "/phases_ms/" + phase.text());
     }
     pointers.put("Evidence", "/evidence");
     return pointers;
@@ -56,6 +56,29 @@ public final class FailoverColumns {
       rows.add(row);
     }
     return new Table(columns, rows);
+  }
+
+  /** The history with the words of {@link DisplayText} in place of those that programs read. */
+  public static Table forPeople(Table history) {
+    var rows = new ArrayList<SequencedMap<String, JsonNode>>();
+    for (var entry : history.rows()) {
+      var row = new LinkedHashMap<String, JsonNode>();
+      entry.forEach((column, value) -> row.put(header(column), value));
+      row.computeIfPresent("Kind", (_, it) -> TextNode.valueOf(DisplayText.kind(it.asText())));
+      row.computeIfPresent("Reason", (_, it) -> TextNode.valueOf(DisplayText.cause(it.asText())));
+      rows.add(row);
+    }
+    return new Table(history.columns().stream().map(FailoverColumns::header).toList(), rows);
+  }
+
+  private static String header(String column) {
+    var phase = column.toLowerCase(Locale.ROOT);
+    var shown = DisplayText.phase(phase);
+    return shown.equals(phase) ? column : capitalized(shown);
+  }
+
+  private static String capitalized(String word) {
+    return word.substring(0, 1).toUpperCase(Locale.ROOT) + word.substring(1);
   }
 
   private static void put(JsonNode course, Map<String, JsonNode> row) {

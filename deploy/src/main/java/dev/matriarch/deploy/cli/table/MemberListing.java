@@ -7,6 +7,7 @@ import dev.matriarch.deploy.cli.client.ClusterReport;
 import dev.matriarch.deploy.cli.client.ClusterReport.Member;
 import dev.matriarch.deploy.cli.client.Dialect;
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.status.DisplayText;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -118,7 +119,12 @@ public final class MemberListing {
     row.put("Member", TextNode.valueOf(name));
     row.put("Host", TextNode.valueOf(host(member)));
     row.put("Role", TextNode.valueOf(titled(member.role())));
-    row.put("State", TextNode.valueOf(member.state()));
+    row.put(
+        "State",
+        TextNode.valueOf(
+            format == OutputFormat.PRETTY
+                ? DisplayText.memberState(member.state())
+                : member.state()));
     copy(member, "timeline", row, "TL");
     copy(member, "receive_lsn", row, "Receive LSN");
     lag(member, "receive_lag", row, "Receive Lag");
@@ -234,12 +240,12 @@ public final class MemberListing {
 
   private static List<String> attendance(List<Member> members) {
     if (!members.isEmpty() && members.stream().noneMatch(Member::leads)) {
-      return List.of(" There is no leader; `matriarch explain` says why");
+      return List.of(" The cluster has no leader. Run `matriarch explain` for the reason.");
     }
     var heard = members.stream().filter(it -> !it.isSilent()).count();
     return heard < members.size() && heard == members.size() / 2 + 1
         ? List.of(
-            " %d of %d members are heard: if one more agent stops, the primary stops too"
+            " %d of %d members are reachable: if one more agent stops, quorum is lost and the primary stops"
                 .formatted(heard, members.size()))
         : List.of();
   }

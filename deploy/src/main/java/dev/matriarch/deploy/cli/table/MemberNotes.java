@@ -23,7 +23,7 @@ final class MemberNotes {
         Stream.of(
                 Optional.of(member.text("since"))
                     .filter(it -> !it.isEmpty())
-                    .map(it -> "not heard since " + TIME.format(Instant.parse(it))),
+                    .map(it -> "unreachable since " + TIME.format(Instant.parse(it))),
                 Optional.of(member.json().path("progress"))
                     .filter(JsonNode::isObject)
                     .map(it -> "%s from %s".formatted(member.state(), progress(it))),
@@ -44,6 +44,6 @@ final class MemberNotes {
                     it.path("total_bytes").asLong() / MEGABYTE,
                     it.path("percent").asInt())
             : "";
-    return it.path("from").asText() + amount + "; why: " + it.path("because").asText();
+    return it.path("from").asText() + amount + "; reason: " + it.path("because").asText();
   }
 }

@@ -59,7 +59,7 @@ final class LiveCluster implements AutoCloseable {
       try {
         read(agents.events(), () -> {});
       } catch (CliFailure nobody) {
-        seen = new Seen(seen.picture(), Optional.of("no member answers"));
+        seen = new Seen(seen.picture(), Optional.of("no member is reachable"));
         LockSupport.parkNanos(BETWEEN_TRIES.toNanos());
       }
     }
@@ -73,7 +73,7 @@ final class LiveCluster implements AutoCloseable {
     try (events) {
       events.forEach(this::take);
     } catch (UncheckedIOException lost) {
-      seen = new Seen(seen.picture(), Optional.of("asking another member"));
+      seen = new Seen(seen.picture(), Optional.of("connecting to another member"));
     } finally {
       over.set(true);
       then.run();
@@ -104,7 +104,10 @@ final class LiveCluster implements AutoCloseable {
       }
       seen = new Seen(Optional.of(picture), Optional.empty());
     } catch (JsonProcessingException e) {
-      seen = new Seen(seen.picture(), Optional.of("an answer is no JSON; is this an agent?"));
+      seen =
+          new Seen(
+              seen.picture(),
+              Optional.of("the response is not valid JSON; check the agent's address"));
     }
   }
 

@@ -43,7 +43,7 @@ final class Terminal implements AutoCloseable {
             && !"dumb".equals(System.getenv("TERM"));
     if (!isThere) {
       throw new CliFailure(
-          "top needs a terminal. With ssh give -t; without one use `matriarch list -W`");
+          "top requires a terminal. Use ssh -t, or run `matriarch list -W` instead.");
     }
     var terminal = new Terminal(out, stty("-g"));
     Runtime.getRuntime().addShutdownHook(terminal.lastResort);
@@ -81,7 +81,7 @@ final class Terminal implements AutoCloseable {
           new ProcessBuilder(command).redirectInput(ProcessBuilder.Redirect.INHERIT).start();
       return new String(process.getInputStream().readAllBytes(), StandardCharsets.US_ASCII).strip();
     } catch (IOException e) {
-      throw new CliFailure("cannot run stty, which is part of coreutils: " + e.getMessage());
+      throw new CliFailure("could not run stty (from coreutils): " + e.getMessage());
     }
   }
 

@@ -16,7 +16,7 @@ import picocli.CommandLine.Spec;
 /** {@code top}: the cluster live, with keys for what operators do most. */
 @Command(
     name = "top",
-    description = "Watch the cluster live, and give orders by keys.",
+    description = "Monitor and control the cluster interactively.",
     mixinStandardHelpOptions = true)
 public final class TopCommand implements Callable<Integer> {
   private static final long LOOK_MILLIS = 200;

@@ -49,7 +49,7 @@ final class TopOrders {
       outcome = Optional.empty();
       if (key == 'y' || key == 'Y') {
         working = true;
-        outcome = Optional.of("working …");
+        outcome = Optional.of("in progress …");
         Thread.ofVirtual()
             .name("order")
             .start(() -> {
@@ -66,12 +66,12 @@ final class TopOrders {
           case 'r' ->
               Optional.of(
                   new Order(
-                      "Restart the PostgreSQL of %s?".formatted(member),
+                      "Restart PostgreSQL on %s?".formatted(member),
                       () -> toMember(picture, member, "/restart")));
           case 'c' ->
               Optional.of(
                   new Order(
-                      "Copy the data of %s anew?".formatted(member),
+                      "Reinitialize %s from the leader?".formatted(member),
                       () -> toMember(picture, member, "/reinitialize")));
           case 'p' -> Optional.of(pause(picture));
           default -> Optional.empty();
@@ -84,7 +84,7 @@ final class TopOrders {
       var reply = order.send().get();
       return reply.status() < 300
           ? "done: " + reply.text().lines().findFirst().orElse("")
-          : "refused: %s (status %d)".formatted(reply.text(), reply.status());
+          : "rejected: %s (status %d)".formatted(reply.text(), reply.status());
     } catch (CliFailure failure) {
       return String.valueOf(failure.getMessage());
     }
@@ -93,12 +93,12 @@ final class TopOrders {
   private Optional<Order> lead(JsonNode picture, String member) {
     var leader = picture.path("lease").path("holder").asText();
     if (leader.isEmpty() || leader.equals(member)) {
-      outcome = Optional.of("choose a member that does not lead with ↑ and ↓");
+      outcome = Optional.of("select a standby with ↑ and ↓ first");
       return Optional.empty();
     }
     return Optional.of(
         new Order(
-            "Let %s lead in place of %s?".formatted(member, leader),
+            "Switch over to %s, demoting %s?".formatted(member, leader),
             () ->
                 agents.post(
                     Optional.empty(),
@@ -113,13 +113,13 @@ final class TopOrders {
             Connection.address(it.path("api_url").asText()), path, Map.of(), PATIENCE);
       }
     }
-    throw new CliFailure("nobody knows where %s is".formatted(member));
+    throw new CliFailure("the REST API address of %s is unknown".formatted(member));
   }
 
   private Order pause(JsonNode picture) {
     var isPaused = picture.path("cluster").path("pause").asBoolean();
     return new Order(
-        isPaused ? "End the pause?" : "Pause the cluster? Nobody fails over then.",
+        isPaused ? "Resume the cluster?" : "Pause the cluster? This disables automatic failover.",
         () -> {
           var settings =
               new ObjectMapper()
@@ -133,7 +133,7 @@ final class TopOrders {
           }
           var reply = agents.configure(wanted, picture.path("settings_version").asText());
           return reply.status() == 200
-              ? new Reply(200, isPaused ? "the cluster goes on" : "the cluster is paused")
+              ? new Reply(200, isPaused ? "the cluster is resumed" : "the cluster is paused")
               : reply;
         });
   }

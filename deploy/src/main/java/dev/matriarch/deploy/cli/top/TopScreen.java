@@ -2,6 +2,7 @@ package dev.matriarch.deploy.cli.top;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.status.DisplayText;
 import java.time.DateTimeException;
 import java.time.OffsetDateTime;
 import java.time.ZoneId;
@@ -50,7 +51,7 @@ final class TopScreen {
       Terminal.Size size) {
     var screen = new TopScreen(size);
     if (picture.isMissingNode()) {
-      screen.addWrapped("", trouble.orElse("asking the agents …"));
+      screen.addWrapped("", trouble.orElse("connecting to the agents …"));
       return screen.withFoot(below);
     }
     screen.wellbeing(picture, trouble);
@@ -97,7 +98,7 @@ final class TopScreen {
     var width = members.stream().mapToInt(it -> it.path("name").asText().length()).max().orElse(0);
     var form = "%-" + Math.max(width, "MEMBER".length()) + "s  %-19s %-18s %4s %10s  %s";
     add("", "");
-    add(FAINT, form.formatted("MEMBER", "ROLE", "STATE", "TL", "BEHIND", "ADDRESS"));
+    add(FAINT, form.formatted("MEMBER", "ROLE", "STATE", "TL", "LAG", "ADDRESS"));
     for (var it : members) {
       var name = it.path("name").asText();
       var isChosen = name.equals(chosen);
@@ -106,7 +107,7 @@ final class TopScreen {
           form.formatted(
               name,
               it.path("role").asText().replace('_', ' '),
-              it.path("state").asText(),
+              DisplayText.memberState(it.path("state").asText()),
               it.path("timeline").asText(),
               it.path("receive_lag").isNumber() ? bytes(it.path("receive_lag").asLong()) : "",
               it.has("port")
@@ -130,7 +131,7 @@ final class TopScreen {
                     percent,
                     bytes(work.path("copied_bytes").asLong()),
                     bytes(work.path("total_bytes").asLong()))
-            : "begins";
+            : "starting";
     addWrapped(
         "",
         "  from %s: %s; %s"
@@ -143,7 +144,7 @@ final class TopScreen {
       return;
     }
     add("", "");
-    add(FAINT, "FAIL-OVERS, with their phases in ms");
+    add(FAINT, "FAILOVERS (phases in ms)");
     for (var it : last.subList(0, Math.min(FAILOVERS_SHOWN, last.size()))) {
       var took =
           it.has("until_writable_ms")
@@ -151,7 +152,7 @@ final class TopScreen {
               : "";
       var phases =
           it.path("phases_ms").properties().stream()
-              .map(phase -> phase.getKey() + " " + phase.getValue().asText())
+              .map(phase -> DisplayText.phase(phase.getKey()) + " " + phase.getValue().asText())
               .collect(Collectors.joining(", "));
       add(
           "",
@@ -161,7 +162,7 @@ final class TopScreen {
                   it.path("to").asText(),
                   it.path("from").asText(),
                   took,
-                  it.path("cause").asText()));
+                  DisplayText.cause(it.path("cause").asText())));
       if (!phases.isEmpty()) {
         add(FAINT, "          " + phases);
       }
@@ -172,7 +173,7 @@ final class TopScreen {
     var newest = elements(all).reversed();
     if (!newest.isEmpty()) {
       add("", "");
-      add(FAINT, "AS IT HAPPENS");
+      add(FAINT, "EVENTS");
       newest.forEach(it -> add("", time(it.path("at").asText()) + "  " + it.path("text").asText()));
     }
   }
@@ -237,7 +238,7 @@ final class TopScreen {
   private List<String> withFoot(Optional<String> below) {
     var style = below.isPresent() ? BOLD : FAINT;
     var text =
-        below.orElse("↑↓ choose  l let it lead  r restart  c copy anew  p pause or resume  q quit");
+        below.orElse("↑↓ select  l switch over  r restart  c reinitialize  p pause/resume  q quit");
     var wrapped = wrapped(style, text);
     var foot = wrapped.size() <= size.rows() / 2 ? wrapped : List.of(styled(style, text));
     var room = Math.max(0, size.rows() - foot.size());

@@ -17,7 +17,8 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "apply-tls",
     description = {
-      "Turn TLS between the agents on or off, as cluster.tls in their files says.",
+      "Turn TLS between the agents on or off, according to cluster.tls in their configuration"
+          + " files.",
       "Checks the files, pauses the cluster, restarts one agent at a time, and resumes it."
           + " PostgreSQL keeps running, and there is no failover."
     },

@@ -28,7 +28,7 @@ record TlsPlan(boolean on, List<Agent> restarts) {
   static TlsPlan of(MemberAgents agents, Map<String, MemberReport> reports) {
     if (!agents.missing().isEmpty()) {
       throw refusal(
-          "the REST API of %s does not answer. Start the agent, or add its address with --url."
+          "the REST API of %s is unreachable. Start the agent, or add its address with --url."
               .formatted(String.join(", ", agents.missing())));
     }
     var tls = new TreeMap<String, MemberReport.Tls>();

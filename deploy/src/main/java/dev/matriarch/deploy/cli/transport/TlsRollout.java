@@ -39,7 +39,7 @@ record TlsRollout(MemberAgents agents, PrintWriter out) {
       // An agent that is cut off cannot learn of the pause, and cannot win an election either.
       agents.answering().stream()
           .filter(it -> it.knowsLeader())
-          .forEach(it -> await(it, "to learn of the pause", status -> status.has("pause")));
+          .forEach(it -> await(it, "to apply the pause", status -> status.has("pause")));
       plan.restarts().forEach(this::restart);
       agents
           .answering()

@@ -49,7 +49,7 @@ final class ConnectionTest {
   void whatIsNoAddressIsRefusedWithAnExample(String given) {
     assertThatThrownBy(() -> Connection.address(given))
         .isInstanceOf(CliFailure.class)
-        .hasMessageContaining("it looks like http://10.0.0.1:8008");
+        .hasMessageContaining("Use the form http://10.0.0.1:8008");
   }
 
   @Test
@@ -93,7 +93,10 @@ final class ConnectionTest {
     var connection = parsed("-d", "etcd://10.0.0.9:2379", "-k");
     assertThat(connection.addresses(environment)).containsExactly(URI.create("http://db1:8008"));
     assertThat(connection.authorization(environment)).contains("Basic YWRtaW46c2VjcmV0");
-    assertThat(connection.notice()).get().asString().contains("there is no store");
+    assertThat(connection.notice())
+        .get()
+        .asString()
+        .contains("is ignored; connecting to the agents");
     assertThat(parsed().notice()).isEmpty();
   }
 
@@ -102,13 +105,13 @@ final class ConnectionTest {
     var file = file("scope: main");
 
     assertThatThrownBy(() -> parsed("-c", file.toString()).addresses(Map.of()))
-        .hasMessage(file + ": restapi.connect_address is missing; give --url instead");
+        .hasMessage(file + ": restapi.connect_address is missing. Use --url instead.");
   }
 
   @Test
   void aFileThatIsNotThereIsNamed() {
     assertThatThrownBy(() -> parsed("-c", "/nonexistent.yml").addresses(Map.of()))
         .isInstanceOf(CliFailure.class)
-        .hasMessageContaining("cannot read /nonexistent.yml");
+        .hasMessageContaining("could not read /nonexistent.yml");
   }
 }

@@ -71,9 +71,9 @@ final class SettingsTextTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "'ttl: 30\nloop_wait: [10' | x.yml: The file is not YAML at line 2",
-        "'ttl: 30\nttl: 40' | x.yml: ttl is given twice, again in line 2",
-        "'# nothing\n\n' | x.yml is empty; write {} if no setting is to remain",
+        "'ttl: 30\nloop_wait: [10' | x.yml: The file is not valid YAML at line 2",
+        "'ttl: 30\nttl: 40' | x.yml: ttl is specified twice, again on line 2",
+        "'# nothing\n\n' | x.yml is empty. Use {} to remove all keys.",
         "'- a' | x.yml: line 1: The file must consist of keys and values",
       })
   void whatIsWrongIsNamedWithItsPlace(String text, String message) {
@@ -115,7 +115,7 @@ final class SettingsTextTest {
   @ValueSource(strings = {"%m [%p]", "*", "@x", "a: b: c"})
   void aParameterThatIsNoYamlMeansItself(String value) {
     assertThat(OneSetting.parameter("x", value).value()).contains(value);
-    assertThatThrownBy(() -> OneSetting.of("x", value)).hasMessageContaining("put it in quotes");
+    assertThatThrownBy(() -> OneSetting.of("x", value)).hasMessageContaining("Put it in quotes");
   }
 
   @Test

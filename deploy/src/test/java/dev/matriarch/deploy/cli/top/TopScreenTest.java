@@ -55,14 +55,14 @@ class TopScreenTest {
             If db1 were lost now, db2 would lead
             ! db3 is being copied. Wait
 
-            MEMBER  ROLE                STATE                TL     BEHIND  ADDRESS
+            MEMBER  ROLE                STATE                TL        LAG  ADDRESS
             db1     leader              running               3             10.0.0.1:5432
             db2     quorum standby      streaming             3     1.5 MB  10.0.0.2:5432
             db3     replica             creating replica                    10.0.0.3:5432
               from db1: [#####---------------] 25 %, 1.0 GB of 4.0 GB; no  [31m data
             """)
-        .contains("db1 took over from db2 after 830 ms: the leader is lost")
-        .contains("suspected 511, promoted 319")
+        .contains("db1 took over from db2 after 830 ms: the leader was lost")
+        .contains("detection 511, promotion 319")
         .contains("db3 is heard")
         .endsWith("q quit");
   }
@@ -71,7 +71,7 @@ class TopScreenTest {
   void beforeTheFirstPictureItSaysThatItAsks() {
     var nothing = MissingNode.getInstance();
     var lines = TopScreen.lines(nothing, Optional.empty(), "", Optional.empty(), new Size(80, 24));
-    assertThat(lines.getFirst()).isEqualTo("asking the agents …");
+    assertThat(lines.getFirst()).isEqualTo("connecting to the agents …");
   }
 
   @Test

@@ -70,7 +70,7 @@ final class Commits {
     }
     Referee.require(
         !world.wish.wasAlwaysStrict() || host.postgres.replication.copiesOf(upTo.get()) > 0,
-        () -> host.id + " acknowledges what nobody else holds, and the mode is strict");
+        () -> host.id + " acknowledges an unreplicated commit in strict mode");
     if (!world.referee.promisesCommits()) {
       return;
     }
@@ -109,7 +109,8 @@ final class Commits {
     if (record.sync().isEmpty() || !world.referee.promisesCommits()) {
       return;
     }
-    var wal = host.postgres.wal.orElseThrow(() -> new Violation(host.id + " leads without data"));
+    var wal =
+        host.postgres.wal.orElseThrow(() -> new Violation(host.id + " is the leader without data"));
     acknowledged.forEach((timeline, byTerm) ->
         byTerm.forEach((term, end) ->
             Referee.require(

@@ -110,7 +110,7 @@ final class LossLedger {
     Referee.require(
         lost <= bound,
         () ->
-            "%s lacks %d bytes of timeline %d that were acknowledged, and may lack %d"
+            "%s is missing %d acknowledged bytes of timeline %d; the limit is %d"
                 .formatted(host.id, lost, way.timeline(), bound));
   }
 

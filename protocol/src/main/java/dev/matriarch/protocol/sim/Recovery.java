@@ -25,13 +25,13 @@ final class Recovery {
 
   void awaited() {
     world.pauses.end();
-    becomesWell("the faults have ended");
+    becomesWell("the faults ended");
     var changeBound = world.time.nowUs() + CHANGE_WITHIN_US;
     while (!changed() && world.time.nowUs() < changeBound) {}
     if (world.time.nowUs() >= changeBound) {
-      throw new NotWell("no change is chosen in a well cluster");
+      throw new NotWell("a healthy cluster does not commit a configuration change");
     }
-    becomesWell("a change");
+    becomesWell("a configuration change");
     if (world.setup.synchronous()) {
       new SyncRecovery(world, this).awaited();
     }
@@ -47,7 +47,7 @@ final class Recovery {
     var bound = world.time.nowUs() + 4 * world.setup.longTtlMs() * 1000 + 10_000_000;
     awaited(bound - world.time.nowUs(), this::missing)
         .ifPresent(it -> {
-          throw new NotWell("not well after %s: %s".formatted(after, it));
+          throw new NotWell("not healthy after %s: %s".formatted(after, it));
         });
   }
 
@@ -83,7 +83,7 @@ final class Recovery {
     }
     if (!(leader.get().agent.view() instanceof LeaseView.Mine mine)
         || !(leader.get().agent.state.standing() instanceof ElectionRole.Leading leading)) {
-      return Optional.of("the leader stands again");
+      return Optional.of("the leader is seeking reelection");
     }
     var record = mine.record();
     var postgres = leader.get().postgres;
@@ -97,7 +97,7 @@ final class Recovery {
         return Optional.of(host.id + " is not up yet");
       }
       if (!host.disk.version().equals(leading.chosen().version())) {
-        return Optional.of(host.id + " lacks the record");
+        return Optional.of(host.id + " does not have the newest record");
       }
       if (!host.disk.store().equals(record.voters().stores().get(host.id))) {
         return Optional.of(host.id + " has no vote");
@@ -107,14 +107,14 @@ final class Recovery {
       return Optional.of("an unknown voter");
     }
     if (record.outgoing().isPresent()) {
-      return Optional.of("voters before a change still count");
+      return Optional.of("a membership change is incomplete");
     }
     return record.systemIdentifier().isEmpty()
         ? Optional.of("no system identifier")
         : world.hosts().stream()
             .filter(it -> it != leader.get() && !follows(it, leader.get()))
             .findFirst()
-            .map(it -> it.id + " does not follow");
+            .map(it -> it.id + " is not following the leader");
   }
 
   /** Data of another cluster are left alone. */

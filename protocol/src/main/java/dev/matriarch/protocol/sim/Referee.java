@@ -130,7 +130,8 @@ final class Referee {
     }
     require(
         same == null || same.equals(value.record()),
-        () -> "two records are " + value.version() + ": " + same + " and " + value.record());
+        () ->
+            "two records have version " + value.version() + ": " + same + " and " + value.record());
   }
 
   private void choose(VersionedRecord value) {
@@ -253,7 +254,7 @@ final class Referee {
     var told = toldOfData.getOrDefault(host.id, new Told(Duration.ZERO, Set.of())).by();
     require(
         !isFirst || host.postgres.wal.isPresent() || told.isEmpty(),
-        () -> "%s founds a cluster without data beside those of %s".formatted(host.id, told));
+        () -> "%s bootstraps an empty cluster although %s has data".formatted(host.id, told));
   }
 
   /** None where a leadership is inherited, or where nobody else votes. */
@@ -291,7 +292,7 @@ final class Referee {
             Optional.ofNullable(chosen.ceilingKey(version))
                 .filter(it -> it.ballot().equals(version.ballot()))
                 .isPresent(),
-            () -> version + " is not chosen, but told so");
+            () -> version + " is reported as chosen, but is not");
       }
       case ElectionEffect.Verdict.Unknown _ -> world.marks.reached(Mark.CHANGE_UNKNOWN);
       case ElectionEffect.Verdict.Refused _ -> {}
@@ -317,7 +318,7 @@ final class Referee {
     var other = promotions.putIfAbsent(timeline, promotion);
     require(
         other == null || other.equals(promotion),
-        () -> "timeline " + timeline + " is begun twice: " + other + " and " + promotion);
+        () -> "timeline " + timeline + " is created twice: " + other + " and " + promotion);
   }
 
   /** Whether a standby that is judged so can do what follows from it. */
@@ -336,7 +337,8 @@ final class Referee {
                     .formatted(host.id, rewound, own, leaders));
         world.marks.reached(Mark.DIVERGED);
       }
-      case Divergence.Unknown(var why) -> throw new Violation(host.id + " cannot judge: " + why);
+      case Divergence.Unknown(var why) ->
+          throw new Violation(host.id + " cannot determine whether it has diverged: " + why);
     }
   }
 

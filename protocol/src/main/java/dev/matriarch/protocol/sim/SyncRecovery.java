@@ -50,7 +50,7 @@ final class SyncRecovery {
     var victim = record().sync().flatMap(this::otherMember);
     if (victim.isPresent()) {
       deadMemberLeaves(policy.get(), victim.get());
-      recovery.becomesWell("a member of the set has died");
+      recovery.becomesWell("a member of the synchronous set failed");
       settled(policy.get());
     }
   }
@@ -65,7 +65,7 @@ final class SyncRecovery {
                     ? Optional.of("no commit is acknowledged")
                     : Optional.empty())
         .ifPresent(it -> {
-          throw new NotWell(it + " in a well cluster");
+          throw new NotWell(it + " in a healthy cluster");
         });
   }
 
@@ -73,7 +73,7 @@ final class SyncRecovery {
     recovery
         .awaited(SETTLED_WITHIN_US, () -> unsettled(policy))
         .ifPresent(it -> {
-          throw new NotWell("the synchronous set does not become what was asked for: " + it);
+          throw new NotWell("the synchronous set does not converge to the configuration: " + it);
         });
   }
 
@@ -90,7 +90,7 @@ final class SyncRecovery {
     return inForce && isAsAsked(policy, sync)
         ? Optional.empty()
         : Optional.of(
-            "%s with %s, and PostgreSQL goes by %s"
+            "%s with %s, but PostgreSQL uses %s"
                 .formatted(policy, sync, replication.inForce.possible()));
   }
 
@@ -148,7 +148,7 @@ final class SyncRecovery {
         .filter(LeaseView.Mine.class::isInstance)
         .map(it -> ((LeaseView.Mine) it).record())
         .findFirst()
-        .orElseThrow(() -> new NotWell("the leader is lost in a well cluster"));
+        .orElseThrow(() -> new NotWell("the leader is lost in a healthy cluster"));
   }
 
   private Optional<Host> otherMember(SyncSet set) {
@@ -178,7 +178,9 @@ final class SyncRecovery {
             within,
             () ->
                 !victim.on && record().sync().filter(it -> it.members().contains(dead)).isPresent()
-                    ? Optional.of("%s is dead, and in the set after %d us".formatted(dead, within))
+                    ? Optional.of(
+                        "%s is down, but still in the synchronous set after %d us"
+                            .formatted(dead, within))
                     : Optional.empty())
         .ifPresent(it -> {
           throw new NotWell(it);

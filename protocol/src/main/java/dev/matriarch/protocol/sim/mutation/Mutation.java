@@ -12,17 +12,17 @@ public enum Mutation {
       Needs.ASYNCHRONOUS,
       Shows.VIOLATION,
       "guardian-margin",
-      "the guardian stops PostgreSQL a margin before the deadline"),
+      "the guardian stops PostgreSQL a safety margin before the deadline"),
   GUARDIAN_TOLD_WHAT_REMAINS(
       Needs.ASYNCHRONOUS,
       Shows.VIOLATION,
       "absolute-deadline",
-      "the guardian is told a time of the clock, not a duration"),
+      "the guardian receives an absolute deadline, not a duration"),
   PROMOTION_WITHOUT_LEAVE(
       Needs.ASYNCHRONOUS,
       Shows.VIOLATION,
       "promotion-leave",
-      "nothing is promoted before the guardian has a deadline"),
+      "a standby is promoted only after the guardian has a deadline"),
   RELEASED_BEFORE_STOPPED(
       Needs.ASYNCHRONOUS,
       Shows.VIOLATION,
@@ -32,156 +32,162 @@ public enum Mutation {
       Needs.ASYNCHRONOUS,
       Shows.VIOLATION,
       "new-store-id",
-      "a store that was lost comes back under another id"),
+      "a lost voter state file is recreated with a new ID"),
 
   // Failure detection.
   EVIDENCE_IGNORED(
       Needs.DISTURBANCES,
       Shows.VIOLATION,
       "race-backoff",
-      "a member waits for a slow agent while the primary answers"),
+      "a member waits for a slow agent while the primary is reachable"),
   LEASE_CUT_SHORT(
       Needs.DISTURBANCES,
       Shows.VIOLATION,
       "whole-lease",
-      "a primary that is cut off keeps running until its lease ends"),
+      "an isolated primary keeps running until its lease expires"),
   SUSPECTS_WHILE_CUT_OFF(
       Needs.DISTURBANCES,
       Shows.VIOLATION,
       "no-opinion",
-      "the suspicion of a member that was cut off starts again when it reconnects"),
+      "an isolated member restarts its failure detection when it reconnects"),
   // The lease.
   DRIFT_NOT_SUBTRACTED(
       Needs.ASYNCHRONOUS,
       Shows.VIOLATION,
       "drift",
-      "the holder counts its lease shorter than those who granted it"),
+      "the leader shortens its lease to allow for clock drift"),
   LEASE_FROM_THE_ANSWER(
       Needs.ASYNCHRONOUS,
       Shows.VIOLATION,
       "lease-from-sending",
-      "a lease counts from when the beat was sent"),
+      "a lease starts when the heartbeat is sent"),
   LEASE_FROM_A_MINORITY(
-      Needs.ASYNCHRONOUS, Shows.VIOLATION, "majority", "a lease needs the answers of a majority"),
+      Needs.ASYNCHRONOUS,
+      Shows.VIOLATION,
+      "majority",
+      "a lease requires acknowledgments from a majority"),
   BEAT_NUMBERS_REPEAT(
-      Needs.ASYNCHRONOUS, Shows.VIOLATION, "beat-numbers", "the numbers of beats never repeat"),
+      Needs.ASYNCHRONOUS, Shows.VIOLATION, "beat-numbers", "heartbeat numbers never repeat"),
   LONGER_TTL_BEFORE_CHOSEN(
       Needs.ASYNCHRONOUS,
       Shows.VIOLATION,
       "ttl-chosen-first",
-      "a longer lease is used once its record is chosen"),
+      "a longer ttl applies only after a majority has stored it"),
   PROMISES_DESPITE_ITS_GRANT(
       Needs.ASYNCHRONOUS,
       Shows.VIOLATION,
       "grant-kept",
-      "a voter promises nothing while a lease that it granted runs"),
+      "a voter does not vote while a lease that it granted is valid"),
   NO_GRANT_ON_ACCEPT(
       Needs.ASYNCHRONOUS,
       Shows.VIOLATION,
       "accept-grants",
-      "storing a leader's record grants it a lease"),
+      "a voter that stores a leader's record also grants a lease"),
   NO_SILENCE_AFTER_RESTART(
       Needs.ASYNCHRONOUS,
       Shows.VIOLATION,
       "restart-silence",
-      "a voter that restarts promises nothing for a lease"),
+      "a restarted voter does not vote for one lease period"),
   SILENCE_OF_THE_PRESENT_TTL(
       Needs.ASYNCHRONOUS,
       Shows.VIOLATION,
       "longest-silence",
-      "that silence is as long as the longest lease ever granted"),
+      "a restarted voter waits as long as the longest lease it ever granted"),
   DOES_NOT_STAND_AGAIN(
       Needs.ASYNCHRONOUS,
       Shows.NOT_WELL,
       "stand-again",
-      "a leader that a voter refuses stands again, to win that voter back"),
+      "a leader that a voter rejects starts a new election to regain that vote"),
 
   // A pause.
   PROMISED_IN_A_PAUSE(
       Needs.ASYNCHRONOUS,
       Shows.VIOLATION,
       "pause-kept",
-      "voters of a paused cluster promise to nobody else, unless an operator wants it"),
+      "a paused cluster elects another leader only at an operator's request"),
   RESUMED_UNGUARDED(
       Needs.ASYNCHRONOUS,
       Shows.VIOLATION,
       "guarded-first",
-      "a pause ends only once the leader's guardian has its deadline again"),
+      "a pause ends only after the leader's guardian has a deadline again"),
 
   RECOVERED_UNHEARD(
       Needs.ASYNCHRONOUS,
       Shows.VIOLATION,
       "recovered-terms",
-      "the terms of a recovered cluster are beyond those of the lost majority"),
+      "a recovered cluster uses higher terms than the lost majority"),
 
   // The record and its voters.
   FOUNDED_BESIDE_DATA(
       Needs.ASYNCHRONOUS,
       Shows.VIOLATION,
       "found-on-data",
-      "nobody without data founds a cluster beside a member that has some"),
+      "an empty member does not bootstrap while another member has data"),
   PROMISE_NOT_SAVED(
       Needs.ASYNCHRONOUS,
       Shows.VIOLATION,
       "promise-saved",
-      "a promise is on disk before it is told"),
+      "a vote is written to disk before it is sent"),
   TERM_PROMISED_TWICE(
       Needs.ASYNCHRONOUS,
       Shows.RARELY,
       "one-per-term",
-      "a voter promises a term to one candidate only"),
+      "a voter votes for only one candidate per term"),
   ACCEPTS_AN_OLDER_BALLOT(
       Needs.ASYNCHRONOUS,
       Shows.VIOLATION,
       "promise-kept",
-      "nothing below a promised ballot is stored"),
+      "a voter rejects records with a lower ballot than it has voted for"),
   OWN_RECORD_ADOPTED(
       Needs.ASYNCHRONOUS,
       Shows.VIOLATION,
       "newest-record",
-      "a winner adopts the newest record among the promises"),
+      "a winner adopts the newest record that its voters report"),
   OUTGOING_VOTERS_NOT_ASKED(
-      Needs.ASYNCHRONOUS, Shows.VIOLATION, "joint", "while voters change, the old ones count too"),
+      Needs.ASYNCHRONOUS,
+      Shows.VIOLATION,
+      "joint",
+      "a membership change requires a majority of the old voters too"),
   TIMELINE_FROM_OWN_DATA(
       Needs.ASYNCHRONOUS,
       Shows.VIOLATION,
       "timeline-of-record",
-      "the record numbers the timelines, not PostgreSQL"),
+      "the cluster record assigns timeline numbers, not PostgreSQL"),
   MAXIMUM_LAG_IGNORED(
       Needs.ASYNCHRONOUS,
       Shows.VIOLATION,
       "maximum-lag",
-      "no winner lacks more than the maximum lag of what its voters told"),
+      "a winner is within the maximum lag of the positions that its voters report"),
   END_OF_THE_LEADER_IGNORED(
       Needs.ASYNCHRONOUS,
       Shows.RARELY,
       "leaders-end",
-      "no winner lacks more than the maximum lag of what the last leader said it leaves"),
+      "a winner is within the maximum lag of the last leader's final position"),
   OLDER_TIMELINES_IGNORED(
       Needs.ASYNCHRONOUS,
       Shows.RARELY,
       "older-timeline",
-      "WAL on an older timeline counts where a newer one went on from it"),
+      "the lag includes WAL on an older timeline from which a newer one forked"),
   INHERITS_WITH_LESS_WAL(
       Needs.ASYNCHRONOUS,
       Shows.VIOLATION,
       "inherit-all",
-      "nobody inherits a leadership without all WAL of the old leader"),
+      "a designated successor must have all WAL of the old leader"),
   INHERITS_FROM_ONE_THAT_WROTE_NOTHING(
       Needs.ASYNCHRONOUS,
       Shows.VIOLATION,
       "inherit-written",
-      "only a leader that has written on its own timeline leaves its place to an heir"),
+      "only a leader that has written on its own timeline can designate a successor"),
   INHERITS_A_PROMISED_TERM(
       Needs.SYNCHRONOUS,
       Shows.RARELY,
       "inherit-free-term",
-      "a voter that has promised a term to one stores no other's inheritance in it"),
+      "a voter rejects a successor in a term in which it voted for another member"),
   GOES_ON_DESPITE_ANOTHER_ELECTION(
       Needs.ASYNCHRONOUS,
       Shows.VIOLATION,
       "go-on",
-      "an incumbent keeps its timeline only if nobody else was elected since"),
+      "a reelected leader keeps its timeline only if no other member was elected since"),
 
   // The fence and the winner in synchronous mode.
   FENCED_WITHOUT_STOPPING_THE_STREAM(
@@ -190,64 +196,64 @@ public enum Mutation {
       Needs.SYNCHRONOUS,
       Shows.VIOLATION,
       "promise-refuses",
-      "a voter grants nothing to a ballot below its promise"),
+      "a voter grants no lease to a lower ballot than it has voted for"),
   PRIMARY_RUNS_ON_WHEN_FENCED(
       Needs.SYNCHRONOUS, Shows.RARELY, "fence-primary", "a fenced primary is stopped"),
   FENCE_OF_ANOTHER_BALLOT(
       Needs.SYNCHRONOUS,
       Shows.RARELY,
       "fence-ballot",
-      "a fence counts for the ballot that it was made for"),
+      "a fence is valid only for the ballot that requested it"),
   FENCE_THAT_WAS_TAKEN_BACK(
       Needs.SYNCHRONOUS,
       Shows.RARELY,
       "fence-over",
-      "what is told late of a fence that was taken back counts for nothing"),
+      "a late report of a canceled fence is ignored"),
   PROMISE_WITHOUT_A_FENCE(
       Needs.SYNCHRONOUS,
       Shows.RARELY,
       "fenced-promise",
-      "a promise that was given without a fence is none in synchronous mode"),
+      "in synchronous mode, a vote is valid only with a fence"),
   READ_QUORUM_ONE_SMALLER(
       Needs.SYNCHRONOUS,
       Shows.VIOLATION,
       "read-quorum",
-      "a winner has the promises of enough of the synchronous set"),
+      "a winner needs votes from enough members of the synchronous set"),
   BETTER_WAL_IGNORED(
       Needs.SYNCHRONOUS,
       Shows.VIOLATION,
       "newest-wal",
-      "a winner holds all that the fenced members hold"),
+      "a winner has all WAL that the fenced members have"),
   BETTER_WAL_NOT_FETCHED(
       Needs.SYNCHRONOUS,
       Shows.NOT_WELL,
       "fetch",
-      "a candidate fetches the WAL that only a node which may not lead holds"),
+      "a candidate fetches WAL that only an ineligible member has"),
   FETCHED_UNDER_A_NEWER_PROMISE(
       Needs.SYNCHRONOUS,
       Shows.VIOLATION,
       "fetch-promise",
-      "missing WAL is fetched only under the own promise"),
+      "a candidate fetches missing WAL only while it has voted for no newer ballot"),
   PROMOTED_UNDER_A_NEWER_PROMISE(
       Needs.SYNCHRONOUS,
       Shows.RARELY,
       "promotion-promise",
-      "nobody is promoted once it has promised a newer ballot"),
+      "a member is not promoted after it has voted for a newer ballot"),
   WINNER_DOES_NOT_JOIN(
       Needs.SYNCHRONOUS,
       Shows.VIOLATION,
       "winner-joins",
-      "a winner that is no member joins the set with its first record"),
+      "a winner outside the synchronous set joins it with its first record"),
   STANDS_AGAIN_ON_AN_UNCHOSEN_RECORD(
       Needs.SYNCHRONOUS,
       Shows.RARELY,
       "chosen-only",
-      "a leader that stands again goes by the chosen record, not by what it proposed last"),
+      "a leader that seeks reelection uses the committed record, not its last proposal"),
   PROMOTED_WITHOUT_THE_SETTING(
       Needs.SYNCHRONOUS,
       Shows.VIOLATION,
       "setting-first",
-      "the synchronous setting is in force before the promotion"),
+      "synchronous_standby_names takes effect before the promotion"),
 
   FULL_REPLAY_NOT_AWAITED(
       Needs.SYNCHRONOUS,
@@ -259,66 +265,66 @@ public enum Mutation {
       Needs.SYNCHRONOUS,
       Shows.VIOLATION,
       "no-more-wal",
-      "a standby follows only a leader that has all that it holds"),
+      "a standby follows only a leader that has all of the standby's WAL"),
   RESTORED_PAST_THE_FORK(
       Needs.SYNCHRONOUS,
       Shows.RARELY,
       "restore-limit",
-      "a standby takes no WAL from the archive that its leader has left behind"),
+      "a standby restores no archived WAL from beyond its leader's fork point"),
 
   // Which data are a member.
   INCARNATION_IGNORED(
       Needs.SYNCHRONOUS,
       Shows.RARELY,
       "incarnation",
-      "a directory that was made anew is not the member it was"),
+      "a reinitialized data directory does not inherit its place in the synchronous set"),
   LOST_STORE_KEEPS_ITS_DATA(
       Needs.SYNCHRONOUS,
       Shows.VIOLATION,
       "new-incarnation",
-      "with a lost store the data are another incarnation"),
+      "a data directory gets a new ID when the voter state file is lost"),
   SHORTER_WAL_KEEPS_ITS_NAME(
       Needs.SYNCHRONOUS,
       Shows.RARELY,
       "reported",
-      "data that end before a position once told are another incarnation"),
+      "a data directory gets a new ID if its WAL ends before a reported position"),
   STREAMED_TIMELINE_FORGOTTEN(
       Needs.SYNCHRONOUS,
       Shows.VIOLATION,
       "streamed-timeline",
-      "a standby tells the timeline that it has streamed, also when its receiver has ended"),
+      "a standby reports the timeline it streamed even after its WAL receiver exits"),
   HAND_PROMOTED_DATA_COUNT(
       Needs.SYNCHRONOUS,
       Shows.VIOLATION,
       "given-timeline",
-      "data that were primary on a timeline of somebody else's count for nothing"),
+      "data that was promoted manually to another member's timeline is disregarded"),
 
   // Changes of the synchronous set.
   RECORD_BEFORE_POSTGRES(
       Needs.SYNCHRONOUS,
       Shows.VIOLATION,
       "grow-order",
-      "what asks for more copies is set in PostgreSQL first"),
+      "a change that requires more copies is applied to PostgreSQL first"),
   POSTGRES_BEFORE_RECORD(
       Needs.SYNCHRONOUS,
       Shows.VIOLATION,
       "shrink-order",
-      "what asks for fewer copies is in the record first"),
+      "a change that requires fewer copies is stored in the cluster record first"),
   VALUES_MIXED(
       Needs.SYNCHRONOUS,
       Shows.RARELY,
       "mixed-values",
-      "between two values that are weaker when mixed goes one that is not"),
+      "a safe intermediate value separates two settings that are unsafe when mixed"),
   PROVEN_BEFORE_IN_FORCE(
       Needs.SYNCHRONOUS,
       Shows.VIOLATION,
       "in-force",
-      "a setting counts once all processes of PostgreSQL go by it"),
+      "a setting is relied on only after all PostgreSQL processes have applied it"),
   NO_CATCH_UP(
       Needs.SYNCHRONOUS,
       Shows.VIOLATION,
       "catch-up",
-      "a setting counts once what was written before is copied");
+      "a setting is relied on only after all earlier WAL has been replicated");
 
   private enum Needs {
     EITHER,

@@ -110,7 +110,7 @@ final class Commits {
   void begun(StoreHost host, Wal wal) {
     if (acknowledged.filter(it -> !it.isPrefixOf(wal)).isPresent()) {
       throw new Violation(
-          "%s leads without commits that were acknowledged: %s, and it has %s"
+          "%s is the leader without acknowledged commits: %s, and it has %s"
               .formatted(host.id, acknowledged.get().position(), wal.position()));
     }
   }

@@ -31,7 +31,7 @@ final class StoreRecovery {
     while (missing.isPresent()) {
       if (world.time.nowUs() > bound) {
         if (hasChosenAnew || !choosesAnew()) {
-          throw new NotWell("not well after the faults have ended: " + missing.get());
+          throw new NotWell("not healthy after the faults ended: " + missing.get());
         }
         hasChosenAnew = true;
         bound = world.time.nowUs() + WELL_WITHIN_US;
@@ -40,7 +40,7 @@ final class StoreRecovery {
       missing = missing();
     }
     if (!isChanged()) {
-      throw new NotWell("no change is chosen in a well cluster");
+      throw new NotWell("a healthy cluster does not commit a configuration change");
     }
     passes(LOOK_EVERY_US);
     world.referee.compare();
@@ -114,15 +114,15 @@ final class StoreRecovery {
         && (!(agent.view() instanceof LeaseView.Mine(_, _, var record))
             || record.timeline() != server.timeline()
             || record.systemIdentifier().isEmpty())) {
-      return Optional.of("the leader's PostgreSQL is not the cluster's yet");
+      return Optional.of("the leader's PostgreSQL does not match the cluster record yet");
     }
     if (leader.get().agent instanceof StoreAgent && !hasLeft() && !isToldFrom(server)) {
-      return Optional.of("the history is not that of the leader's log");
+      return Optional.of("the history does not match the leader's WAL");
     }
     return world.hosts().stream()
         .filter(it -> it != leader.get() && !follows(it, leader.get()) && !isLeftBehind(it))
         .findFirst()
-        .map(it -> it.id + " does not follow");
+        .map(it -> it.id + " is not following the leader");
   }
 
   private Optional<String> resumed() {

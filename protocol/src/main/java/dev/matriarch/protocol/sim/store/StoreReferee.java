@@ -62,7 +62,8 @@ final class StoreReferee {
     commits.begun(host, wal);
     var isNew = begun.add(new Timeline(wal.systemIdentifier(), wal.timeline()));
     if (!isNew && world.setup.patroni() == 0) {
-      throw new Violation("%s begins timeline %d again".formatted(host.id, wal.timeline()));
+      throw new Violation(
+          "%s creates timeline %d a second time".formatted(host.id, wal.timeline()));
     }
   }
 
@@ -117,10 +118,10 @@ final class StoreReferee {
       var isThere = config.containsKey(StoreWorld.nameOf(id));
       var isSetting = asked.get(id) instanceof RecordChange.Configure;
       if (isSetting && verdict instanceof Verdict.Chosen && !isThere) {
-        throw new Violation("change %d was acknowledged, and is lost".formatted(id));
+        throw new Violation("change %d was acknowledged, but is lost".formatted(id));
       }
       if (verdict instanceof Verdict.Refused && isThere) {
-        throw new Violation("change %d was refused, and is done".formatted(id));
+        throw new Violation("change %d was rejected, but was applied".formatted(id));
       }
     });
   }

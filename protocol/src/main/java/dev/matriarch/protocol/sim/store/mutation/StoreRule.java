@@ -3,33 +3,38 @@ package dev.matriarch.protocol.sim.store.mutation;
 /** A rule that can be switched off: the walks must notice. */
 public enum StoreRule {
   RENEWAL_CONFIRMED(
-      "renewal-confirmed", "a renewed lease counts once the same leader of the store has written"),
-  FROM_SENDING("lease-from-sending", "a lease counts from when its renewal was sent"),
-  DRIFT("drift", "the holder counts its lease shorter than others do"),
-  HEIRS_WAIT("heirs-wait", "nobody takes the key before the last leader's lease is over"),
-  FIRST_READING("first-reading", "what an agent reads first counts as a sign of the leader"),
-  STATUS_UNCHANGED("status-unchanged", "the key is taken only if no leader has given a sign since"),
-  TOLD_LEASE("told-lease", "a leader tells for how long it may go on, also after its ttl was cut"),
-  TOLD_TIMELINE("told-timeline", "a leader tells its timeline when it takes the key"),
-  ALL_AGREE("all-agree", "without the store a leader goes on only if all members agree"),
+      "renewal-confirmed", "a lease renewal is valid only after a write by the same etcd leader"),
+  FROM_SENDING("lease-from-sending", "a lease starts when its renewal is sent"),
+  DRIFT("drift", "the leader shortens its lease to allow for clock drift"),
+  HEIRS_WAIT(
+      "heirs-wait", "no member acquires the leader key before the last leader's lease expires"),
+  FIRST_READING(
+      "first-reading",
+      "an agent treats its first read from etcd as a sign of life from the leader"),
+  STATUS_UNCHANGED(
+      "status-unchanged",
+      "the leader key is acquired only if no leader has shown a sign of life since"),
+  TOLD_LEASE(
+      "told-lease", "a leader publishes how long its lease can last, even after ttl is reduced"),
+  TOLD_TIMELINE("told-timeline", "a leader publishes its timeline when it acquires the leader key"),
+  ALL_AGREE("all-agree", "without etcd, a leader keeps running only if all members agree"),
   HEARD_WITHOUT_STORE(
-      "heard-without-store", "a leader that goes on without the store is waited for as well"),
-  TOLD_UNBOUND(
-      "told-unbound",
-      "a primary that may outlive its lease in a pause is waited for until it is bound again"),
-  OWN_LEADERSHIP("own-leadership", "what a leader writes counts in its own leadership only"),
+      "heard-without-store", "members also wait for a leader that keeps running without etcd"),
+  TOLD_UNBOUND("told-unbound", "members wait for a paused primary until its lease limits it again"),
+  OWN_LEADERSHIP(
+      "own-leadership", "a leader's writes to etcd are valid only during its own leadership"),
   EARLIER_OF_BOTH(
-      "earlier-of-both", "the cluster leaves once no lease lasts longer than that of the members"),
-  MARK_STAYS("mark-stays", "the mark of a cluster that has left never expires"),
-  KNOWS_IT_LEFT("knows-it-left", "who does not know that the cluster has left does not serve"),
+      "earlier-of-both",
+      "the cluster leaves etcd only when no etcd lease outlasts the members' lease"),
+  MARK_STAYS("mark-stays", "the key that marks a cluster as having left etcd never expires"),
+  KNOWS_IT_LEFT(
+      "knows-it-left", "a member that does not know that the cluster has left etcd does not serve"),
   OWN_ATTEMPT(
-      "own-attempt", "a vote counts only in the attempt to leave the store for which it was given"),
+      "own-attempt", "a vote is valid only for the attempt to leave etcd in which it was cast"),
   VOTES(
       "synchronous-votes",
-      "in quorum mode a leader holds as much as enough members of the synchronous set"),
-  SET_OF_HEIR(
-      "synchronous-set",
-      "the synchronous set names a new leader before its PostgreSQL is promoted");
+      "in quorum mode, a leader has all WAL of enough synchronous set members"),
+  SET_OF_HEIR("synchronous-set", "a new leader joins the synchronous set before it is promoted");
 
   private final String text;
   private final String sentence;

@@ -130,7 +130,7 @@ public final class PeerCalls implements MemberCalls {
   private void log(String call, Optional<String> failure) {
     if (failure.isEmpty()) {
       if (failures.remove(call) != null) {
-        LOG.info("{} succeeds again", call);
+        LOG.info("{} is working again", call);
       }
     } else if (!failure.get().equals(failures.put(call, failure.get()))) {
       LOG.warn("{} failed: {}", call, failure.get());

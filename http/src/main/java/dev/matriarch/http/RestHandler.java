@@ -156,7 +156,7 @@ final class RestHandler {
     if (!bodies.tryAcquire()) {
       request.discardEntityBytes(system);
       return CompletableFuture.completedFuture(
-          Answer.text(503, "too many orders come in at once; try again"));
+          Answer.text(503, "too many concurrent requests. Try again later."));
     }
     var query = request.getUri().rawQueryString().orElse("");
     return request
@@ -169,7 +169,7 @@ final class RestHandler {
             return CompletableFuture.completedFuture(
                 Answer.text(
                     400,
-                    "the body is larger than the limit of %d kB, or did not arrive within %d s"
+                    "the request body exceeds the limit of %d kB, or did not arrive within %d s"
                         .formatted(Limits.REQUEST_BYTES / 1024, BODY_TIMEOUT.toSeconds())));
           }
           var note =
@@ -235,7 +235,7 @@ final class RestHandler {
     var reserved = RESERVED.contains(header.getKey().toLowerCase(Locale.ROOT));
     if (reserved) {
       LOG.warn(
-          "restapi.http_extra_headers: '{}' is the server's own header and is not changed",
+          "restapi.http_extra_headers: ignoring '{}', because the server sets this header itself",
           header.getKey());
     }
     return !reserved;

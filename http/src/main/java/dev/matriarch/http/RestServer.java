@@ -189,7 +189,7 @@ public final class RestServer {
       context.init(new KeyManager[0], new TrustManager[0], new SecureRandom());
       return context.createSSLEngine().getSession();
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this Java has no TLS", e);
+      throw new IllegalStateException("this Java runtime does not support TLS", e);
     }
   }
 
@@ -223,9 +223,9 @@ public final class RestServer {
             .orElse(failure);
     var bindException =
         new BindException(
-            "restapi.listen: cannot listen on %s: %s. Stop the program that uses the address, or"
+            "could not bind to %s (restapi.listen): %s. Stop the process that uses the address, or"
                     .formatted(listen, cause.getMessage())
-                + " set restapi.listen to an address of this host and a free port");
+                + " set restapi.listen to an address of this host and a free port.");
     bindException.initCause(failure);
     return bindException;
   }

@@ -81,9 +81,9 @@ class PageTest {
           .startsWith("event: cluster\ndata: {\"seen_by\": \"db2\"")
           .contains("\"happened\": [");
       server.show(Views.leader().pause().view());
-      assertThat(reader.until("The cluster is paused\"}]")).contains("event: cluster");
+      assertThat(reader.until("The cluster was paused\"}]")).contains("event: cluster");
       server.show(Views.leader().view());
-      assertThat(reader.until("The pause has ended\"}]")).contains("event: cluster");
+      assertThat(reader.until("The cluster was resumed\"}]")).contains("event: cluster");
     }
   }
 
@@ -94,7 +94,9 @@ class PageTest {
       for (var it = 0; it < STREAMS_MAX; it++) {
         stuck.add(watch());
       }
-      assertThat(get("/events")).startsWith("HTTP/1.1 503").contains("64 watch already");
+      assertThat(get("/events"))
+          .startsWith("HTTP/1.1 503")
+          .contains("too many event streams (the limit is 64)");
       var longest = Duration.ZERO;
       for (var it = 0; it < 40; it++) {
         server.show(Views.leader().tags(Map.of("turn", it)).view());

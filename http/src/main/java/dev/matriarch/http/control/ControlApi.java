@@ -128,7 +128,12 @@ public final class ControlApi {
                   ask(
                       new RemovalRequest(it),
                       answer -> Answer.text(status(answer.result()), answer.text())))
-              .orElseGet(() -> now(Answer.text(400, "name the member: {\"member\": \"db3\"}")));
+              .orElseGet(() ->
+                  now(
+                      Answer.text(
+                          400,
+                          "the request body must name a member, for example {\"member\":"
+                              + " \"db3\"}")));
       default -> order(path.equals(SWITCHOVER) ? Kind.SWITCHOVER : Kind.FAILOVER, json);
     };
   }
@@ -154,7 +159,7 @@ public final class ControlApi {
   /** The answer to a change is all of the new settings. */
   private CompletionStage<Answer> configure(boolean replaces, JsonNode json, Query query) {
     if (!replaces && json.isEmpty()) {
-      return now(Answer.text(400, "the body names no setting to change"));
+      return now(Answer.text(400, "the request body contains no settings to change"));
     }
     return ask(
         new SettingsRequest(replaces, json.toString(), query.first("expected")),
@@ -171,8 +176,11 @@ public final class ControlApi {
         .apply(request)
         .thenApply(form)
         .exceptionally(failure -> {
-          LOG.warn("no answer to {}", request, failure);
-          return Answer.text(503, "no answer; see the logs of the agents");
+          LOG.warn("no response to request {}", request, failure);
+          return Answer.text(
+              503,
+              "the request received no response, so its outcome is unknown. Check the logs of the"
+                  + " agents.");
         });
   }
 
@@ -207,7 +215,7 @@ public final class ControlApi {
     }
     var switched = leader.isPresent() ? Kind.SWITCHOVER : Kind.FAILOVER;
     if (switched != kind) {
-      LOG.warn("a failover from a certain leader is carried out as a switchover");
+      LOG.warn("the failover request names a leader, so it is performed as a switchover");
     }
     return ask(
         new SwitchoverRequest(switched, leader, candidate),

@@ -55,7 +55,11 @@ public record OrderNote(String order, Optional<String> who, String from, Optiona
   }
 
   public String text() {
-    return "%s, ordered by %s from %s; reason: %s"
-        .formatted(order, who.orElse("somebody"), from, reason.orElse("none was given"));
+    return "%s requested from %s (%s)%s"
+        .formatted(
+            order,
+            from,
+            who.map("authenticated as "::concat).orElse("not authenticated"),
+            reason.map("; reason: "::concat).orElse(""));
   }
 }

@@ -40,25 +40,25 @@ sealed interface RestartBody {
         case "role" -> {
           role = role(value);
           if (role.isEmpty()) {
-            return new Wrong(400, "role has to be primary, standby_leader or replica");
+            return new Wrong(400, "role must be primary, standby_leader or replica");
           }
         }
         case "postgres_version" -> {
           olderThan = ServerVersion.parse(value);
           if (olderThan.isEmpty()) {
-            return new Wrong(400, "postgres_version has to be one like 17 or 17.2");
+            return new Wrong(400, "postgres_version must be a version number, such as 17 or 17.2");
           }
         }
         case "timeout" -> {
           timeout = Quantity.duration(value).filter(Duration::isPositive);
           if (timeout.isEmpty()) {
-            return new Wrong(400, "timeout has to be a time above 0, like 30 or 2min");
+            return new Wrong(400, "timeout must be a positive duration, such as 30 or 2min");
           }
         }
         case "restart_pending" -> {} // its presence counts, whatever it says
         case "reason" -> {} // for the log
         default -> {
-          return new Wrong(400, "unknown condition: '%s'".formatted(entry.getKey()));
+          return new Wrong(400, "unknown restart condition: '%s'".formatted(entry.getKey()));
         }
       }
     }

@@ -66,7 +66,9 @@ public record AgentAccess(
                 OperatorAnswer.notPossible("this agent cannot restart itself")),
         Optional.empty(),
         Map::of,
-        () -> CompletableFuture.completedStage(Answer.text(501, "this agent has no host checks")));
+        () ->
+            CompletableFuture.completedStage(
+                Answer.text(501, "this agent does not support host checks")));
   }
 
   /** What others may ask of a node whose lease a store keeps. */

@@ -54,7 +54,8 @@ public final class PageApi {
     if (!path.equals(PAGE) && !path.startsWith(PAGE + "/")) {
       return Optional.empty();
     }
-    return Optional.of(served ? file(path) : text(404, "the page is off: restapi.ui is false"));
+    return Optional.of(
+        served ? file(path) : text(404, "the web UI is disabled (restapi.ui is false)"));
   }
 
   /** The same answer, readable for the page of another member. */
@@ -96,7 +97,7 @@ public final class PageApi {
                 request,
                 text(
                     503,
-                    "%d watch already; close some pages, or ask another member"
+                    "too many event streams (the limit is %d). Close a web UI tab or matriarch top, or connect to another member."
                         .formatted(EventStreams.STREAMS_MAX))));
   }
 
@@ -111,7 +112,7 @@ public final class PageApi {
             HttpResponse.create()
                 .addHeaders(headers())
                 .withEntity(HttpEntities.create(it.type(), it.bytes())))
-        .orElseGet(() -> text(404, "the page has no such file"));
+        .orElseGet(() -> text(404, "no such file in the web UI"));
   }
 
   /** Nothing comes from elsewhere, no text becomes markup, and no other page may frame it. */

@@ -46,7 +46,7 @@ public record PageOrigins(Supplier<Optional<NodeView>> views) {
     if (origin.isEmpty()) {
       return header(request, "Sec-Fetch-Site")
           .filter(it -> !it.equals("same-origin") && !it.equals("none"))
-          .map(_ -> "this web page may give no orders here");
+          .map(_ -> "cross-origin requests are not allowed");
     }
     if (ofMember(request).isPresent()) {
       return Optional.empty();
@@ -54,12 +54,13 @@ public record PageOrigins(Supplier<Optional<NodeView>> views) {
     var here = header(request, "Host").orElse("");
     if (!origin.get().replaceFirst("^https?://", "").equalsIgnoreCase(here)) {
       return Optional.of(
-          "the web page %s may give no orders here; open /ui of a member".formatted(origin.get()));
+          "cross-origin requests from %s are not allowed. Open /ui on a member of the cluster."
+              .formatted(origin.get()));
     }
     return hasLogin || isKnown(here)
         ? Optional.empty()
         : Optional.of(
-            "no member has the name %s: open /ui by the address of a member, or set restapi.authentication"
+            "%s is not the host name of a member. Open /ui at the address of a member, or set restapi.authentication."
                 .formatted(here));
   }
 

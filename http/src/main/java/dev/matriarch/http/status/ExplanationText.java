@@ -46,7 +46,7 @@ final class ExplanationText {
   static String text(Identity seenBy, Explanation explanation) {
     var lines = new ArrayList<String>();
     lines.add(
-        "cluster %s as %s sees it, term %d"
+        "cluster %s as seen by %s, term %d"
             .formatted(seenBy.scope(), seenBy.name(), explanation.term()));
     for (var member : explanation.members()) {
       lines.addAll(

@@ -59,7 +59,7 @@ final class Metrics {
       Optional<StoreFacts> store,
       Map<String, Instant> certificates) {
     var metrics = new Metrics(identity, picture, store);
-    metrics.head("patroni_version", "Version of the agent, two digits per part", "gauge");
+    metrics.head("patroni_version", "Agent version, with two digits per component", "gauge");
     metrics.sample("patroni_version", metrics.labels, digits(identity.version()));
     metrics.addInstance();
     metrics.addPositions();
@@ -84,68 +84,71 @@ final class Metrics {
     flag("patroni_postgres_running", "1 if PostgreSQL is running", NodeSnapshot::running);
     value(
         "patroni_postmaster_start_time",
-        "Epoch seconds of the start of PostgreSQL, 0 if it does not run",
+        "Start time of PostgreSQL in epoch seconds, 0 if it is not running",
         it -> it.view().detail().postmasterStartEpochSeconds().filter(_ -> it.running()));
-    flag("patroni_primary", "1 if PostgreSQL is primary", it -> hasRole(it, PgRole.PRIMARY));
-    flag("patroni_standby_leader", "1 if this node leads a standby cluster", _ -> false);
+    flag("patroni_primary", "1 if PostgreSQL is the primary", it -> hasRole(it, PgRole.PRIMARY));
+    flag(
+        "patroni_standby_leader",
+        "1 if this member is the leader of a standby cluster",
+        _ -> false);
     flag("patroni_replica", "1 if PostgreSQL is a replica", it -> hasRole(it, PgRole.REPLICA));
     flag(
         "patroni_sync_standby",
-        "1 if this is a synchronous standby",
+        "1 if this member is a synchronous standby",
         it -> it.ownSyncPart() == SyncPart.SYNC);
     flag(
         "patroni_quorum_standby",
-        "1 if this is a standby of the quorum",
+        "1 if this member is a quorum standby",
         it -> it.ownSyncPart() == SyncPart.QUORUM);
     value(
         "patroni_postgres_server_version",
-        "Version of PostgreSQL, 0 if not known",
+        "PostgreSQL version, 0 if unknown",
         it -> it.view().self().serverVersion().map(Integer::doubleValue));
     flag(
         "patroni_postgres_streaming",
-        "1 if the replica streams",
+        "1 if the replica is streaming",
         it -> isReplicating(it, "streaming"));
     flag(
         "patroni_postgres_in_archive_recovery",
-        "1 if the replica reads from the archive",
+        "1 if the replica is restoring WAL from the archive",
         it -> isReplicating(it, "in archive recovery"));
     value(
         "patroni_postgres_timeline",
-        "Timeline of PostgreSQL, 0 if not known",
+        "PostgreSQL timeline, 0 if unknown",
         it -> it.view().self().timeline().map(Integer::doubleValue));
     gauge(
         "patroni_postgres_state",
-        "State of PostgreSQL as a number, -1 if not known",
+        "PostgreSQL state as a number, -1 if unknown",
         picture.flatMap(NodeSnapshot::state).map(Metrics::stateNumber).orElse(-1.0));
     flag(
         "patroni_pending_restart",
-        "1 if a parameter waits for a restart",
+        "1 if a parameter change requires a restart",
         it -> it.view().self().pendingRestart());
   }
 
   private void addPositions() {
     position(
         "patroni_xlog_location",
-        "Position in the log, bytes, 0 on a replica",
+        "Current WAL position in bytes, 0 on a replica",
         PgRole.PRIMARY,
         MemberStatus::location);
     position(
         "patroni_xlog_received_location",
-        "Received log, bytes, 0 on a primary",
+        "Received WAL position in bytes, 0 on a primary",
         PgRole.REPLICA,
         self -> self.received().or(self::replayed));
     position(
         "patroni_xlog_replayed_location",
-        "Replayed log, bytes, 0 on a primary",
+        "Replayed WAL position in bytes, 0 on a primary",
         PgRole.REPLICA,
         MemberStatus::replayed);
     value(
         "patroni_xlog_replayed_timestamp",
-        "Epoch seconds of the last replayed commit, 0 if there is none",
+        "Time of the last replayed commit in epoch seconds, 0 if there is none",
         it -> it.view().detail().replayTimestampEpochSeconds());
     flag(
         "patroni_xlog_paused",
-        "1 if replay is paused",
+        "1 if WAL replay is paused",
         it -> hasRole(it, PgRole.REPLICA) && it.view().detail().replayPaused());
   }
 
@@ -156,15 +159,15 @@ final class Metrics {
         picture.map(NodeSnapshot::unlocked).orElse(true) ? 1 : 0);
     flag(
         "patroni_failsafe_mode_is_active",
-        "1 if failsafe mode is in force",
+        "1 if failsafe mode is active",
         _ -> store.filter(StoreFacts::failsafeActive).isPresent());
     flag(
         "patroni_failsafe_mode_enabled",
-        "1 if failsafe mode is configured",
+        "1 if failsafe mode is enabled",
         _ -> store.filter(StoreFacts::failsafe).isPresent());
     flag(
         "patroni_failsafe_member",
-        "1 if failsafe mode counts on this node",
+        "1 if this member is listed in the failsafe key",
         it ->
             store
                 .flatMap(StoreFacts::failsafeMembers)
@@ -172,36 +175,38 @@ final class Metrics {
                 .isPresent());
     value(
         "patroni_dcs_last_seen",
-        "Epoch seconds when a majority was last known to be there",
+        "Time of the last contact with a majority of members, or with etcd, in epoch seconds",
         it -> it.view().lastQuorumContact().map(seen -> (double) seen.getEpochSecond()));
-    flag("patroni_is_paused", "1 in maintenance mode", it -> it.view().pause());
+    flag(
+        "patroni_is_paused",
+        "1 if the cluster is paused (maintenance mode)",
+        it -> it.view().pause());
     value(
         "patroni_failover_priority",
-        "Preference among equal candidates, 0 if this node never leads",
+        "Priority among equally advanced candidates, 0 if this member is never promoted",
         it -> Optional.of((double) Math.max(0, it.view().self().tags().failoverPriority())));
   }
 
   private void addElection() {
     value(
         "matriarch_term",
-        "Term of the newest cluster record stored here",
+        "Election term of the newest cluster record on this member",
         it -> it.view().record().map(record -> (double) record.term()));
     gauge(
         "matriarch_lease_remaining_seconds",
-        "What is left of the own lease, 0 without one",
+        "Remaining time of this member's leader lease, 0 if it holds none",
         seconds(picture.map(NodeSnapshot::leaseLeft).orElse(Duration.ZERO)));
     gauge(
         "matriarch_commits_failing_seconds",
-        "For how long no commit has succeeded on this primary although some were tried, 0 if all is"
-            + " well",
+        "How long commits have been failing on this primary, 0 if they succeed",
         seconds(picture.map(it -> it.view().writePath().failingFor()).orElse(Duration.ZERO)));
     value(
         "matriarch_members_heard",
-        "Members that were heard lately, this one included",
+        "Number of reachable members, including this member",
         it -> Optional.of((double) heard(it)));
     value(
         "matriarch_members_joined",
-        "Members heard whose agents are in one Pekko cluster with this one, which is included",
+        "Number of reachable members in the same Pekko cluster, including this member",
         it -> Optional.of((double) joined(it)));
   }
 
@@ -211,15 +216,18 @@ final class Metrics {
     var successor = loss.flatMap(LeaderLoss::successor);
     gauge(
         "matriarch_successor",
-        "1 if somebody would lead if the leader were lost now",
+        "1 if a standby would be promoted if the leader failed now",
         successor.isPresent() ? 1 : 0);
     successor.ifPresent(it -> {
-      head("matriarch_successor_info", "Who would lead if the leader were lost now", "gauge");
+      head(
+          "matriarch_successor_info",
+          "The member that would be promoted if the leader failed now",
+          "gauge");
       sample("matriarch_successor_info", with(Map.of("successor", it.value())), "1");
     });
     gauge(
         "matriarch_wal_at_risk_bytes",
-        "WAL that would be lost with the leader, as far as it is known, 0 in synchronous mode",
+        "Known amount of WAL that would be lost if the leader failed now, 0 in synchronous mode",
         loss.map(LeaderLoss::atRiskBytes).filter(it -> it < Long.MAX_VALUE).orElse(0L));
     flag(
         "matriarch_rehearsal_failed",
@@ -232,7 +240,7 @@ final class Metrics {
     var log = picture.map(it -> it.view().failovers()).orElse(FailoverLog.EMPTY);
     head(
         "matriarch_failovers_total",
-        "Fail-overs and hand-overs that this node won since its agent began",
+        "Failovers and switchovers to this member since its agent started",
         "counter");
     sample("matriarch_failovers_total", labels, Long.toString(log.count()));
     value(
@@ -241,18 +249,21 @@ final class Metrics {
         it -> Optional.of(seconds(log.heartbeats().gaps().longest(it.now()))));
     head(
         "matriarch_suspicions_cleared_total",
-        "Suspicions of the leader that ended without a failover",
+        "Number of times the leader was suspected to have failed but no failover followed",
         "counter");
     sample("matriarch_suspicions_cleared_total", labels, Long.toString(log.heartbeats().cleared()));
     if (log.last().isEmpty()) {
       return;
     }
     var last = log.last().getLast();
-    head("matriarch_failover_info", "What the last fail-over that this node won was", "gauge");
+    head(
+        "matriarch_failover_info",
+        "Kind, members and cause of the last failover or switchover to this member",
+        "gauge");
     sample("matriarch_failover_info", kindOf(last), "1");
     head(
         "matriarch_failover_phase_ms",
-        "How long the phases of the last fail-over that this node won lasted",
+        "Duration of each phase of the last failover or switchover to this member",
         "gauge");
     last.phases()
         .forEach((phase, took) ->
@@ -265,7 +276,10 @@ final class Metrics {
   private void addCertificates(Map<String, Instant> certificates) {
     var name = "matriarch_certificate_expiry_timestamp_seconds";
     if (!certificates.isEmpty()) {
-      head(name, "Epoch seconds when the first certificate of a loaded file expires", "gauge");
+      head(
+          name,
+          "Earliest expiry time of the certificates in a loaded file, in epoch seconds",
+          "gauge");
     }
     new TreeMap<>(certificates)
         .forEach((key, at) ->

@@ -9,6 +9,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.SyncSet;
+import dev.matriarch.protocol.status.DisplayText;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -39,6 +40,9 @@ public final class Overview {
     all.put("lease", lease(picture));
     view.record().ifPresent(it -> addRecord(all, it));
     var failovers = FailoverJson.of(view);
+    // The web UI has no table of causes of its own.
+    failovers.forEach(
+        it -> it.put("cause_text", DisplayText.cause(String.valueOf(it.get("cause")))));
     all.put(
         "failovers",
         failovers.subList(Math.max(0, failovers.size() - FAILOVERS_MAX), failovers.size()));

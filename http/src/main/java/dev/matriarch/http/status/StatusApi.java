@@ -87,23 +87,24 @@ public final class StatusApi {
       case "cluster" ->
           picture
               .map(known -> Answer.json(200, ClusterJson.cluster(known)))
-              .orElseGet(() -> Answer.text(UNAVAILABLE, "nothing is known of the cluster yet"));
+              .orElseGet(() -> Answer.text(UNAVAILABLE, "the cluster state is not known yet"));
       case "history" ->
           picture
               .map(known -> Answer.json(200, history(known.view())))
-              .orElseGet(() -> Answer.text(UNAVAILABLE, "nothing is known of the cluster yet"));
+              .orElseGet(() -> Answer.text(UNAVAILABLE, "the cluster state is not known yet"));
       case "failovers" ->
           picture
               .map(known -> Answer.json(200, FailoverJson.of(known.view())))
-              .orElseGet(() -> Answer.text(UNAVAILABLE, "nothing is known of the cluster yet"));
+              .orElseGet(() -> Answer.text(UNAVAILABLE, "the cluster state is not known yet"));
       case "explain" ->
           picture
               .map(known -> explanation(known, query))
-              .orElseGet(() -> Answer.text(UNAVAILABLE, "nothing is known of the cluster yet"));
+              .orElseGet(() -> Answer.text(UNAVAILABLE, "the cluster state is not known yet"));
       case "config" ->
           recordIn(picture)
               .map(record -> Answer.json(200, ClusterJson.config(record)))
-              .orElseGet(() -> Answer.text(BAD_GATEWAY, "there is no configuration yet"));
+              .orElseGet(
+                  () -> Answer.text(BAD_GATEWAY, "the dynamic configuration is not available yet"));
       case "failsafe" ->
           sources
               .storeFacts()

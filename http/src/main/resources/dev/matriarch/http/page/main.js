@@ -27,14 +27,14 @@ function wellbeing(picture) {
 function facts(picture) {
   const { synchronous, lease, cluster } = picture;
   const waits = synchronous?.copies > 1
-    ? `each commit is on ${synchronous.copies} of ${synchronous.members.join(', ')} before it is acknowledged`
-    : 'commits wait for nobody';
+    ? `each commit is stored on ${synchronous.copies} of ${synchronous.members.join(', ')} before it is acknowledged`
+    : 'there is no synchronous standby';
   return [
     el('p', {}, `Term ${picture.term ?? 0}, timeline ${picture.timeline ?? 0}; ${waits}.`),
     el('p', {}, lease.holder
-      ? `${lease.holder} holds the lease, which lasts ${lease.ttl_ms / 1000} s and is renewed all the time.`
-      : 'Nobody holds the lease.'),
-    el('p', {}, `Matriarch ${picture.version}, as ${picture.seen_by} sees the cluster ${cluster.scope}.`),
+      ? `${lease.holder} holds the leader lease (ttl ${lease.ttl_ms / 1000} s) and renews it continuously.`
+      : 'No member holds the leader lease.'),
+    el('p', {}, `Matriarch ${picture.version}. Cluster ${cluster.scope} as seen by ${picture.seen_by}.`),
   ];
 }
 
@@ -60,8 +60,8 @@ function draw(picture) {
   show(at('wellbeing'), ...wellbeing(picture));
   show(at('orders'),
     switchover(picture),
-    cluster.pause ? button('resume', 'End the pause …') : button('pause', 'Pause …'),
-    picture.settings && button('settings', 'Settings …'));
+    cluster.pause ? button('resume', 'Resume …') : button('pause', 'Pause …'),
+    picture.settings && button('settings', 'Configuration …'));
   show(at('members'), ...members(picture));
   show(at('failovers'), ...failovers(picture));
   show(at('happened'), ...happened(picture));
@@ -70,14 +70,14 @@ function draw(picture) {
 
 const live = new Live(draw, (failed, known) => {
   at('source').className = 'source lost';
-  show(at('source'), failed < known ? 'asking another member …' : 'no member answers');
+  show(at('source'), failed < known ? 'connecting to another member …' : 'disconnected');
   if (failed >= known) {
     document.body.dataset.weight = 'alarm';
     show(at('wellbeing'),
       el('p', { class: 'mark alarm', 'aria-hidden': 'true' }, '?'),
       el('div', {},
-        el('h1', {}, 'No member answers'),
-        el('p', {}, 'What is below is old. Does this computer reach them? Do their agents run: systemctl status matriarch?')));
+        el('h1', {}, 'No member is reachable'),
+        el('p', {}, 'The information below is out of date. Check the network connection to the members, and check their agents with: systemctl status matriarch')));
   }
 });
 

@@ -6,15 +6,15 @@ import { bytes, role, time } from './words.js';
 
 function behind(lag) {
   if (typeof lag !== 'number') {
-    return 'not known how far';
+    return 'lag unknown';
   }
-  return lag === 0 ? 'up to date' : `${bytes(lag)} behind`;
+  return lag === 0 ? 'no lag' : `lag ${bytes(lag)}`;
 }
 
 /** What runs from the leader to a member. */
 function line(member, waits) {
   if (member.state === 'not heard') {
-    return { kind: 'broken', text: 'not heard' };
+    return { kind: 'broken', text: 'unreachable' };
   }
   if (!member.host) {
     return { kind: 'vote', text: 'votes only' };
@@ -26,7 +26,7 @@ function line(member, waits) {
     return { kind: 'broken', text: member.state };
   }
   return waits
-    ? { kind: 'waits', text: `commits wait · ${behind(member.receive_lag)}` }
+    ? { kind: 'waits', text: `synchronous · ${behind(member.receive_lag)}` }
     : { kind: 'streams', text: behind(member.receive_lag) };
 }
 
@@ -41,7 +41,7 @@ function progress(member) {
 function why(question, verdict) {
   return el('div', {},
     el('dt', { class: verdict.holds ? 'yes' : 'no' }, question),
-    el('dd', {}, verdict.because.replace(/^it leads; /, '')));
+    el('dd', {}, verdict.because.replace(/^it (is the leader|leads); /, '')));
 }
 
 function reasons(member, explained) {
@@ -51,11 +51,11 @@ function reasons(member, explained) {
   const { leader, candidate, synchronous } = explained;
   return el('dl', { class: 'why' },
     member.role === 'leader'
-      ? why('Leads', leader)
-      : why(candidate.holds ? 'Could lead' : 'Could not lead', candidate),
+      ? why('Leader', leader)
+      : why(candidate.holds ? 'Failover candidate' : 'Not a failover candidate', candidate),
     member.role !== 'leader' && member.host &&
-      why(synchronous.holds ? 'Commits wait for it' : 'Commits do not wait for it', synchronous),
-    member.role === 'leader' && why('Its commits', { holds: true, because: synchronous.because }));
+      why(synchronous.holds ? 'Synchronous' : 'Not synchronous', synchronous),
+    member.role === 'leader' && why('Replication', { holds: true, because: synchronous.because }));
 }
 
 function facts(member) {
@@ -64,15 +64,15 @@ function facts(member) {
   return el('ul', { class: 'facts' },
     member.host && el('li', {}, `${member.host.includes(':') ? `[${member.host}]` : member.host}:${member.port}`),
     member.timeline && el('li', {}, `timeline ${member.timeline}`),
-    member.since && el('li', {}, `last heard ${time(member.since)}`),
-    typeof replay === 'number' && replay > 0 && el('li', {}, `${bytes(replay)} to replay`),
+    member.since && el('li', {}, `last seen ${time(member.since)}`),
+    typeof replay === 'number' && replay > 0 && el('li', {}, `replay lag ${bytes(replay)}`),
     tags.map((it) => el('li', {}, it)));
 }
 
 function pending(member) {
   const changes = Object.entries(member.pending_restart_reason ?? {});
   return el('p', { class: 'notice' },
-    'Waits for a restart',
+    'Pending restart',
     changes.length > 0 && ': ',
     changes.map(([name, it]) => `${name} ${it.old_value} → ${it.new_value}`).join(', '));
 }
@@ -89,9 +89,9 @@ function orders(member, couldLead) {
   }
   const { name } = member;
   return el('p', { class: 'orders' },
-    couldLead && button('switchover', member, 'Let it lead …', `Let ${name} lead`),
-    button('restart', member, 'Restart …', `Restart the PostgreSQL of ${name}`),
-    member.role !== 'leader' && button('rebuild', member, 'Copy anew …', `Copy the data of ${name} anew`));
+    couldLead && button('switchover', member, 'Switch over …', `Switch over to ${name}`),
+    button('restart', member, 'Restart …', `Restart PostgreSQL on ${name}`),
+    member.role !== 'leader' && button('rebuild', member, 'Reinitialize …', `Reinitialize ${name}`));
 }
 
 function card(member, picture) {
@@ -108,7 +108,7 @@ function card(member, picture) {
     el('header', {},
       el('h3', {}, member.name),
       el('p', { class: 'role' }, role(member))),
-    leads && member.state !== 'running' && el('p', { class: 'notice' }, `Its PostgreSQL: ${member.state}`),
+    leads && member.state !== 'running' && el('p', { class: 'notice' }, `PostgreSQL state: ${member.state}`),
     member.trouble && el('p', { class: 'notice' }, member.trouble),
     member.rehearsal_failure && el('p', { class: 'notice' }, `This standby ${member.rehearsal_failure}`),
     ...(member.problems ?? []).map((problem) => el('p', { class: 'notice' }, `This member ${problem}`)),
@@ -127,7 +127,7 @@ export function members(picture) {
     el('div', { class: 'top' },
       leader
         ? card(leader, picture)
-        : el('article', { id: 'nobody', class: 'member nobody' }, el('div', { class: 'card' }, el('h3', {}, 'Nobody leads')))),
+        : el('article', { id: 'nobody', class: 'member nobody' }, el('div', { class: 'card' }, el('h3', {}, 'No leader')))),
     others.length > 0 && el('div', { class: 'below' }, others.map((it) => card(it, picture))),
   ];
 }

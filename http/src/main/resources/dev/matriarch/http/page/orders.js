@@ -32,56 +32,56 @@ const ORDERS = {
     const leader = picture.lease.holder;
     const names = candidates(picture);
     return {
-      title: member ? `Let ${member} lead?` : 'Let another member lead?',
-      text: `${leader} stops taking writes for a moment, and becomes a replica. Nothing is lost.`,
-      fields: member ? [] : [choice('candidate', 'Who', names)],
+      title: member ? `Switch over to ${member}?` : 'Switch over to another member?',
+      text: `${leader} becomes a replica. Writes are interrupted briefly, and no committed data is lost.`,
+      fields: member ? [] : [choice('candidate', 'New leader', names)],
       go: 'Switch over',
       call: (form) => ['POST', 'switchover', { leader, candidate: member ?? form.get('candidate') }],
     };
   },
   restart: (picture, { member, agent }) => ({
-    title: `Restart the PostgreSQL of ${member}?`,
+    title: `Restart PostgreSQL on ${member}?`,
     text: member === picture.lease.holder
-      ? 'It leads: clients are cut off, and nobody can write until it runs again.'
-      : 'Its clients are cut off until it runs again. The leader is not concerned.',
+      ? 'This member is the leader. Its clients are disconnected, and the cluster accepts no writes until PostgreSQL is running again.'
+      : 'Clients of this member are disconnected until PostgreSQL is running again. The leader keeps running.',
     go: 'Restart',
     agent,
     call: () => ['POST', 'restart', {}],
   }),
   rebuild: (_, { member, agent }) => ({
-    title: `Copy the data of ${member} anew?`,
-    text: 'Its data directory is kept under another name and replaced by a copy from the leader, which may take long. Until then it cannot take over.',
-    go: 'Copy anew',
+    title: `Reinitialize ${member}?`,
+    text: 'The data directory is renamed and kept, and a new one is cloned from the leader. This can take a long time. The member cannot be promoted until the clone is complete.',
+    go: 'Reinitialize',
     agent,
     call: () => ['POST', 'reinitialize', { details: true }],
   }),
   pause: () => ({
     title: 'Pause the cluster?',
-    text: 'Nobody fails over in a pause, and the agents neither start nor stop PostgreSQL.',
+    text: 'Pausing (maintenance mode) disables automatic failover. The agents neither start nor stop PostgreSQL.',
     go: 'Pause',
     call: () => ['PATCH', 'config', { pause: true }],
   }),
   resume: () => ({
-    title: 'End the pause?',
-    text: 'The agents see to PostgreSQL again: what is down is started, and a lost leader is replaced.',
-    go: 'End the pause',
+    title: 'Resume the cluster?',
+    text: 'Automatic failover is enabled again, and the agents start any PostgreSQL server that is stopped.',
+    go: 'Resume',
     call: () => ['PATCH', 'config', { pause: null }],
   }),
   settings: (picture) => {
     const before = write(picture.settings);
     const version = picture.settings_version;
     return {
-      title: 'Settings of the cluster',
-      text: 'They count for all members. Nothing is changed before you have seen the difference.',
+      title: 'Dynamic configuration',
+      text: 'These settings apply to all members. You can review the changes before they are applied.',
       wide: true,
-      fields: [el('label', {}, 'Settings, as JSON',
+      fields: [el('label', {}, 'Configuration (JSON)',
         el('textarea', { name: 'settings', rows: 16, spellcheck: 'false', autocomplete: 'off' }, before))],
-      go: 'Show the difference',
+      go: 'Review changes',
       review: (form) => {
         const after = write(JSON.parse(form.get('settings')));
         return after === before ? undefined : diff(before, after);
       },
-      goAfterReview: 'Change the settings',
+      goAfterReview: 'Apply changes',
       call: (form) => ['PUT', 'config', JSON.parse(form.get('settings')), { expected: version }],
     };
   },
@@ -111,7 +111,7 @@ const encoded = (name, password) =>
   btoa(String.fromCharCode(...new TextEncoder().encode(`${name}:${password}`)));
 
 function differences(lines) {
-  return el('pre', { class: 'diff', tabindex: 0, 'aria-label': 'Difference' },
+  return el('pre', { class: 'diff', tabindex: 0, 'aria-label': 'Changes' },
     lines.map(([sign, line]) =>
       el('span', { class: { '-': 'gone', '+': 'new' }[sign] ?? 'same' }, `${sign} ${line}\n`)));
 }
@@ -126,10 +126,10 @@ function ask(order, base) {
     el('p', {}, order.text),
     order.fields ?? [],
     extra,
-    text('reason', 'Why? The log of the agents keeps it.', { maxlength: 300 }),
+    text('reason', 'Reason (optional, written to the agent’s log)', { maxlength: 300 }),
     trouble,
     el('p', { class: 'choice' },
-      el('button', { type: 'button', value: 'no', 'data-close': true }, 'Leave it'),
+      el('button', { type: 'button', value: 'no', 'data-close': true }, 'Cancel'),
       go));
   let reviewed;
 
@@ -140,7 +140,7 @@ function ask(order, base) {
     try {
       if (order.review && reviewed !== data.get('settings')) {
         const lines = order.review(data);
-        show(extra, lines ? differences(lines) : el('p', {}, 'Nothing differs.'));
+        show(extra, lines ? differences(lines) : el('p', {}, 'No changes.'));
         reviewed = lines && data.get('settings');
         show(go, lines ? order.goAfterReview : order.go);
         return;
@@ -152,26 +152,26 @@ function ask(order, base) {
       show(go, 'Working …');
       const answer = await send(order.agent ?? base, order.call(data), data.get('reason'));
       if (answer.status < 300) {
-        show(said, order.call(data)[1] === 'config' ? 'The settings have been changed.' : answer.text);
+        show(said, order.call(data)[1] === 'config' ? 'The configuration was changed.' : answer.text);
         dialog.close();
         return;
       }
       if (answer.status === 401) {
         login = undefined;
         show(extra, el('div', { class: 'login' },
-          text('username', 'Name', { autocomplete: 'username', required: true }),
+          text('username', 'User name', { autocomplete: 'username', required: true }),
           text('password', 'Password', { type: 'password', autocomplete: 'current-password', required: true })));
         const [name, password] = extra.querySelectorAll('input');
         password.value = '';
         (data.has('username') ? password : name).focus();
-        show(trouble, data.has('username') ? 'The name or the password is wrong.' : 'The agents want to know who you are.');
+        show(trouble, data.has('username') ? 'Incorrect user name or password.' : 'Authentication is required.');
       } else {
-        show(trouble, `${answer.text} (status ${answer.status})`);
+        show(trouble, `${answer.text} (HTTP status ${answer.status})`);
       }
     } catch (failure) {
       show(trouble, failure instanceof SyntaxError
-        ? `This is no JSON: ${failure.message}`
-        : 'No answer. Look below at what has become of it before you order it again.');
+        ? `The configuration is not valid JSON: ${failure.message}`
+        : 'The agent did not respond, so the outcome is unknown. Check the cluster state before you try again.');
     }
     go.disabled = false;
     show(go, reviewed ? order.goAfterReview : order.go);

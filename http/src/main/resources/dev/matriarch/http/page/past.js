@@ -5,16 +5,22 @@ import { milliseconds, time } from './words.js';
 const SHOWN = 4;
 const HAPPENED_SHOWN = 40;
 
+const KINDS = { 'fail-over': 'Failover', 'hand-over': 'Switchover' };
+
+/** The name of each phase, as in DisplayText.java, and what it covers. */
 const PHASES = {
-  stopped: 'the old leader stopped its PostgreSQL',
-  suspected: 'until the old leader counted as lost',
-  canvassed: 'the others were asked whether they had lost it, too',
-  waited: 'for the end of the lease, or for better candidates',
-  fenced: 'until a majority had promised',
-  chosen: 'until a majority had stored who leads',
-  promoted: 'until PostgreSQL took writes',
-  attached: 'until the first replica followed',
+  stopped: ['shutdown', 'the old leader stopped PostgreSQL'],
+  suspected: ['detection', 'until the old leader was considered lost'],
+  canvassed: ['pre-vote', 'until a majority confirmed that the leader was lost'],
+  waited: ['wait', 'for the old lease to expire, or for better candidates'],
+  fenced: ['fencing', 'until a majority had promised its vote'],
+  chosen: ['election', 'until a majority had recorded the new leader'],
+  promoted: ['promotion', 'until PostgreSQL accepted writes'],
+  attached: ['first replica', 'until the first replica was streaming'],
 };
+
+/** An agent of an earlier version sends only the stored cause. */
+const cause = (failover) => failover.cause_text ?? failover.cause;
 
 function bar(phases) {
   return el('div', { class: 'phases', 'aria-hidden': 'true' },
@@ -25,8 +31,8 @@ function legend(phases) {
   return el('ol', { class: 'legend' },
     phases.map(([name, took]) =>
       el('li', { class: name },
-        el('b', {}, `${name} ${milliseconds(took)}`), ' ',
-        el('span', {}, PHASES[name] ?? ''))));
+        el('b', {}, `${PHASES[name]?.[0] ?? name} ${milliseconds(took)}`), ' ',
+        el('span', {}, PHASES[name]?.[1] ?? ''))));
 }
 
 function one(it, isNewest) {
@@ -36,8 +42,9 @@ function one(it, isNewest) {
     el('h3', {}, `${it.from} → ${it.to}`,
       it.at && el('time', { datetime: it.at }, time(it.at))),
     el('p', {},
+      it.kind in KINDS && `${KINDS[it.kind]} · `,
       took !== undefined && el('strong', {}, `${milliseconds(took)} without writes`),
-      took !== undefined && ' · ', it.cause),
+      took !== undefined && ' · ', cause(it)),
     phases.length > 0 && bar(phases),
     phases.length > 0 && (isNewest
       ? legend(phases)
@@ -47,7 +54,7 @@ function one(it, isNewest) {
 export function failovers(picture) {
   const all = [...picture.failovers].reverse();
   return all.length === 0
-    ? [el('p', { class: 'quiet' }, 'None: the first leader still leads.')]
+    ? [el('p', { class: 'quiet' }, 'No failover or switchover has occurred.')]
     : all.slice(0, SHOWN).map((it, index) => one(it, index === 0));
 }
 
@@ -59,7 +66,7 @@ export function recent(picture) {
     return undefined;
   }
   const after = last.until_writable_ms === undefined ? '' : ` after ${milliseconds(last.until_writable_ms)}`;
-  return `At ${time(last.at)} ${last.to} took over from ${last.from}${after}: ${last.cause}.`;
+  return `At ${time(last.at)}, ${last.to} took over from ${last.from}${after}: ${cause(last)}.`;
 }
 
 const told = new Map();
@@ -67,10 +74,10 @@ const told = new Map();
 /** Also what another agent told before this one, which may have looked away until then. */
 export function happened(picture) {
   const passed = picture.failovers.filter((it) => it.at)
-    .map((it) => ({ at: new Date(it.at).toISOString(), text: `${it.to} took over from ${it.from}: ${it.cause}` }));
+    .map((it) => ({ at: new Date(it.at).toISOString(), text: `${it.to} took over from ${it.from}: ${cause(it)}` }));
   [...picture.happened, ...passed].forEach((it) => told.set(it.at + it.text, it));
   const newest = [...told.values()].sort((a, b) => (a.at < b.at ? 1 : -1)).slice(0, HAPPENED_SHOWN);
   return newest.length === 0
-    ? [el('li', { class: 'quiet' }, 'Nothing since this page was opened.')]
+    ? [el('li', { class: 'quiet' }, 'No events since this page was opened.')]
     : newest.map((it) => el('li', {}, el('time', { datetime: it.at }, time(it.at)), el('span', {}, it.text)));
 }

@@ -12,9 +12,10 @@ class OrderNoteTest {
             new OrderNote(
                     "POST /restart", Optional.of("admin"), "10.0.0.7", Optional.of("new kernel"))
                 .text())
-        .isEqualTo("POST /restart, ordered by admin from 10.0.0.7; reason: new kernel");
+        .isEqualTo(
+            "POST /restart requested from 10.0.0.7 (authenticated as admin); reason: new kernel");
     assertThat(new OrderNote("POST /reload", Optional.empty(), "10.0.0.7", Optional.empty()).text())
-        .isEqualTo("POST /reload, ordered by somebody from 10.0.0.7; reason: none was given");
+        .isEqualTo("POST /reload requested from 10.0.0.7 (not authenticated)");
   }
 
   @Test

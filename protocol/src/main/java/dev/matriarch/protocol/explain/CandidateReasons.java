@@ -20,15 +20,15 @@ final class CandidateReasons {
 
   static Verdict of(ExplanationFacts scene, NodeId node) {
     if (scene.leads(node)) {
-      return Verdict.no("it leads already");
+      return Verdict.no("it is already the leader");
     }
     var heard = scene.status(node);
     if (heard.isEmpty()) {
-      return Verdict.no("nothing is heard of its agent");
+      return Verdict.no("its agent is unreachable");
     }
     var status = heard.get();
     if (status.postgres().isEmpty()) {
-      return Verdict.no("it is a witness: it votes and has no PostgreSQL");
+      return Verdict.no("it is a witness, which votes but does not run PostgreSQL");
     }
     var obstacles = new ArrayList<String>();
     tags(status).ifPresent(obstacles::add);
@@ -58,7 +58,7 @@ final class CandidateReasons {
             status.trouble().stream(),
             OlderPatroni.risk(scene, status).stream()
                 .map(it ->
-                    "%s, and leads without asking who has all commits: %s"
+                    "%s, so its promotion can lose acknowledged commits. %s"
                         .formatted(it, OlderPatroni.ADVICE)))
         .flatMap(it -> it)
         .collect(Collectors.joining("; "));
@@ -73,8 +73,8 @@ final class CandidateReasons {
     }
     return Optional.of(
         Boolean.TRUE.equals(status.tags().values().get("nofailover"))
-            ? "its tag nofailover is set"
-            : "its tag failover_priority is %d".formatted(status.tags().failoverPriority()));
+            ? "its nofailover tag is set"
+            : "its failover_priority tag is %d".formatted(status.tags().failoverPriority()));
   }
 
   private static Optional<String> data(ExplanationFacts scene, MemberStatus status) {
@@ -83,22 +83,22 @@ final class CandidateReasons {
       return Optional.empty(); // whoever founds the cluster may do so with data or without
     }
     if (status.role() == PgRole.UNINITIALIZED) {
-      return Optional.of("it has no data");
+      return Optional.of("its data directory is empty");
     }
     if (status.systemIdentifier().filter(it -> !it.equals(cluster.get())).isPresent()) {
       return Optional.of(
-          "its data are of another cluster, %s, not %s"
+          "its data directory belongs to another cluster (system identifier %s, expected %s)"
               .formatted(status.systemIdentifier().orElseThrow(), cluster.get()));
     }
     if (status.newest().isEmpty()) {
       return Optional.of(
-          "its PostgreSQL does not tell how much WAL it has (%s)".formatted(status.state().text()));
+          "its WAL position is unknown (PostgreSQL state: %s)".formatted(status.state().text()));
     }
     var newest = scene.record().map(ClusterRecord::timeline).orElse(0);
     return status
         .timeline()
         .filter(it -> it > newest && scene.set().isEmpty())
-        .map(it -> "its WAL is of timeline %d, which was never elected".formatted(it));
+        .map(it -> "it is on timeline %d, which no elected leader created".formatted(it));
   }
 
   /** In synchronous mode the promises tell what is missing, and the limit does not count. */
@@ -109,7 +109,7 @@ final class CandidateReasons {
         : behind(scene, status)
             .filter(it -> it.bytes() > limit)
             .map(it ->
-                "it lacks %d bytes that %s has; maximum_lag_on_failover is %d"
+                "it is %d bytes behind %s; maximum_lag_on_failover is %d"
                     .formatted(it.bytes(), it.than(), limit));
   }
 
@@ -132,7 +132,7 @@ final class CandidateReasons {
         .filter(it -> it.copies() == 1)
         .filter(it -> it.members().stream().noneMatch(member -> member.node().equals(node)))
         .map(it ->
-            "%s alone acknowledges commits: without it nobody is elected"
+            "%s has no synchronous standby, so no other member can be elected without it"
                 .formatted(ExplanationFacts.names(it.members())));
   }
 
@@ -141,31 +141,33 @@ final class CandidateReasons {
     behind(scene, status)
         .map(it ->
             it.bytes() == 0
-                ? "it has all WAL that %s told of".formatted(it.than())
+                ? "no replication lag behind %s".formatted(it.than())
                 : "%d bytes behind %s".formatted(it.bytes(), it.than()))
-        .or(() -> status.newest().map(_ -> "nobody is known to have more WAL"))
-        .or(() -> Optional.of("it may found the cluster"))
+        .or(() -> status.newest().map(_ -> "no member is known to have more WAL"))
+        .or(() -> Optional.of("it can bootstrap the cluster"))
         .ifPresent(facts::add);
-    facts.add("priority %d".formatted(status.tags().failoverPriority()));
+    facts.add("failover priority %d".formatted(status.tags().failoverPriority()));
     scene.set().map(it -> membership(it, status)).ifPresent(facts::add);
     status
         .ability()
         .flatMap(Ability::fencedFor)
-        .map("fenced for ballot %s: it receives nothing until that one's leader runs"::formatted)
+        .map("fenced for ballot %s: it receives no WAL until the new leader is running"::formatted)
         .ifPresent(facts::add);
     RehearsalReasons.unverified(scene, status).ifPresent(facts::add);
     if (!hasVote(scene, status.node())) {
-      facts.add("its vote does not count yet: the record does not name its store");
+      facts.add("it cannot vote yet: its voter state file is not registered in the cluster record");
     }
     return facts;
   }
 
   private static String membership(SyncSet set, MemberStatus status) {
     var quorum =
-        "%d of the synchronous set {%s} must answer"
+        "an election requires %d of the synchronous set {%s}"
             .formatted(set.readQuorum(), ExplanationFacts.names(set.members()));
     var outside = set.members().stream().noneMatch(it -> it.node().equals(status.node()));
-    return outside ? quorum + ", none with more WAL than this outsider" : quorum;
+    return outside
+        ? quorum + ", none of them with more WAL than this member, which is not in the set"
+        : quorum;
   }
 
   private static boolean hasVote(ExplanationFacts scene, NodeId node) {

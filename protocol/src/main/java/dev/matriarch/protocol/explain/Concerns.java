@@ -31,14 +31,16 @@ final class Concerns {
     concerns.leadership();
     if (scene.view().pause()) {
       concerns.add(
-          Weight.WARNING, "The cluster is paused: nobody fails over", "End it: matriarch resume");
+          Weight.WARNING,
+          "The cluster is paused: automatic failover is disabled",
+          "To resume, run: matriarch resume");
     }
     scene.view().everybody().forEach(concerns::member);
     concerns.slots();
     scene
         .record()
         .flatMap(it -> ScheduledSwitchover.in(it.config()))
-        .ifPresent(it -> concerns.note("A switchover is scheduled at " + it.at()));
+        .ifPresent(it -> concerns.note("A switchover is scheduled for " + it.at()));
     return concerns.found;
   }
 
@@ -47,22 +49,24 @@ final class Concerns {
     if (leader.isEmpty()) {
       add(
           Weight.ALARM,
-          "Nobody leads" + scene.storeFailure().or(scene::tooFew).map(it -> ": " + it).orElse(""),
-          "It takes a few seconds after a failure. If it lasts: matriarch explain");
+          "The cluster has no leader"
+              + scene.storeFailure().or(scene::tooFew).map(it -> ": " + it).orElse(""),
+          "A failover takes a few seconds. If no leader is elected, run: matriarch explain");
       return;
     }
     scene
         .storeFailure()
-        .ifPresent(it -> add(Weight.WARNING, it, "Check etcd: a failover needs it"));
+        .ifPresent(
+            it -> add(Weight.WARNING, it, "Check etcd. A failover is not possible without it"));
     var status = leader.flatMap(scene::status);
     status
         .filter(it -> !ExplanationFacts.isPrimary(it) && !scene.view().pause())
         .ifPresent(
-            it -> about(Weight.ALARM, it, "leads, and its PostgreSQL takes no writes yet", ""));
+            it -> about(Weight.ALARM, it, "is the leader, but does not accept writes yet", ""));
     status
         .flatMap(MemberStatus::trouble)
-        .ifPresent(it ->
-            about(Weight.ALARM, status.get(), it, "Look at its disk and at its PostgreSQL's log"));
+        .ifPresent(
+            it -> trouble(Weight.ALARM, status.get(), it, "Check its disk and its PostgreSQL log"));
     LeaderLoss.of(scene.view(), scene.limits(), scene.now())
         .filter(it -> it.successor().isEmpty() && !scene.view().pause())
         .ifPresent(it ->
@@ -81,8 +85,9 @@ final class Concerns {
           new Concern(
               Weight.WARNING,
               Optional.of(node),
-              node + " is not heard",
-              Optional.of("Is its host up? Does its agent run? systemctl status matriarch")));
+              node + " is unreachable",
+              Optional.of(
+                  "Check its host, the network and its agent: systemctl status matriarch")));
       return;
     }
     var status = heard.get();
@@ -101,14 +106,14 @@ final class Concerns {
             about(
                 Weight.WARNING,
                 status,
-                "may lead without all commits: " + it,
+                "can lose acknowledged commits if it is promoted: " + it,
                 OlderPatroni.ADVICE));
     if (status.pendingRestart()) {
       about(
           Weight.NOTE,
           status,
-          "waits for a restart" + parameters(status),
-          "matriarch restart " + node);
+          "has a pending restart" + parameters(status),
+          "To restart it, run: matriarch restart " + node);
     }
     if (status.scheduledRestart().isPresent()) {
       about(Weight.NOTE, status, "has a scheduled restart", "");
@@ -122,19 +127,23 @@ final class Concerns {
           Weight.WARNING,
           status,
           "is being %s from %s: %s"
-              .formatted(work.rewinds() ? "rewound" : "copied", work.source(), work.because()),
+              .formatted(work.rewinds() ? "rewound" : "cloned", work.source(), work.because()),
           "");
     } else if (status.trouble().isPresent()) {
-      about(Weight.WARNING, status, status.trouble().get(), "matriarch explain " + status.node());
+      trouble(Weight.WARNING, status, status.trouble().get(), details(status));
     } else if (!ExplanationFacts.runs(status)) {
       about(
           Weight.WARNING,
           status,
-          "does not replicate: its PostgreSQL is " + status.state().text(),
-          "It is started again by itself; its log says if it cannot be");
+          "is not replicating (PostgreSQL state: %s)".formatted(status.state().text()),
+          "The agent restarts PostgreSQL automatically. If that fails, check the agent's log");
     } else if (!ExplanationFacts.streams(status)) {
-      about(Weight.WARNING, status, "does not stream", "matriarch explain " + status.node());
+      about(Weight.WARNING, status, "is not streaming", details(status));
     }
+  }
+
+  private static String details(MemberStatus status) {
+    return "For details, run: matriarch explain " + status.node();
   }
 
   private void rehearsal(MemberStatus status) {
@@ -144,7 +153,7 @@ final class Concerns {
           Weight.WARNING,
           status,
           failure.get(),
-          "Fix the cause; the agent repeats the failover rehearsal every few seconds");
+          "Fix the cause. The agent repeats the failover rehearsal every few seconds");
     } else if (status.streams() && RehearsalReasons.isRunningUnrehearsed(scene, status)) {
       about(Weight.WARNING, status, RehearsalReasons.PENDING, "");
     }
@@ -157,8 +166,8 @@ final class Concerns {
       about(
           Weight.WARNING,
           status,
-          "has little room for WAL: less than 16 files",
-          "Make room on the disk of pg_wal");
+          "is low on disk space: fewer than 16 more WAL segments fit",
+          "Free up space on the file system that contains pg_wal");
     }
   }
 
@@ -182,15 +191,15 @@ final class Concerns {
         about(
             Weight.WARNING,
             self,
-            "has removed WAL that the slot %s needs".formatted(slot.name()),
-            "Whoever uses it has to begin anew");
+            "has removed WAL that replication slot %s requires".formatted(slot.name()),
+            "Recreate the slot and reinitialize its consumer");
       } else if (!slot.active() && keeps(slot, self) > SLOT_KEEPS_MAX_BYTES) {
         about(
             Weight.WARNING,
             self,
-            "keeps %d GB of WAL for the slot %s, which nobody uses"
+            "retains %d GB of WAL for inactive replication slot %s"
                 .formatted(keeps(slot, self) >> 30, slot.name()),
-            "Connect its reader, or drop it: SELECT pg_drop_replication_slot('%s')"
+            "Reconnect its consumer, or drop the slot: SELECT pg_drop_replication_slot('%s')"
                 .formatted(slot.name()));
       }
     }
@@ -206,6 +215,12 @@ final class Concerns {
 
   private void add(Weight weight, String text, String advice) {
     found.add(new Concern(weight, Optional.empty(), text, Optional.of(advice)));
+  }
+
+  /** A member words its trouble as a sentence with a subject of its own. */
+  private void trouble(Weight weight, MemberStatus member, String trouble, String advice) {
+    var node = member.node();
+    found.add(new Concern(weight, Optional.of(node), node + ": " + trouble, Optional.of(advice)));
   }
 
   private void about(Weight weight, MemberStatus member, String text, String advice) {

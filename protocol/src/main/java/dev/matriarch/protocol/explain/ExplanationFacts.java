@@ -101,8 +101,8 @@ record ExplanationFacts(
     return votes >= voters.majority()
         ? Optional.empty()
         : Optional.of(
-            "%d of %d votes %s, and an election takes %d"
-                .formatted(votes, voters.stores().size(), left(votes), voters.majority()));
+            "no quorum%s (%d of %d members reachable, %d required)"
+                .formatted(withoutLeader(), votes, voters.stores().size(), voters.majority()));
   }
 
   private Optional<String> tooFewCopies(SyncSet set) {
@@ -110,8 +110,8 @@ record ExplanationFacts(
     return copies >= set.readQuorum()
         ? Optional.empty()
         : Optional.of(
-            "%d of the synchronous set {%s} %s, and an election takes %d"
-                .formatted(copies, names(set.members()), left(copies), set.readQuorum()));
+            "too few members of the synchronous set {%s}%s (%d reachable, %d required)"
+                .formatted(names(set.members()), withoutLeader(), copies, set.readQuorum()));
   }
 
   private boolean isLeft(NodeId node) {
@@ -126,9 +126,8 @@ record ExplanationFacts(
             .equals(Optional.of(member.number()));
   }
 
-  private String left(long number) {
-    var verb = number == 1 ? "is" : "are";
-    return leader.map(it -> "%s left without %s".formatted(verb, it)).orElse(verb + " heard");
+  private String withoutLeader() {
+    return leader.map(it -> " without " + it).orElse("");
   }
 
   /** The leader's WAL, or without one the most that the lost one or a member that is heard told. */

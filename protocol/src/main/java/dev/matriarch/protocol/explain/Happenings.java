@@ -24,7 +24,7 @@ public final class Happenings {
     nodes.addAll(after.everybody());
     for (var node : nodes) {
       if (before.heard(node).isPresent() && after.heard(node).isEmpty()) {
-        told.add(node + " is not heard any more");
+        told.add(node + " became unreachable");
       }
     }
     leadership(before, after).ifPresent(told::add);
@@ -38,28 +38,28 @@ public final class Happenings {
   private static Optional<String> leadership(NodeView before, NodeView after) {
     var term = after.record().map(ClusterRecord::term).orElse(0L);
     if (after.leader().isEmpty()) {
-      return before.leader().map(it -> "Nobody leads: %s is lost or has handed over".formatted(it));
+      return before.leader().map(it -> "No leader: %s was lost or stepped down".formatted(it));
     }
     return before.leader().equals(after.leader())
         ? Optional.empty()
-        : after.leader().map(it -> "%s leads, elected in term %d".formatted(it, term));
+        : after.leader().map(it -> "%s was elected leader in term %d".formatted(it, term));
   }
 
   private static List<String> member(Optional<MemberStatus> before, MemberStatus after) {
     if (before.isEmpty()) {
-      return List.of(after.node() + " is heard");
+      return List.of(after.node() + " became reachable");
     }
     var old = before.get();
     var told = new ArrayList<String>();
     var node = after.node();
     if (!ExplanationFacts.isPrimary(old) && ExplanationFacts.isPrimary(after)) {
-      told.add("%s takes writes%s".formatted(node, on(after)));
+      told.add("%s is accepting writes%s".formatted(node, on(after)));
     }
     if (old.state() != after.state() && after.state() != PgState.RUNNING) {
-      told.add("%s: its PostgreSQL is %s".formatted(node, after.state().text()));
+      told.add("%s: PostgreSQL state changed to %s".formatted(node, after.state().text()));
     }
     if (!ExplanationFacts.streams(old) && ExplanationFacts.streams(after)) {
-      told.add("%s streams%s".formatted(node, on(after)));
+      told.add("%s is streaming%s".formatted(node, on(after)));
     }
     work(node, old.rebuilding(), after.rebuilding()).ifPresent(told::add);
     after
@@ -73,7 +73,7 @@ public final class Happenings {
       after.rehearsal().flatMap(Rehearsal::failure).ifPresent(it -> told.add(node + " " + it));
     }
     if (!old.pendingRestart() && after.pendingRestart()) {
-      told.add(node + " waits for a restart");
+      told.add(node + " has a pending restart");
     }
     return told;
   }
@@ -88,19 +88,19 @@ public final class Happenings {
       return after.isPresent()
           ? Optional.empty()
           : Optional.of(
-              "%s has been %s".formatted(node, before.get().rewinds() ? "rewound" : "copied"));
+              "%s has been %s".formatted(node, before.get().rewinds() ? "rewound" : "cloned"));
     }
     return after.map(it ->
         "%s is being %s from %s: %s"
-            .formatted(node, it.rewinds() ? "rewound" : "copied", it.source(), it.because()));
+            .formatted(node, it.rewinds() ? "rewound" : "cloned", it.source(), it.because()));
   }
 
   private static Optional<String> settings(DynamicSettings before, DynamicSettings after) {
     if (before.pause() != after.pause()) {
-      return Optional.of(after.pause() ? "The cluster is paused" : "The pause has ended");
+      return Optional.of(after.pause() ? "The cluster was paused" : "The cluster was resumed");
     }
     return before.equals(after)
         ? Optional.empty()
-        : Optional.of("The settings of the cluster have changed");
+        : Optional.of("The dynamic configuration was changed");
   }
 }

@@ -39,10 +39,10 @@ public record LeaderLoss(NodeId leader, Optional<NodeId> successor, long atRiskB
 
   private static LeaderLoss of(ExplanationFacts scene, NodeId leader) {
     if (scene.view().pause()) {
-      return nobody(leader, "would take over: the cluster is paused");
+      return nobody(leader, "there would be no automatic failover: the cluster is paused");
     }
     if (scene.view().everybody().size() == 1) {
-      return nobody(leader, "would lead until it is back: it is the only member");
+      return nobody(leader, "no failover would be possible: it is the only member");
     }
     var able =
         scene.view().members().values().stream()
@@ -51,26 +51,26 @@ public record LeaderLoss(NodeId leader, Optional<NodeId> successor, long atRiskB
     return SuccessorRules.best(leader, able, _ -> true, byWal(scene))
         .flatMap(scene::status)
         .map(it -> somebody(scene, leader, it))
-        .orElseGet(() -> nobody(leader, verb(scene, leader) + ": " + why(scene, leader)));
+        .orElseGet(() -> nobody(leader, prospect(scene, leader) + ": " + why(scene, leader)));
   }
 
   /** An election ignores rehearsals, so a standby that has not passed one might still succeed. */
-  private static String verb(ExplanationFacts scene, NodeId leader) {
+  private static String prospect(ExplanationFacts scene, NodeId leader) {
     var isInDoubt =
         scene.tooFewReachable().isEmpty()
             && scene.set().filter(it -> it.copies() == 1).isEmpty()
             && scene.view().members().values().stream()
                 .filter(it -> !it.node().equals(leader))
                 .anyMatch(it -> RehearsalReasons.own(scene, it).isPresent());
-    return isInDoubt ? "is certain to take over" : "would lead until it is back";
+    return isInDoubt ? "a failover might not succeed" : "no failover would be possible";
   }
 
   private static LeaderLoss nobody(NodeId leader, String text) {
-    return new LeaderLoss(leader, Optional.empty(), 0, begin(leader) + "nobody " + text);
+    return new LeaderLoss(leader, Optional.empty(), 0, begin(leader) + text);
   }
 
   private static String begin(NodeId leader) {
-    return "If %s were lost now, ".formatted(leader);
+    return "If %s failed now, ".formatted(leader);
   }
 
   private static LeaderLoss somebody(
@@ -80,8 +80,8 @@ public record LeaderLoss(NodeId leader, Optional<NodeId> successor, long atRiskB
     var lost = isSafe ? "no acknowledged commit would be lost" : lost(bytes);
     var outcome =
         RehearsalReasons.unverified(scene, successor)
-            .map(it -> "is expected to lead, and %s (%s)".formatted(lost, it))
-            .orElse("would lead, and " + lost);
+            .map(it -> "would probably be promoted, and %s (%s)".formatted(lost, it))
+            .orElse("would be promoted, and " + lost);
     return new LeaderLoss(
         leader,
         Optional.of(successor.node()),
@@ -91,11 +91,11 @@ public record LeaderLoss(NodeId leader, Optional<NodeId> successor, long atRiskB
 
   private static String lost(long bytes) {
     if (bytes == Long.MAX_VALUE) {
-      return "nobody knows how much would be lost";
+      return "an unknown amount of WAL would be lost";
     }
     return bytes == 0
-        ? "commits of the last moment could be lost"
-        : "the newest %s of WAL would be lost".formatted(amount(bytes));
+        ? "the most recent commits could be lost"
+        : "the last %s of WAL would be lost".formatted(amount(bytes));
   }
 
   /** Rounded up, since it is about a loss. */
@@ -137,7 +137,7 @@ public record LeaderLoss(NodeId leader, Optional<NodeId> successor, long atRiskB
     return scene
         .set()
         .filter(it -> it.copies() == 1)
-        .map(_ -> "it alone has the newest commits")
+        .map(_ -> "it has no synchronous standby")
         .or(scene::tooFew)
         .orElseGet(() ->
             scene.view().everybody().stream()

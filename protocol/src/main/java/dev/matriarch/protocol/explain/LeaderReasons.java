@@ -19,18 +19,18 @@ final class LeaderReasons {
     var term = scene.record().map(ClusterRecord::term).orElse(0L);
     var how =
         scene.isSelf(node)
-            ? "it holds the lease of term %d for %d ms more"
+            ? "it holds the lease for term %d (%d ms remaining)"
                 .formatted(term, scene.view().leaseUntil().minus(scene.now()).toMillis())
-            : "it leads term %d, and its beats are heard".formatted(term);
+            : "it was elected in term %d and is sending heartbeats".formatted(term);
     var postgres =
         scene
             .status(node)
             .map(it ->
                 ExplanationFacts.isPrimary(it)
                     ? ""
-                    : "; its PostgreSQL takes no writes yet (%s, %s)"
+                    : "; PostgreSQL does not accept writes yet (%s, %s)"
                         .formatted(it.role().text(), it.state().text()))
-            .orElse("; what its PostgreSQL does has not been heard");
+            .orElse("; its PostgreSQL state is unknown");
     var commits = scene.status(node).flatMap(MemberStatus::trouble).map(it -> "; " + it);
     var store = scene.storeFailure().filter(_ -> scene.isSelf(node)).map(it -> "; " + it);
     return how + postgres + commits.orElse("") + store.orElse("");
@@ -40,21 +40,20 @@ final class LeaderReasons {
     var who =
         scene
             .leader()
-            .map(it -> it + " leads")
-            .orElseGet(
-                () -> "nobody leads, as far as %s knows".formatted(scene.view().self().node()));
+            .map(it -> it + " is the leader")
+            .orElseGet(() -> "no leader is known to %s".formatted(scene.view().self().node()));
     var lost =
         scene.isSelf(node) && scene.view().holdsLease() && !scene.leads(node)
-            ? "; its lease has ended"
+            ? "; its lease has expired"
             : "";
     var last =
         scene.leader().isEmpty()
                 && scene.record().flatMap(ClusterRecord::elected).filter(node::equals).isPresent()
-            ? "; it was elected last"
+            ? "; it was the last leader"
             : "";
     var primary =
         scene.status(node).filter(ExplanationFacts::isPrimary).isPresent()
-            ? "; its PostgreSQL still runs as primary, and is being stopped"
+            ? "; its PostgreSQL is still running as primary and is being stopped"
             : "";
     var why = scene.leader().isEmpty() ? scene.tooFew().map(it -> "; " + it).orElse("") : "";
     var replaced = scene.status(node).flatMap(MemberStatus::replacedAlive).map(it -> "; it " + it);

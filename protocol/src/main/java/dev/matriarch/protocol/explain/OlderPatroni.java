@@ -15,7 +15,7 @@ public final class OlderPatroni {
   /** The first version that knows the mode. */
   private static final int KNOWS_QUORUM = 4;
 
-  static final String ADVICE = "set synchronous_mode to on, or replace the agent";
+  static final String ADVICE = "Set synchronous_mode to on, or replace the Patroni agent";
 
   private OlderPatroni() {}
 
@@ -29,7 +29,7 @@ public final class OlderPatroni {
     return Optional.of(them)
         .filter(it -> !it.isEmpty())
         .map(it ->
-            "members of Patroni below 4.0 take synchronous_mode quorum for off, and may lead without all commits: %s; %s"
+            "Patroni before 4.0 treats synchronous_mode quorum as off, so promoting these members can lose acknowledged commits: %s. %s."
                 .formatted(it, ADVICE));
   }
 
@@ -37,7 +37,7 @@ public final class OlderPatroni {
   static Optional<String> risk(ExplanationFacts scene, MemberStatus member) {
     return isOne(scene.view(), scene.limits().synchronous().mode(), member)
         ? Optional.of(
-            "Patroni %s takes synchronous_mode quorum for off".formatted(member.version()))
+            "Patroni %s treats synchronous_mode quorum as off".formatted(member.version()))
         : Optional.empty();
   }
 

@@ -20,7 +20,7 @@ public final class Outage {
             .filter(it -> view.heard(it).isEmpty())
             .map(Object::toString)
             .collect(Collectors.joining(", "));
-    return why(view, limits, now) + (silent.isEmpty() ? "" : "; nothing is heard of " + silent);
+    return why(view, limits, now) + (silent.isEmpty() ? "" : "; unreachable: " + silent);
   }
 
   private static String why(NodeView view, Limits limits, Duration now) {
@@ -31,11 +31,11 @@ public final class Outage {
       return scene
           .storeFailure()
           .orElseGet(() ->
-              "%s cannot take the leader key: %s"
+              "%s cannot acquire the leader key: %s"
                   .formatted(self, CandidateReasons.of(scene, self).because()));
     }
     if (view.record().isEmpty()) {
-      return "the cluster is not founded yet";
+      return "the cluster has not been bootstrapped yet";
     }
     var tooFew = scene.tooFew();
     if (tooFew.isPresent()) {
@@ -48,7 +48,7 @@ public final class Outage {
     var able = heard.stream().filter(it -> it.candidate().holds()).toList();
     return able.isEmpty()
         ? heard.stream()
-            .map(it -> "%s cannot lead: %s".formatted(it.node(), it.candidate().because()))
+            .map(it -> "%s cannot be elected: %s".formatted(it.node(), it.candidate().because()))
             .collect(Collectors.joining("; "))
         : able.stream()
             .map(it -> it.node().value())

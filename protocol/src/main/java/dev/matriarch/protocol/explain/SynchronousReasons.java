@@ -21,7 +21,7 @@ final class SynchronousReasons {
       return Verdict.no(
           mode == SyncMode.OFF
               ? "synchronous_mode is off"
-              : "the leader has not switched synchronous_mode on yet");
+              : "the leader has not enabled synchronous replication yet");
     }
     if (scene.leads(node)) {
       return Verdict.no(ofLeader(scene, set.get()));
@@ -33,7 +33,7 @@ final class SynchronousReasons {
         : Verdict.no(status.map(it -> outside(scene, set.get(), it)).orElse(SILENT));
   }
 
-  private static final String SILENT = "nothing is heard of its agent";
+  private static final String SILENT = "its agent is unreachable";
 
   private static boolean names(SyncSet set, NodeId node) {
     return set.copies() > 1 && set.members().stream().anyMatch(it -> it.node().equals(node));
@@ -42,25 +42,27 @@ final class SynchronousReasons {
   private static String ofLeader(ExplanationFacts scene, SyncSet set) {
     if (set.copies() == 1) {
       return scene.limits().synchronous().strict()
-          ? "it leads; no standby is synchronous, and commits wait until one is"
-          : "it leads; no standby is synchronous, and it acknowledges commits alone";
+          ? "it is the leader; no synchronous standby is available, so commits are blocked"
+              + " (synchronous_mode_strict)"
+          : "it is the leader; no synchronous standby is available, so commits are acknowledged"
+              + " without replication";
     }
-    return "it leads; " + copies(set);
+    return "it is the leader; " + copies(set);
   }
 
   private static String copies(SyncSet set) {
-    return "each commit is on %d of {%s} before it is acknowledged"
+    return "each commit is stored on %d of {%s} before it is acknowledged"
         .formatted(set.copies(), ExplanationFacts.names(set.members()));
   }
 
   private static String inSet(ExplanationFacts scene, SyncSet set, Optional<MemberStatus> status) {
     var doubt =
         status
-            .map(it -> ExplanationFacts.streams(it) ? "" : "; it does not stream at the moment")
+            .map(it -> ExplanationFacts.streams(it) ? "" : "; it is not streaming at the moment")
             .orElse("; " + SILENT);
     var ends =
         scene.limits().synchronous().mode() == SyncMode.OFF
-            ? "; synchronous_mode is being switched off"
+            ? "; synchronous_mode is being turned off"
             : "";
     return copies(set) + doubt + ends;
   }
@@ -68,22 +70,22 @@ final class SynchronousReasons {
   private static String outside(ExplanationFacts scene, SyncSet set, MemberStatus status) {
     var policy = scene.limits().synchronous();
     if (status.postgres().isEmpty()) {
-      return "it is a witness: it has no PostgreSQL";
+      return "it is a witness, which does not run PostgreSQL";
     }
     if (policy.mode() == SyncMode.OFF) {
-      return "synchronous_mode is being switched off";
+      return "synchronous_mode is being turned off";
     }
     if (status.tags().syncPriority() <= 0) {
       return Boolean.TRUE.equals(status.tags().values().get("nosync"))
-          ? status.tags().imposedBecause().orElse("its tag nosync is set")
-          : "its tag sync_priority is %d".formatted(status.tags().syncPriority());
+          ? status.tags().imposedBecause().orElse("its nosync tag is set")
+          : "its sync_priority tag is %d".formatted(status.tags().syncPriority());
     }
     if (!IncarnationName.canName(status.node())) {
-      return "its name cannot be told to PostgreSQL: at most %d printable ASCII characters"
+      return "its name cannot be used in synchronous_standby_names: the limit is %d printable ASCII characters"
           .formatted(IncarnationName.NODE_MAX);
     }
     if (!ExplanationFacts.streams(status)) {
-      return "it does not stream (%s)"
+      return "it is not streaming (%s)"
           .formatted(
               ExplanationFacts.runs(status)
                   ? status.replicationState().orElse("no replication")
@@ -92,7 +94,7 @@ final class SynchronousReasons {
     return lag(scene, status)
         .or(() -> another(set, status))
         .or(() -> chosen(scene, set))
-        .orElse("it streams, and is on its way into the set; the leader proves each step first");
+        .orElse("it is streaming, and the leader is adding it to the synchronous set");
   }
 
   private static Optional<String> lag(ExplanationFacts scene, MemberStatus status) {
@@ -105,14 +107,15 @@ final class SynchronousReasons {
     var behind = status.newest().orElse(Lsn.ZERO).bytesBehind(best.orElse(Lsn.ZERO));
     return limit.isPresent() && behind > limit.getAsLong()
         ? Optional.of(
-            "it is %d bytes behind the best standby; maximum_lag_on_syncnode is %d"
+            "it is %d bytes behind the most advanced standby; maximum_lag_on_syncnode is %d"
                 .formatted(behind, limit.getAsLong()))
         : Optional.empty();
   }
 
   private static Optional<String> another(SyncSet set, MemberStatus status) {
     return names(set, status.node())
-        ? Optional.of("the set names earlier data of it, which were replaced by these")
+        ? Optional.of(
+            "its data directory was replaced, and the synchronous set still refers to the old one")
         : Optional.empty();
   }
 
@@ -121,7 +124,7 @@ final class SynchronousReasons {
     var policy = scene.limits().synchronous();
     return policy.mode() == SyncMode.PRIORITY && set.members().size() > policy.nodeCount()
         ? Optional.of(
-            "synchronous_node_count is %d, and the set is {%s}"
+            "synchronous_node_count is %d, and the synchronous set is {%s}"
                 .formatted(policy.nodeCount(), ExplanationFacts.names(set.members())))
         : Optional.empty();
   }

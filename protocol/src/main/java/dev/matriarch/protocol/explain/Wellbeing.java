@@ -54,17 +54,25 @@ public record Wellbeing(Weight weight, String headline, List<Concern> concerns) 
             .sorted(Comparator.comparing(Concern::weight).reversed())
             .toList();
     var weight = concerns.isEmpty() ? Weight.WELL : concerns.getFirst().weight();
-    return new Wellbeing(weight, headline(weight, concerns), concerns);
+    return new Wellbeing(weight, headline(weight, view, concerns), concerns);
   }
 
-  private static String headline(Weight weight, List<Concern> concerns) {
+  private static String headline(Weight weight, NodeView view, List<Concern> concerns) {
     return switch (weight) {
-      case WELL, NOTE -> "All is well";
-      case WARNING ->
-          concerns.stream().filter(it -> it.weight() == Weight.WARNING).count() == 1
-              ? "It works, and one thing needs you"
-              : "It works, and some things need you";
-      case ALARM -> "Writes fail";
+      case WELL, NOTE -> "Healthy";
+      case WARNING -> "Degraded: " + degradation(view, concerns);
+      case ALARM -> "Writes are failing";
+    };
+  }
+
+  /** The texts of other warnings are too long for a headline. */
+  private static String degradation(NodeView view, List<Concern> concerns) {
+    var unreachable = view.everybody().stream().filter(it -> view.heard(it).isEmpty()).toList();
+    var warnings = concerns.stream().filter(it -> it.weight() == Weight.WARNING).count();
+    return switch (unreachable.size()) {
+      case 0 -> warnings == 1 ? "1 warning" : warnings + " warnings";
+      case 1 -> unreachable.getFirst() + " is unreachable";
+      default -> unreachable.size() + " members are unreachable";
     };
   }
 }

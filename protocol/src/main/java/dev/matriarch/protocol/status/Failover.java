@@ -135,19 +135,18 @@ public record Failover(
     var parts = phases.entrySet().stream().map(Failover::part).collect(Collectors.joining(", "));
     return "%s to %s in term %d: %s%s; cause: %s%s%s%s"
         .formatted(
-            kind(),
+            DisplayText.kind(kind()),
             to,
             term,
             parts,
-            state == State.COMPLETE ? "" : ", " + state.text(),
-            cause,
-            from.map(it -> "; was " + it).orElse(""),
+            state == State.COMPLETE ? "" : ", " + DisplayText.outcome(state.text()),
+            DisplayText.cause(cause),
+            from.map(it -> "; previous leader: " + it).orElse(""),
             ballots > 1 ? "; %d ballots".formatted(ballots) : "",
             evidence.map(it -> "; evidence: " + it).orElse(""));
   }
 
   private static String part(Map.Entry<FailoverPhase, Duration> it) {
-    var name = it.getKey() == FailoverPhase.ATTACHED ? "first replica" : it.getKey().text();
-    return "%s %d ms".formatted(name, it.getValue().toMillis());
+    return "%s %d ms".formatted(DisplayText.phase(it.getKey().text()), it.getValue().toMillis());
   }
 }

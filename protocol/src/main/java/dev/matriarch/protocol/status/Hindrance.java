@@ -3,11 +3,11 @@ package dev.matriarch.protocol.status;
 /** Why a member says that it could not lead at the moment, beside its tags. */
 public enum Hindrance {
   STOPPING("its agent or its PostgreSQL is stopping"),
-  REBUILDING("its data are being copied or rewound"),
+  REBUILDING("its data directory is being cloned or rewound"),
   UNREADABLE("its data directory cannot be read"),
-  UNKNOWN_POSITION("the end of its WAL is not known"),
-  CRASHED("its PostgreSQL has crashed again and again; it rests"),
-  MUTE("its voter's store has failed; it does not vote until its agent is restarted");
+  UNKNOWN_POSITION("its WAL position is unknown"),
+  CRASHED("its PostgreSQL has failed recently, so it is temporarily excluded from elections"),
+  MUTE("its voter state file cannot be used, so it does not vote until its agent is restarted");
 
   private final String text;
 

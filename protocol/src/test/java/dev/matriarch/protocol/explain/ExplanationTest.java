@@ -62,8 +62,8 @@ class ExplanationTest {
   @Test
   void theLeaderTellsHowLongItsLeaseLasts() {
     assertThat(leader(healthy(), A))
-        .isEqualTo(Verdict.yes("it holds the lease of term 7 for 2000 ms more"));
-    assertThat(leader(healthy(), B)).isEqualTo(Verdict.no("a leads"));
+        .isEqualTo(Verdict.yes("it holds the lease for term 7 (2000 ms remaining)"));
+    assertThat(leader(healthy(), B)).isEqualTo(Verdict.no("a is the leader"));
   }
 
   @Test
@@ -71,11 +71,11 @@ class ExplanationTest {
     var trouble = "no commit has succeeded for 10 s: it hangs";
     var here = healthy().hears(new One(A).primary().trouble(trouble));
     assertThat(leader(here, A))
-        .isEqualTo(Verdict.yes("it holds the lease of term 7 for 2000 ms more; " + trouble));
-    assertThat(leader(here, B)).isEqualTo(Verdict.no("a leads"));
+        .isEqualTo(Verdict.yes("it holds the lease for term 7 (2000 ms remaining); " + trouble));
+    assertThat(leader(here, B)).isEqualTo(Verdict.no("a is the leader"));
     var there = healthy().leader(Optional.of(B)).hears(new One(B).primary().trouble(trouble));
     assertThat(leader(there, B))
-        .isEqualTo(Verdict.yes("it leads term 7, and its beats are heard; " + trouble));
+        .isEqualTo(Verdict.yes("it was elected in term 7 and is sending heartbeats; " + trouble));
   }
 
   @Test
@@ -87,7 +87,7 @@ class ExplanationTest {
         .asString()
         .endsWith("; " + removed);
     assertThat(candidate(new One(B).empty().trouble(removed)))
-        .isEqualTo(Verdict.no("it has no data; " + removed));
+        .isEqualTo(Verdict.no("its data directory is empty; " + removed));
   }
 
   @Test
@@ -97,8 +97,8 @@ class ExplanationTest {
     assertThat(leader(late, A))
         .isEqualTo(
             Verdict.no(
-                "nobody leads, as far as a knows; its lease has ended; it was elected last; its"
-                    + " PostgreSQL still runs as primary, and is being stopped"));
+                "no leader is known to a; its lease has expired; it was the last leader; its"
+                    + " PostgreSQL is still running as primary and is being stopped"));
   }
 
   @Test
@@ -107,10 +107,10 @@ class ExplanationTest {
     assertThat(leader(elected, B))
         .isEqualTo(
             Verdict.yes(
-                "it leads term 7, and its beats are heard; its PostgreSQL takes no writes yet"
-                    + " (replica, running)"));
+                "it was elected in term 7 and is sending heartbeats; PostgreSQL does not accept"
+                    + " writes yet (replica, running)"));
     assertThat(leader(elected.silent(B), B).because())
-        .endsWith("; what its PostgreSQL does has not been heard");
+        .endsWith("; its PostgreSQL state is unknown");
   }
 
   // --- candidate --------------------------------------------------------------------------------
@@ -118,10 +118,10 @@ class ExplanationTest {
   @Test
   void aStandbyThatHasEverythingCouldLead() {
     assertThat(candidate(healthy(), B))
-        .isEqualTo(Verdict.yes("it has all WAL that a told of; priority 1"));
+        .isEqualTo(Verdict.yes("no replication lag behind a; failover priority 1"));
     assertThat(candidate(new One(B).end(990)))
-        .isEqualTo(Verdict.yes("10 bytes behind a; priority 1"));
-    assertThat(candidate(healthy(), A)).isEqualTo(Verdict.no("it leads already"));
+        .isEqualTo(Verdict.yes("10 bytes behind a; failover priority 1"));
+    assertThat(candidate(healthy(), A)).isEqualTo(Verdict.no("it is already the leader"));
   }
 
   @Test
@@ -129,8 +129,9 @@ class ExplanationTest {
     var leaderless = healthy().leader(Optional.empty()).silent(A);
     leaderless.hears(new One(B).end(900)).hears(new One(C).end(950));
     assertThat(candidate(leaderless, B).because()).startsWith("50 bytes behind c");
-    assertThat(candidate(leaderless, C).because()).startsWith("nobody is known to have more WAL");
-    assertThat(candidate(leaderless, A)).isEqualTo(Verdict.no("nothing is heard of its agent"));
+    assertThat(candidate(leaderless, C).because())
+        .startsWith("no member is known to have more WAL");
+    assertThat(candidate(leaderless, A)).isEqualTo(Verdict.no("its agent is unreachable"));
   }
 
   @Test
@@ -139,7 +140,7 @@ class ExplanationTest {
     leaderless.hears(new One(B).end(899)).hears(new One(C).end(950));
     leaderless.lost = Optional.of(new Position(3, new Lsn(1000)));
     assertThat(candidate(leaderless, B))
-        .isEqualTo(Verdict.no("it lacks 101 bytes that a has; maximum_lag_on_failover is 100"));
+        .isEqualTo(Verdict.no("it is 101 bytes behind a; maximum_lag_on_failover is 100"));
     assertThat(candidate(leaderless, C).because()).startsWith("50 bytes behind a");
     leaderless.lost = Optional.of(new Position(2, new Lsn(1000)));
     assertThat(candidate(leaderless, B).because()).startsWith("51 bytes behind c");
@@ -148,20 +149,22 @@ class ExplanationTest {
   @Test
   void whatKeepsAMemberFromLeadingIsSaid() {
     assertThat(candidate(new One(B).tags(Map.of("nofailover", true))).because())
-        .isEqualTo("its tag nofailover is set");
+        .isEqualTo("its nofailover tag is set");
     assertThat(candidate(new One(B).tags(Map.of("failover_priority", 0))).because())
-        .isEqualTo("its tag failover_priority is 0");
+        .isEqualTo("its failover_priority tag is 0");
     assertThat(candidate(new One(B).witness()).because())
-        .isEqualTo("it is a witness: it votes and has no PostgreSQL");
-    assertThat(candidate(new One(B).empty()).because()).isEqualTo("it has no data");
+        .isEqualTo("it is a witness, which votes but does not run PostgreSQL");
+    assertThat(candidate(new One(B).empty()).because()).isEqualTo("its data directory is empty");
     assertThat(candidate(new One(B).system("8000")).because())
-        .isEqualTo("its data are of another cluster, 8000, not 7001");
+        .isEqualTo(
+            "its data directory belongs to another cluster (system identifier 8000, expected"
+                + " 7001)");
     assertThat(candidate(new One(B).stopped()).because())
-        .isEqualTo("its PostgreSQL does not tell how much WAL it has (stopped)");
+        .isEqualTo("its WAL position is unknown (PostgreSQL state: stopped)");
     assertThat(candidate(new One(B).timeline(4)).because())
-        .isEqualTo("its WAL is of timeline 4, which was never elected");
+        .isEqualTo("it is on timeline 4, which no elected leader created");
     assertThat(candidate(new One(B).end(899)).because())
-        .isEqualTo("it lacks 101 bytes that a has; maximum_lag_on_failover is 100");
+        .isEqualTo("it is 101 bytes behind a; maximum_lag_on_failover is 100");
     for (var it : Hindrance.values()) {
       var told = new Ability(Set.of(it), Optional.empty(), true);
       assertThat(candidate(new One(B).ability(Optional.of(told)))).isEqualTo(Verdict.no(it.text()));
@@ -174,7 +177,7 @@ class ExplanationTest {
     var b = new One(B).tags(Map.of("nofailover", true)).end(1).ability(Optional.of(told));
     assertThat(candidate(b).because().split("; "))
         .hasSizeGreaterThanOrEqualTo(4)
-        .startsWith("its tag nofailover is set", "its agent or its PostgreSQL is stopping");
+        .startsWith("its nofailover tag is set", "its agent or its PostgreSQL is stopping");
   }
 
   @Test
@@ -185,28 +188,28 @@ class ExplanationTest {
     assertThat(candidate(members, B))
         .isEqualTo(
             Verdict.yes(
-                "it has all WAL that a told of; priority 1; fenced for ballot 8/c: it receives"
-                    + " nothing until that one's leader runs; its vote does not count yet: the"
-                    + " record does not name its store"));
+                "no replication lag behind a; failover priority 1; fenced for ballot 8/c: it"
+                    + " receives no WAL until the new leader is running; it cannot vote yet: its"
+                    + " voter state file is not registered in the cluster record"));
   }
 
   @Test
   void whereTooFewAreLeftNobodyCouldBeElected() {
     var withoutC = healthy().silent(C);
     assertThat(candidate(withoutC, B))
-        .isEqualTo(Verdict.no("1 of 3 votes is left without a, and an election takes 2"));
-    assertThat(leader(withoutC, B)).isEqualTo(Verdict.no("a leads"));
+        .isEqualTo(Verdict.no("no quorum without a (1 of 3 members reachable, 2 required)"));
+    assertThat(leader(withoutC, B)).isEqualTo(Verdict.no("a is the leader"));
     var alone = healthy().leader(Optional.empty()).silent(A).silent(C);
     assertThat(candidate(alone, B))
-        .isEqualTo(Verdict.no("1 of 3 votes is heard, and an election takes 2"));
+        .isEqualTo(Verdict.no("no quorum (1 of 3 members reachable, 2 required)"));
     assertThat(leader(alone, B))
         .isEqualTo(
             Verdict.no(
-                "nobody leads, as far as a knows; 1 of 3 votes is heard, and an election takes 2"));
+                "no leader is known to a; no quorum (1 of 3 members reachable, 2 required)"));
     var unheard = healthy();
     unheard.voters = Members.voters(A, C);
     assertThat(candidate(unheard, B).because())
-        .isEqualTo("1 of 3 votes is left without a, and an election takes 2");
+        .isEqualTo("no quorum without a (1 of 3 members reachable, 2 required)");
   }
 
   @Test
@@ -215,33 +218,37 @@ class ExplanationTest {
     assertThat(candidate(renewed, B))
         .isEqualTo(
             Verdict.no(
-                "1 of the synchronous set {a, b, c} is left without a, and an election takes 2"));
+                "too few members of the synchronous set {a, b, c} without a (1 reachable, 2"
+                    + " required)"));
   }
 
   @Test
   void aClusterWithoutARecordMayBeFoundedByAnybody() {
     var fresh = new Members().leader(Optional.empty()).hears(new One(B).empty());
     fresh.founded = false;
-    assertThat(candidate(fresh, B).because()).startsWith("it may found the cluster; priority 1");
+    assertThat(candidate(fresh, B).because())
+        .startsWith("it can bootstrap the cluster; failover priority 1");
   }
 
   @Test
   void inSynchronousModeTheSetDecidesAndNotTheLag() {
     var members = healthy().set(Optional.of(set(2, A, B))).hears(new One(C).end(1));
     assertThat(candidate(members, B).because())
-        .contains("1 of the synchronous set {a, b} must answer")
+        .contains("an election requires 1 of the synchronous set {a, b}")
         .doesNotContain("outsider");
     assertThat(candidate(members, C))
         .matches(Verdict::holds)
         .extracting(Verdict::because)
         .asString()
-        .contains("must answer, none with more WAL than this outsider");
+        .contains("}, none of them with more WAL than this member, which is not in the set");
   }
 
   @Test
   void whatOneNodeAloneAcknowledgedNobodyLeavesBehind() {
     assertThat(candidate(healthy().set(Optional.of(set(1, A))), B))
-        .isEqualTo(Verdict.no("a alone acknowledges commits: without it nobody is elected"));
+        .isEqualTo(
+            Verdict.no(
+                "a has no synchronous standby, so no other member can be elected without it"));
   }
 
   // --- synchronous ------------------------------------------------------------------------------
@@ -251,77 +258,88 @@ class ExplanationTest {
     assertThat(synchronous(healthy(), SyncPolicy.ASYNCHRONOUS, B))
         .isEqualTo(Verdict.no("synchronous_mode is off"));
     assertThat(synchronous(healthy(), QUORUM, B).because())
-        .isEqualTo("the leader has not switched synchronous_mode on yet");
+        .isEqualTo("the leader has not enabled synchronous replication yet");
     var ending = healthy().set(Optional.of(set(2, A, B)));
     assertThat(synchronous(ending, SyncPolicy.ASYNCHRONOUS, B))
         .matches(Verdict::holds)
         .extracting(Verdict::because)
         .asString()
-        .endsWith("; synchronous_mode is being switched off");
+        .endsWith("; synchronous_mode is being turned off");
     assertThat(synchronous(ending, SyncPolicy.ASYNCHRONOUS, C).because())
-        .isEqualTo("synchronous_mode is being switched off");
+        .isEqualTo("synchronous_mode is being turned off");
   }
 
   @Test
   void theLeaderTellsForWhomItsCommitsWait() {
     assertThat(synchronous(healthy().set(Optional.of(set(2, A, B, C))), QUORUM, A))
         .isEqualTo(
-            Verdict.no("it leads; each commit is on 2 of {a, b, c} before it is acknowledged"));
+            Verdict.no(
+                "it is the leader; each commit is stored on 2 of {a, b, c} before it is"
+                    + " acknowledged"));
     var alone = healthy().set(Optional.of(set(1, A)));
-    assertThat(synchronous(alone, QUORUM, A).because()).endsWith("it acknowledges commits alone");
+    assertThat(synchronous(alone, QUORUM, A).because())
+        .endsWith("commits are acknowledged without replication");
     assertThat(synchronous(alone, policy(SyncMode.QUORUM, true, OptionalLong.empty()), A).because())
-        .endsWith("commits wait until one is");
+        .endsWith("commits are blocked (synchronous_mode_strict)");
   }
 
   @Test
   void aMemberOfTheSetIsSynchronousAndDoubtsAreSaid() {
     var members = healthy().set(Optional.of(set(2, A, B, C)));
     assertThat(synchronous(members, QUORUM, B))
-        .isEqualTo(Verdict.yes("each commit is on 2 of {a, b, c} before it is acknowledged"));
+        .isEqualTo(
+            Verdict.yes("each commit is stored on 2 of {a, b, c} before it is acknowledged"));
     assertThat(synchronous(members.hears(new One(B).broken()), QUORUM, B))
         .matches(Verdict::holds)
         .extracting(Verdict::because)
         .asString()
-        .endsWith("; it does not stream at the moment");
+        .endsWith("; it is not streaming at the moment");
     assertThat(synchronous(members.silent(B), QUORUM, B))
         .matches(Verdict::holds)
         .extracting(Verdict::because)
         .asString()
-        .endsWith("; nothing is heard of its agent");
+        .endsWith("; its agent is unreachable");
   }
 
   @Test
   void whyAStandbyIsNotInTheSetIsSaid() {
     var base = Optional.of(set(2, A, B));
-    assertThat(outside(new One(C).witness())).isEqualTo("it is a witness: it has no PostgreSQL");
-    assertThat(outside(new One(C).tags(Map.of("nosync", true)))).isEqualTo("its tag nosync is set");
+    assertThat(outside(new One(C).witness()))
+        .isEqualTo("it is a witness, which does not run PostgreSQL");
+    assertThat(outside(new One(C).tags(Map.of("nosync", true)))).isEqualTo("its nosync tag is set");
     assertThat(outside(new One(C).tags(Map.of("sync_priority", 0))))
-        .isEqualTo("its tag sync_priority is 0");
-    assertThat(outside(new One(C).broken())).isEqualTo("it does not stream (no replication)");
-    assertThat(outside(new One(C).stopped())).isEqualTo("it does not stream (stopped)");
+        .isEqualTo("its sync_priority tag is 0");
+    assertThat(outside(new One(C).broken())).isEqualTo("it is not streaming (no replication)");
+    assertThat(outside(new One(C).stopped())).isEqualTo("it is not streaming (stopped)");
     assertThat(outside(new One(C)))
-        .isEqualTo("it streams, and is on its way into the set; the leader proves each step first");
+        .isEqualTo("it is streaming, and the leader is adding it to the synchronous set");
     assertThat(synchronous(healthy().set(base).silent(C), QUORUM, C))
-        .isEqualTo(Verdict.no("nothing is heard of its agent"));
+        .isEqualTo(Verdict.no("its agent is unreachable"));
     assertThat(synchronous(healthy().set(base), PRIORITY, C).because())
-        .isEqualTo("synchronous_node_count is 1, and the set is {a, b}");
+        .isEqualTo("synchronous_node_count is 1, and the synchronous set is {a, b}");
     assertThat(
             synchronous(
                     healthy().set(base).hears(new One(C).end(500)),
                     policy(SyncMode.QUORUM, false, OptionalLong.of(499)),
                     C)
                 .because())
-        .isEqualTo("it is 500 bytes behind the best standby; maximum_lag_on_syncnode is 499");
+        .isEqualTo(
+            "it is 500 bytes behind the most advanced standby; maximum_lag_on_syncnode is 499");
     var long_ = new NodeId("n".repeat(47));
     assertThat(synchronous(healthy().set(base).hears(new One(long_)), QUORUM, long_).because())
-        .isEqualTo("its name cannot be told to PostgreSQL: at most 46 printable ASCII characters");
+        .isEqualTo(
+            "its name cannot be used in synchronous_standby_names: the limit is 46 printable ASCII"
+                + " characters");
   }
 
   @Test
   void dataThatWereMadeAnewAreNotTheOnesThatTheSetNames() {
     var members = healthy().set(Optional.of(set(2, A, B))).hears(new One(B).incarnation(2));
     assertThat(synchronous(members, QUORUM, B))
-        .isEqualTo(Verdict.no("the set names earlier data of it, which were replaced by these"));
+        .isEqualTo(
+            Verdict.no(
+                "its data directory was replaced, and the synchronous set still refers to the old"
+                    + " one"));
   }
 
   private static String outside(One c) {

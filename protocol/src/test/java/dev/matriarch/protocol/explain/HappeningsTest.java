@@ -20,21 +20,21 @@ class HappeningsTest {
   void aFailOverIsToldInTheOrderInWhichItWent() {
     var lost = healthy().silent(A).leader(Optional.empty());
     assertThat(Happenings.between(healthy().view(), lost.view()))
-        .containsExactly("a is not heard any more", "Nobody leads: a is lost or has handed over");
+        .containsExactly("a became unreachable", "No leader: a was lost or stepped down");
     var won = healthy().silent(A).leader(Optional.of(B)).hears(new One(B).primary().timeline(4));
     assertThat(Happenings.between(lost.view(), won.view()))
-        .containsExactly("b leads, elected in term 7", "b takes writes on timeline 4");
+        .containsExactly("b was elected leader in term 7", "b is accepting writes on timeline 4");
   }
 
   @Test
   void aMemberThatComesBackIsTold() {
     assertThat(Happenings.between(healthy().silent(C).view(), healthy().view()))
-        .containsExactly("c is heard");
+        .containsExactly("c became reachable");
     var stopped = healthy().hears(new One(C).stopped());
     assertThat(Happenings.between(healthy().view(), stopped.view()))
-        .containsExactly("c: its PostgreSQL is stopped");
+        .containsExactly("c: PostgreSQL state changed to stopped");
     assertThat(Happenings.between(stopped.view(), healthy().view()))
-        .containsExactly("c streams on timeline 3");
+        .containsExactly("c is streaming on timeline 3");
   }
 
   @Test
@@ -42,8 +42,8 @@ class HappeningsTest {
     var paused = healthy();
     paused.paused = true;
     assertThat(Happenings.between(healthy().view(), paused.view()))
-        .containsExactly("The cluster is paused");
+        .containsExactly("The cluster was paused");
     assertThat(Happenings.between(paused.view(), healthy().view()))
-        .containsExactly("The pause has ended");
+        .containsExactly("The cluster was resumed");
   }
 }

@@ -32,7 +32,7 @@ class LeaderLossTest {
   void inAsynchronousModeTheOneWithTheMostLeadsAndTheRestIsLost() {
     assertThat(text(healthy()))
         .isEqualTo(
-            "If a were lost now, b would lead, and commits of the last moment could be lost");
+            "If a failed now, b would be promoted, and the most recent commits could be lost");
     var behind = healthy().hears(new One(A).primary().end(9_000_000));
     behind.hears(new One(B).end(8_000_000)).hears(new One(C).end(8_999_000));
     assertThat(loss(behind))
@@ -41,9 +41,10 @@ class LeaderLossTest {
                 A,
                 Optional.of(C),
                 1000,
-                "If a were lost now, c would lead, and the newest 1 kB of WAL would be lost"));
+                "If a failed now, c would be promoted, and the last 1 kB of WAL would be lost"));
     assertThat(text(behind.hears(new One(C).tags(Map.of("nofailover", true)))))
-        .isEqualTo("If a were lost now, b would lead, and the newest 977 kB of WAL would be lost");
+        .isEqualTo(
+            "If a failed now, b would be promoted, and the last 977 kB of WAL would be lost");
   }
 
   @Test
@@ -61,22 +62,21 @@ class LeaderLossTest {
                 A,
                 Optional.of(C),
                 0,
-                "If a were lost now, c would lead, and no acknowledged commit would be lost"));
+                "If a failed now, c would be promoted, and no acknowledged commit would be lost"));
     var chosen = healthy().set(Optional.of(set(2, A, B)));
     assertThat(text(chosen))
-        .isEqualTo("If a were lost now, b would lead, and no acknowledged commit would be lost");
+        .isEqualTo(
+            "If a failed now, b would be promoted, and no acknowledged commit would be lost");
   }
 
   @Test
   void whereNobodyCouldLeadTheReasonIsSaid() {
     assertThat(text(healthy().set(Optional.of(set(1, A)))))
-        .isEqualTo(
-            "If a were lost now, nobody would lead until it is back: it alone has the newest"
-                + " commits");
+        .isEqualTo("If a failed now, no failover would be possible: it has no synchronous standby");
     assertThat(text(healthy().silent(C)))
         .isEqualTo(
-            "If a were lost now, nobody would lead until it is back: 1 of 3 votes is left without"
-                + " a, and an election takes 2");
+            "If a failed now, no failover would be possible: no quorum without a (1 of 3 members"
+                + " reachable, 2 required)");
     var unable = healthy().hears(new One(B).tags(Map.of("nofailover", true)));
     assertThat(loss(unable.hears(new One(C).witness())))
         .isEqualTo(
@@ -84,8 +84,8 @@ class LeaderLossTest {
                 A,
                 Optional.empty(),
                 0,
-                "If a were lost now, nobody would lead until it is back: b: its tag nofailover is"
-                    + " set; c: it is a witness: it votes and has no PostgreSQL"));
+                "If a failed now, no failover would be possible: b: its nofailover tag is"
+                    + " set; c: it is a witness, which votes but does not run PostgreSQL"));
   }
 
   @Test
@@ -93,7 +93,7 @@ class LeaderLossTest {
     var paused = healthy();
     paused.paused = true;
     assertThat(text(paused))
-        .isEqualTo("If a were lost now, nobody would take over: the cluster is paused");
+        .isEqualTo("If a failed now, there would be no automatic failover: the cluster is paused");
   }
 
   @Test
@@ -102,7 +102,7 @@ class LeaderLossTest {
     alone.all = List.of(A);
     alone.voters = Members.votersAmong(alone.all, A);
     assertThat(text(alone))
-        .isEqualTo("If a were lost now, nobody would lead until it is back: it is the only member");
+        .isEqualTo("If a failed now, no failover would be possible: it is the only member");
   }
 
   @Test

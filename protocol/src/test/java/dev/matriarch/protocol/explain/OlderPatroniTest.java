@@ -30,7 +30,7 @@ class OlderPatroniTest {
     var telling = mixed().hears(new One(C).patroni("4.0.0").broken());
     assertThat(Wellbeing.of(telling.view(), limits(SyncMode.OFF), NOW).concerns())
         .extracting(Wellbeing.Concern::text)
-        .containsExactly("c does not stream");
+        .containsExactly("c is not streaming");
   }
 
   private static Limits limits(SyncMode mode) {
@@ -42,9 +42,9 @@ class OlderPatroniTest {
   void whoeverTakesQuorumForOffIsNamed() {
     assertThat(OlderPatroni.warning(mixed().view(), SyncMode.QUORUM))
         .contains(
-            "members of Patroni below 4.0 take synchronous_mode quorum for off, and may lead"
-                + " without all commits: b (3.0.2); set synchronous_mode to on, or replace the"
-                + " agent");
+            "Patroni before 4.0 treats synchronous_mode quorum as off, so promoting these members"
+                + " can lose acknowledged commits: b (3.0.2). Set synchronous_mode to on, or"
+                + " replace the Patroni agent.");
     assertThat(OlderPatroni.warning(mixed().view(), SyncMode.PRIORITY)).isEmpty();
     assertThat(OlderPatroni.warning(mixed().view(), SyncMode.OFF)).isEmpty();
   }
@@ -64,17 +64,19 @@ class OlderPatroniTest {
     var explained = Explanation.of(mixed().view(), limits(SyncMode.QUORUM), NOW).members();
     assertThat(explained.get(1).candidate().because())
         .endsWith(
-            "; Patroni 3.0.2 takes synchronous_mode quorum for off, and leads without asking who"
-                + " has all commits: set synchronous_mode to on, or replace the agent");
+            "; Patroni 3.0.2 treats synchronous_mode quorum as off, so its promotion can lose"
+                + " acknowledged commits. Set synchronous_mode to on, or replace the Patroni"
+                + " agent");
     assertThat(explained.get(2).candidate().because()).doesNotContain("Patroni");
     assertThat(Wellbeing.of(mixed().view(), limits(SyncMode.QUORUM), NOW).concerns())
         .singleElement()
         .satisfies(it -> {
           assertThat(it.text())
               .isEqualTo(
-                  "b may lead without all commits: Patroni 3.0.2 takes synchronous_mode quorum for"
-                      + " off");
-          assertThat(it.advice()).contains("set synchronous_mode to on, or replace the agent");
+                  "b can lose acknowledged commits if it is promoted:"
+                      + " Patroni 3.0.2 treats synchronous_mode quorum as off");
+          assertThat(it.advice())
+              .contains("Set synchronous_mode to on, or replace the Patroni agent");
         });
     assertThat(Wellbeing.of(mixed().view(), limits(SyncMode.PRIORITY), NOW).concerns()).isEmpty();
   }

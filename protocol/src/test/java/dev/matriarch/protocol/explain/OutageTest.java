@@ -26,23 +26,24 @@ class OutageTest {
   @Test
   void theReasonWhyNobodyLeadsIsOneLine() {
     assertThat(reason(healthy().silent(B).silent(C)))
-        .isEqualTo("1 of 3 votes is heard, and an election takes 2; nothing is heard of b, c");
+        .isEqualTo("no quorum (1 of 3 members reachable, 2 required); unreachable: b, c");
     assertThat(reason(healthy())).isEqualTo("a or b or c can be elected");
     assertThat(reason(healthy().quiet(B).quiet(C)))
         .as("they are remembered, and cannot vote")
-        .isEqualTo("1 of 3 votes is heard, and an election takes 2; nothing is heard of b, c");
+        .isEqualTo("no quorum (1 of 3 members reachable, 2 required); unreachable: b, c");
 
     var behind = healthy().silent(A).hears(new One(B).end(800)).hears(new One(C).stopped());
     behind.lost = Optional.of(new Position(3, new Lsn(1000)));
     assertThat(reason(behind))
         .isEqualTo(
-            "b cannot lead: it lacks 200 bytes that a has; maximum_lag_on_failover is 100; c cannot"
-                + " lead: its PostgreSQL does not tell how much WAL it has (stopped); nothing is"
-                + " heard of a");
+            "b cannot be elected: it is 200 bytes behind a; maximum_lag_on_failover is 100; c"
+                + " cannot be elected: its WAL position is unknown (PostgreSQL state: stopped);"
+                + " unreachable: a");
 
     var fresh = healthy().silent(C);
     fresh.founded = false;
-    assertThat(reason(fresh)).isEqualTo("the cluster is not founded yet; nothing is heard of c");
+    assertThat(reason(fresh))
+        .isEqualTo("the cluster has not been bootstrapped yet; unreachable: c");
   }
 
   @Test
@@ -52,7 +53,7 @@ class OutageTest {
 
     members.store = Optional.of(new StoreReport(Optional.empty(), waiting));
     assertThat(reason(members))
-        .isEqualTo("a cannot take the leader key: the last leader's lease may not have ended");
+        .isEqualTo("a cannot acquire the leader key: the last leader's lease may not have ended");
 
     members.store = Optional.of(new StoreReport(Optional.of("etcd is full"), waiting));
     assertThat(reason(members)).isEqualTo("etcd is full");
@@ -68,8 +69,8 @@ class OutageTest {
 
     assertThat(reason(members))
         .isEqualTo(
-            "a cannot lead: its tag nofailover is set; b cannot lead: the dynamic configuration has"
-                + " 'slots', which is not supported with etcd; c cannot lead: it is in"
-                + " maintenance");
+            "a cannot be elected: its nofailover tag is set; b cannot be elected: the dynamic"
+                + " configuration has 'slots', which is not supported with etcd; c cannot be"
+                + " elected: it is in maintenance");
   }
 }

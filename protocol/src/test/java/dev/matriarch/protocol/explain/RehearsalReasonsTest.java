@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 /** A takeover is promised only on the strength of rehearsals. */
 class RehearsalReasonsTest {
   private static final Limits LIMITS = new Limits(1 << 20, SyncPolicy.ASYNCHRONOUS);
-  private static final String NOBODY = "If a were lost now, nobody is certain to take over: ";
+  private static final String NOBODY = "If a failed now, a failover might not succeed: ";
 
   private static One noFence(NodeId node) {
     return new One(node)
@@ -82,7 +82,7 @@ class RehearsalReasonsTest {
     var members = healthy().set(Optional.of(set(2, A, B)));
     assertThat(loss(members.hears(noFence(C))).successor()).isEmpty();
     assertThat(loss(members.hears(pending(C).empty())).successor()).contains(B);
-    assertThat(loss(members.hears(new One(C).witness())).text()).contains("b would lead");
+    assertThat(loss(members.hears(new One(C).witness())).text()).contains("b would be promoted");
   }
 
   @Test
@@ -112,11 +112,11 @@ class RehearsalReasonsTest {
                 A,
                 Optional.of(B),
                 0,
-                "If a were lost now, b is expected to lead, and no acknowledged commit would be"
+                "If a failed now, b would probably be promoted, and no acknowledged commit would be"
                     + " lost (not verified: no failover rehearsal is reported by c)"));
-    assertThat(loss(healthy().hears(older)).text()).contains("b would lead");
+    assertThat(loss(healthy().hears(older)).text()).contains("b would be promoted");
     assertThat(loss(healthy().hears(older).hears(noPromotion(B))).text())
-        .contains("c is expected to lead");
+        .contains("c would probably be promoted");
   }
 
   @Test

@@ -31,47 +31,56 @@ class WellbeingTest {
 
   @Test
   void aClusterInWhichAllStreamIsWell() {
-    assertThat(of(healthy())).isEqualTo(new Wellbeing(Weight.WELL, "All is well", List.of()));
+    assertThat(of(healthy())).isEqualTo(new Wellbeing(Weight.WELL, "Healthy", List.of()));
   }
 
   @Test
   void withoutALeaderWritesFail() {
     var leaderless = of(healthy().leader(Optional.empty()).silent(A).silent(B));
-    assertThat(leaderless.headline()).isEqualTo("Writes fail");
+    assertThat(leaderless.headline()).isEqualTo("Writes are failing");
     assertThat(leaderless.concerns().getFirst().text())
-        .isEqualTo("Nobody leads: 1 of 3 votes is heard, and an election takes 2");
+        .isEqualTo("The cluster has no leader: no quorum (1 of 3 members reachable, 2 required)");
   }
 
   @Test
   void whatIsWrongWithTheLeaderComesFirst() {
     var ill = healthy().hears(new One(A).primary().trouble("no commit has succeeded for 9 s"));
     assertThat(texts(ill.silent(C)))
-        .startsWith("a no commit has succeeded for 9 s")
-        .contains("c is not heard");
+        .startsWith("a: no commit has succeeded for 9 s")
+        .contains("c is unreachable");
+  }
+
+  @Test
+  void theHeadlineNamesUnreachableMembersAndCountsOtherWarnings() {
+    assertThat(of(healthy().silent(C)).headline()).isEqualTo("Degraded: c is unreachable");
+    assertThat(of(healthy().silent(B).silent(C)).headline())
+        .isEqualTo("Degraded: 2 members are unreachable");
+    assertThat(of(healthy().hears(new One(B).broken()).hears(new One(C).broken())).headline())
+        .isEqualTo("Degraded: 2 warnings");
   }
 
   @Test
   void aMemberThatDoesNotFollowIsAWarning() {
     var broken = of(healthy().hears(new One(B).broken()));
-    assertThat(broken.headline()).isEqualTo("It works, and one thing needs you");
-    assertThat(broken.concerns().getFirst().text()).isEqualTo("b does not stream");
+    assertThat(broken.headline()).isEqualTo("Degraded: 1 warning");
+    assertThat(broken.concerns().getFirst().text()).isEqualTo("b is not streaming");
     assertThat(texts(healthy().hears(new One(B).stopped())))
-        .containsExactly("b does not replicate: its PostgreSQL is stopped");
+        .containsExactly("b is not replicating (PostgreSQL state: stopped)");
   }
 
   @Test
   void aDiskThatFillsUpAndSlotsThatKeepMuchAreTold() {
     var full = new Ability(Set.of(), Optional.empty(), false);
     assertThat(texts(healthy().hears(new One(B).ability(Optional.of(full)))))
-        .containsExactly("b has little room for WAL: less than 16 files");
+        .containsExactly("b is low on disk space: fewer than 16 more WAL segments fit");
     var members = healthy().hears(new One(A).primary().end(5L << 30));
     members.hears(new One(B).end(5L << 30)).hears(new One(C).end(5L << 30));
     members.end = 5L << 30;
     members.detail = slots(slot("used", true, 0), slot("idle", false, 1L << 30), gone("late"));
     assertThat(texts(members))
         .containsExactly(
-            "a keeps 4 GB of WAL for the slot idle, which nobody uses",
-            "a has removed WAL that the slot late needs");
+            "a retains 4 GB of WAL for inactive replication slot idle",
+            "a has removed WAL that replication slot late requires");
   }
 
   private static InstanceDetail slots(ReplicationSlot... slots) {
@@ -97,6 +106,7 @@ class WellbeingTest {
   void aPauseIsAWarningAndTellsHowToEndIt() {
     var paused = healthy();
     paused.paused = true;
-    assertThat(of(paused).concerns().getFirst().advice()).contains("End it: matriarch resume");
+    assertThat(of(paused).concerns().getFirst().advice())
+        .contains("To resume, run: matriarch resume");
   }
 }

@@ -199,8 +199,8 @@ public final class Election {
   private Behavior<Command> loaded(VoterState state) {
     context
         .getLog()
-        .info(
-            "voter state loaded: promised {}, record {}, term {}",
+        .debug(
+            "loaded the voter state: promised ballot {}, record version {}, term {}",
             state.promised(),
             state.version(),
             state.record().map(it -> it.term()).orElse(0L));
@@ -269,9 +269,9 @@ public final class Election {
       context
           .getLog()
           .warn(
-              "the voter file has no record, but the data directory belongs to a cluster (it has"
-                  + " the number of an earlier voter file): this node waits for that cluster's"
-                  + " leader, and founds a new cluster only together with all members");
+              "the voter state file has no cluster record, but the data directory belongs to an"
+                  + " existing cluster. This member waits for the leader of that cluster, and"
+                  + " bootstraps a new cluster only if all members are reachable.");
     }
   }
 
@@ -309,7 +309,9 @@ public final class Election {
 
   private Behavior<Command> keep(Command command) {
     if (stash.isFull() || (command instanceof Deliver && stash.size() >= DELIVERIES_MAX)) {
-      context.getLog().warn("the voter's disk is slow; mail is lost");
+      context
+          .getLog()
+          .warn("writing the voter state file is slow; election messages are being dropped");
     } else {
       stash.stash(command);
     }
@@ -365,8 +367,9 @@ public final class Election {
 
   /** Neither votes nor leads any more: a voter that could forget its promises must not. */
   private Behavior<Command> silent(String reason) {
-    context.getLog().error("this node does not vote any more: {}", reason);
-    var refused = new ElectionEffect.Verdict.Unknown("the voter's store failed: " + reason);
+    context.getLog().error("this member has stopped voting: {}", reason);
+    var refused =
+        new ElectionEffect.Verdict.Unknown("could not use the voter state file: " + reason);
     asked.values().forEach(it -> it.tell(refused));
     asked.clear();
     var orders =

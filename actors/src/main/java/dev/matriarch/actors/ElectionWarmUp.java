@@ -22,7 +22,8 @@ final class ElectionWarmUp {
               try {
                 var _ = WarmUp.play(message -> sent(serialization, message));
               } catch (RuntimeException e) {
-                log.warn("the first election will be slower: its rehearsal broke off", e);
+                log.warn(
+                    "could not warm up the election code; the first election will be slower", e);
               }
             });
   }

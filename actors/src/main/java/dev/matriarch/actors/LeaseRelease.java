@@ -2,6 +2,7 @@ package dev.matriarch.actors;
 
 import dev.matriarch.actors.state.NodeState;
 import dev.matriarch.actors.state.SwitchoverOrder;
+import dev.matriarch.protocol.election.state.Departure;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Operation;
@@ -84,7 +85,7 @@ final class LeaseRelease {
 
   private String occasion(Decision.GiveUp decision) {
     return knowledge.tasks().handover().filter(SwitchoverOrder::isDue).isPresent()
-        ? "an operator asked for it"
+        ? Departure.REQUESTED
         : decision.because();
   }
 
@@ -104,7 +105,7 @@ final class LeaseRelease {
     order
         .flatMap(it -> it.obstacle(knowledge, now))
         .ifPresent(why -> {
-          LOG.warn("handing over is called off: {}", why);
+          LOG.warn("switchover canceled: {}", why);
           knowledge.handsOver(Optional.empty());
           order.get().calledOff().accept(why);
         });

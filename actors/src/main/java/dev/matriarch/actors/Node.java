@@ -324,7 +324,11 @@ public final class Node {
     return receive(
         this::whileRunning,
         failed -> {
-          context.getLog().error("{} has failed; the agent begins a new life", failed);
+          context
+              .getLog()
+              .error(
+                  "the internal component \"{}\" has failed; restarting the agent's components",
+                  failed);
           parts.ending().set(Ending.RENEWED);
           return Behaviors.stopped();
         });
@@ -355,7 +359,7 @@ public final class Node {
         yield Behaviors.same();
       }
       case Renew(var because) -> {
-        context.getLog().warn("the agent begins a new life: {}", because);
+        context.getLog().warn("restarting the agent's components: {}", because);
         parts.ending().set(Ending.RENEWED);
         yield Behaviors.stopped();
       }
@@ -383,7 +387,7 @@ public final class Node {
   private Behavior<Command> stopping() {
     context
         .getLog()
-        .info("the agent is stopping, and PostgreSQL with it, unless the cluster is paused");
+        .info("shutting down the agent; PostgreSQL is stopped too, unless the cluster is paused");
     parts.ending().set(Ending.STOPPED);
     var down =
         context.messageAdapter(Supervisor.Stopped.class, it -> new PostgresLeft(it.runsOn()));
@@ -392,7 +396,11 @@ public final class Node {
     return receive(
         this::whileStopping,
         failed -> {
-          context.getLog().error("{} has failed; PostgreSQL may still run", failed);
+          context
+              .getLog()
+              .error(
+                  "the internal component \"{}\" has failed; PostgreSQL may still be running",
+                  failed);
           return Behaviors.stopped();
         });
   }
@@ -402,15 +410,15 @@ public final class Node {
       case Leads(var outlook) -> leads(outlook);
       case Hears(var heard) -> pass(new Supervisor.Saw(heard));
       case PostgresLeft(var runsOn) when runsOn -> {
-        context.getLog().info("the cluster is paused: PostgreSQL runs on without the agent");
+        context.getLog().info("the cluster is paused: PostgreSQL keeps running without the agent");
         yield Behaviors.stopped();
       }
       case PostgresLeft _ -> {
-        context.getLog().info("PostgreSQL is down");
+        context.getLog().info("PostgreSQL is stopped");
         yield anotherLeads ? Behaviors.stopped() : handingOver();
       }
       case TookTooLong() -> {
-        context.getLog().error("PostgreSQL does not stop; the agent ends without it");
+        context.getLog().error("could not stop PostgreSQL in time; the agent exits anyway");
         yield Behaviors.stopped();
       }
       case Won _, Shutdown(), Renew _, NobodyLeads(), Ask _, IsIdle _, Rehearse(), Reloaded() ->
@@ -429,12 +437,12 @@ public final class Node {
 
   private Behavior<Command> whileHandingOver(Command command) {
     return switch (command) {
-      case Leads(ElectionView(LeaseView.Theirs(var leader, _), _, _, _, _, _, _, _)) -> {
-        context.getLog().info("{} leads; the agent ends", leader);
+      case Leads(ElectionView(LeaseView.Theirs(var leader, _), _, _, _, _, _, _, _, _)) -> {
+        context.getLog().info("{} is the new leader; the agent exits", leader);
         yield Behaviors.stopped();
       }
       case NobodyLeads() -> {
-        context.getLog().info("nobody leads yet; the agent ends");
+        context.getLog().info("no new leader has been elected yet; the agent exits");
         yield Behaviors.stopped();
       }
       case Leads _,

@@ -217,7 +217,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   }
 
   private static OperatorAnswer notYet() {
-    return OperatorAnswer.notPossible("this agent is starting; try again in a moment");
+    return OperatorAnswer.notPossible("the agent is starting. Try again in a moment.");
   }
 
   private void restart(RestartRequest request, Consumer<OperatorAnswer> reply) {
@@ -242,7 +242,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
             it ->
                 it.tell(
                     new ForwardedSettings(
-                        waiting("change of settings", replyTo), with.self(), request)),
+                        waiting("configuration change", replyTo), with.self(), request)),
             () -> configure(request, replyTo::tell));
   }
 
@@ -252,7 +252,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
             it ->
                 it.tell(
                     new ForwardedSchedule(
-                        waiting("change of the schedule", replyTo), with.self(), request)),
+                        waiting("schedule change", replyTo), with.self(), request)),
             () -> schedule(request, replyTo::tell));
   }
 
@@ -279,11 +279,11 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   }
 
   private void begin(SwitchoverRequest due) {
-    carryOut(due, it -> LOG.info("the scheduled switchover: {}", it.text()));
+    carryOut(due, it -> LOG.info("scheduled switchover: {}", it.text()));
   }
 
   private void begin(RestartRequest due) {
-    restart(due, it -> LOG.info("the scheduled restart: {}", it.text()));
+    restart(due, it -> LOG.info("scheduled restart: {}", it.text()));
   }
 
   private void configure(SettingsRequest request, Consumer<OperatorAnswer> reply) {
@@ -311,14 +311,15 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   }
 
   private static OperatorAnswer removed(NodeId member, Optional<Verdict> verdict) {
-    return switch (verdict.orElseGet(() -> new Verdict.Unknown("no answer"))) {
+    return switch (verdict.orElseGet(() -> new Verdict.Unknown("no response"))) {
       case Verdict.Chosen _ ->
-          new OperatorAnswer(Result.DONE, "%s has no vote any more".formatted(member));
+          new OperatorAnswer(
+              Result.DONE, "%s was removed from the voting members".formatted(member));
       case Verdict.Refused(var why) ->
-          OperatorAnswer.notPossible("%s keeps its vote: %s".formatted(member, why));
+          OperatorAnswer.notPossible("could not remove %s: %s".formatted(member, why));
       case Verdict.Unknown(var why) ->
           new OperatorAnswer(
-              Result.UNKNOWN, "%s may have lost its vote, or not: %s".formatted(member, why));
+              Result.UNKNOWN, "could not confirm the removal of %s: %s".formatted(member, why));
     };
   }
 
@@ -387,7 +388,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
       reply.accept(obstacle.get());
       return;
     }
-    LOG.warn("an operator makes this node the leader, whatever may be lost");
+    LOG.warn("manual failover: forcing this member to become the leader; commits may be lost");
     with.election().tell(new Election.Force("manual failover"));
     underWay = Optional.of(Switchover.forced(with, request, reply, view, dynamic(), now()));
   }
@@ -395,11 +396,11 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   private void handOver(SwitchoverRequest request, NodeView view, Consumer<OperatorAnswer> reply) {
     switch (Switchover.judge(request, view, dynamic())) {
       case SwitchoverPolicy.Verdict.Refuse(var answer) -> {
-        LOG.info("a {} is refused: {}", request.kind().noun(), answer.text());
+        LOG.info("{} refused: {}", request.kind().noun(), answer.text());
         reply.accept(answer);
       }
       case SwitchoverPolicy.Verdict.HandOver(var successor) -> {
-        LOG.info("{} to {}: a checkpoint first", request.kind().noun(), successor);
+        LOG.info("starting a {} to {}: running a checkpoint", request.kind().noun(), successor);
         var begun = Switchover.begun(with, request, successor, reply, view, dynamic(), now());
         underWay = Optional.of(begun);
         var self = getContext().getSelf();

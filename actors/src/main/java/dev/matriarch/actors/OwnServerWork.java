@@ -139,7 +139,7 @@ final class OwnServerWork {
       answer =
           Optional.of(
               new OperatorAnswer(
-                  Result.UNKNOWN, "PostgreSQL has not come up again yet; see the log"));
+                  Result.UNKNOWN, "PostgreSQL has not started again yet. See the agent's log."));
     }
     answer.ifPresent(reply);
     return answer.isPresent();
@@ -157,7 +157,7 @@ final class OwnServerWork {
     }
     return failure.map(it ->
         new OperatorAnswer(
-            Result.FAILED, "PostgreSQL was left running, because it would not start again: " + it));
+            Result.FAILED, "PostgreSQL was not restarted, because it would fail to start: " + it));
   }
 
   private Optional<OperatorAnswer> outcome(NodeView view, Duration now) {
@@ -172,6 +172,6 @@ final class OwnServerWork {
         .trouble()
         .filter(_ -> !UNDER_WAY.contains(view.self().state()))
         .filter(it -> retried || !before.self().trouble().equals(Optional.of(it)))
-        .map(it -> new OperatorAnswer(Result.FAILED, "PostgreSQL did not start again: " + it));
+        .map(it -> new OperatorAnswer(Result.FAILED, "could not start PostgreSQL again: " + it));
   }
 }

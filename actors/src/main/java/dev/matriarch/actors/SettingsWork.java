@@ -61,7 +61,7 @@ record SettingsWork(
         "settings",
         () -> attempt(record, request, ATTEMPTS_MAX),
         answer -> {
-          LOG.info("a change of the settings: {}", answer.text());
+          LOG.info("request to change the dynamic configuration: {}", answer.text());
           reply.accept(answer);
         },
         failure -> {
@@ -89,7 +89,10 @@ record SettingsWork(
                       () -> new OperatorAnswer(Result.BUSY, "nothing was changed: " + reason));
           case Verdict.Unknown(var reason) ->
               new OperatorAnswer(
-                  Result.UNKNOWN, "the settings may have been changed; look at them: " + reason);
+                  Result.UNKNOWN,
+                  "could not confirm the change. Check the result with `matriarch show-config`."
+                      + " Reason: "
+                      + reason);
         };
       }
     };
@@ -100,7 +103,7 @@ record SettingsWork(
     var change = new RecordChange.Configure(proposed.config(), ttlMs, Optional.of(record.config()));
     return AskPattern.<Election.Command, Verdict>ask(
             election, it -> new Election.Change(change, it), VERDICT_TIMEOUT, scheduler)
-        .exceptionally(_ -> new Verdict.Unknown("the other members did not answer in time"))
+        .exceptionally(_ -> new Verdict.Unknown("the other members did not respond in time"))
         .toCompletableFuture()
         .join();
   }
@@ -148,7 +151,7 @@ record SettingsWork(
     return new ParameterTrial(tools.binaries())
         .known(keys).stream()
             .map(
-                ("%1$s is a parameter of PostgreSQL: set it below postgresql.parameters, or with"
+                ("%1$s is a PostgreSQL parameter. Set it under postgresql.parameters, or with"
                         + " edit-config -p %1$s=VALUE")
                     ::formatted)
             .toList();

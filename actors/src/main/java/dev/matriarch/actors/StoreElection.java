@@ -204,7 +204,8 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
       case Asked(Election.Change change) -> propose(change);
       case Checked(var change) -> take(input(change));
       case Asked(Election.Request request) -> take(input(request));
-      case Asked(var other) -> LOG.warn("not for a store: {}", other);
+      case Asked(var other) ->
+          LOG.warn("ignoring a request that does not apply with etcd: {}", other);
       case Told(Members.Publish(var status)) -> take(new StoreInput.Announce(now(), status));
       case Told _ -> {}
       case AskedToWait(var reply) -> {
@@ -221,14 +222,14 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
             "store-leave",
             () -> store.write(write),
             _ -> self.tell(new Ended(StoreInput.Rang::new)),
-            e -> LOG.error("a write that leads out of the store", e));
+            e -> LOG.error("could not write to etcd while leaving it", e));
       }
       case End() -> {
         listeners.store().set(Optional.empty());
         return Behaviors.stopped();
       }
       case Answered(var wish, var answer) -> {
-        LOG.info("what an operator has asked of the leader in the store: {}", answer.text());
+        LOG.info("result of the request in the etcd key \"failover\": {}", answer.text());
         take(new StoreInput.WishEnded(now(), wish));
       }
     }
@@ -244,7 +245,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
         "member-check",
         () -> calls.ask(apis),
         _ -> {},
-        e -> LOG.error("could not call the members", e));
+        e -> LOG.error("could not query the other members", e));
   }
 
   /** The keys of an agent that has stopped stay for a whole lease, so it is asked directly. */
@@ -301,7 +302,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
     step.effects().forEach(this::perform);
     retime();
     if (!state.because().equals(before.because()) && !state.because().isEmpty()) {
-      LOG.info("this node does not lead: {}", state.because());
+      LOG.info("this member is not the leader: {}", state.because());
     }
     exit.tell(state);
     var view = machine.outlook(state, now());
@@ -327,7 +328,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
   private void carryOut(long wish, FailoverKey order) {
     wishInHand = wish;
     if (order.scheduledAt().isPresent()) {
-      LOG.warn("a switchover that another agent has scheduled is called off; schedule it here");
+      LOG.warn("canceled a switchover that another agent had scheduled. Schedule it again.");
       getContext().getSelf().tell(new Ended(now -> new StoreInput.WishEnded(now, wish)));
       return;
     }
@@ -360,8 +361,8 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
     BlockingWork.start(
         "store-order",
         () -> store.write(write),
-        outcome -> LOG.info("the leader is asked to hand over: {}", outcome),
-        e -> LOG.error("the leader cannot be asked to hand over", e));
+        outcome -> LOG.info("requested a switchover from the leader through etcd: {}", outcome),
+        e -> LOG.error("could not request a switchover from the leader through etcd", e));
   }
 
   private static Optional<NodeId> leader(LeaseView lease) {
@@ -426,7 +427,10 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
         () -> {
           var sentAt = now();
           var agreed = calls.letGoOn(apis, note);
-          LOG.info("the store is silent; of {} these let this leader go on: {}", apis, agreed);
+          LOG.info(
+              "etcd is unreachable (failsafe mode): asked {}; these confirm this leader: {}",
+              apis,
+              agreed);
           return now -> new StoreInput.Agreed(now, sentAt, agreed);
         });
   }
@@ -469,7 +473,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
         it -> self.tell(new Ended(it)),
         e -> {
           if (!(e instanceof StoreException)) {
-            LOG.error("a call of the store", e);
+            LOG.error("a request to etcd failed unexpectedly", e);
           }
           var reason = Optional.ofNullable(e.getMessage()).orElse(e.toString());
           self.tell(new Ended(now -> new StoreInput.Silent(now, kind, reason)));

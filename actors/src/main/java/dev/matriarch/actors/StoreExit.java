@@ -230,15 +230,16 @@ final class StoreExit extends AbstractBehavior<StoreExit.Command> {
       return machine
           .progress(state)
           .map(it -> new OperatorAnswer(state.hasLeft() ? Result.DONE : Result.BUSY, it))
-          .orElseGet(() -> OperatorAnswer.notPossible("the store keeps the lease"));
+          .orElseGet(() -> OperatorAnswer.notPossible("the leader lease is still in etcd"));
     }
     var obstacle = machine.obstacle(state, now());
     if (obstacle.isPresent()) {
       return OperatorAnswer.notPossible(obstacle.get());
     }
-    LOG.info("an operator wants the cluster to leave the store");
+    LOG.info("leaving etcd, as requested by an operator");
     take(new LeavingInput.Asked(now()));
-    return new OperatorAnswer(Result.DONE, "the members are invited to elect their leader");
+    return new OperatorAnswer(
+        Result.DONE, "the members were asked to switch to the built-in election");
   }
 
   private void take(LeavingInput input) {
@@ -268,7 +269,7 @@ final class StoreExit extends AbstractBehavior<StoreExit.Command> {
               },
               renew);
       case LeavingEffect.Leave(var note) -> {
-        LOG.info("the cluster has left the store: the members elect their leader");
+        LOG.info("the cluster has left etcd and uses the built-in election");
         with.ifPresent(it -> it.store().tell(new StoreElection.End()));
         own().ifPresent(it -> it.election().tell(new Election.HearAll()));
         tellWhoIsThere();
@@ -286,7 +287,7 @@ final class StoreExit extends AbstractBehavior<StoreExit.Command> {
   /** The keys of the store say it too, so a failure costs nothing as long as they are there. */
   private static <T> void onDisk(Callable<T> work, Consumer<T> then) {
     BlockingWork.start(
-        "left-store", work, then, e -> LOG.error("the way out of the store cannot be noted", e));
+        "left-store", work, then, e -> LOG.error("could not save the progress of leaving etcd", e));
   }
 
   private static Duration now() {

@@ -397,13 +397,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
     }
     if (!before.equals(knowledge.leader())) {
       givingUp.over();
-      getContext()
-          .getLog()
-          .info(
-              "leader: {} (was {}), term {}",
-              knowledge.leader().map(Object::toString).orElse("none"),
-              before.map(Object::toString).orElse("none"),
-              knowledge.term());
+      journal.leaderChanged(knowledge, outlook, now());
       // A fence or a promotion follows, which looks itself; two looks would only take the
       // processor from it. Without fences the position counts that was seen last.
       if (!knowledge.isSynchronous()) {

@@ -155,7 +155,7 @@ final class Switchover {
         () -> host.isPresent() && checkpoints(host.get()),
         ended,
         e -> {
-          LOG.warn("switchover: no checkpoint: {}", e.toString());
+          LOG.warn("switchover: could not run a checkpoint: {}", e.toString());
           ended.accept(false);
         });
   }
@@ -190,7 +190,9 @@ final class Switchover {
       return;
     }
     if (!done || view.isEmpty()) {
-      end(OperatorAnswer.failed(request.kind(), "no checkpoint was possible; see the log"));
+      end(
+          OperatorAnswer.failed(
+              request.kind(), "could not run a checkpoint. See the leader's log."));
       return;
     }
     if (isRefused(view.get())) {
@@ -240,9 +242,9 @@ final class Switchover {
       return;
     }
     if (!missing.isEmpty()) {
-      LOG.info("switchover: {} do not follow {} yet", missing, successor);
+      LOG.info("switchover: {} are not replicating from {} yet", missing, successor);
     }
-    LOG.info("switchover: PostgreSQL is stopped, and {} is to lead", successor);
+    LOG.info("switchover: stepping down in favor of {}", successor);
     stage = Stage.HAND_OVER;
     orderedAt = now;
     order(
@@ -257,7 +259,7 @@ final class Switchover {
       callOff(); // there may be a newer order than the one that this is about
       end(
           OperatorAnswer.failed(
-              request.kind(), "%s; %s stays the leader".formatted(why, with.self())));
+              request.kind(), "%s; %s remains the leader".formatted(why, with.self())));
     }
   }
 
@@ -273,10 +275,10 @@ final class Switchover {
     if (stage == Stage.ELSEWHERE && now.minus(begunAt).compareTo(patience) >= 0) {
       end(
           OperatorAnswer.failed(
-              request.kind(), "the leader has not handed over; its log says why"));
+              request.kind(), "the leader did not step down. See the leader's log."));
     } else if (stage == Stage.HAND_OVER && now.minus(orderedAt).compareTo(longest()) >= 0) {
       callOff();
-      end(OperatorAnswer.failed(request.kind(), "nobody has become the new primary in time"));
+      end(OperatorAnswer.failed(request.kind(), "no member was promoted in time"));
     } else if (!answered && now.minus(begunAt).compareTo(patience) >= 0) {
       answer(OperatorAnswer.unknown(request.kind().noun(), patience));
     }
@@ -291,10 +293,10 @@ final class Switchover {
     elected = elected || node.equals(successor);
     if (node.equals(with.self()) && !node.equals(successor)) {
       callOff();
-      var why = elected ? "was elected and did not become the primary" : "did not win in time";
+      var why = elected ? "was elected but not promoted" : "did not win the election in time";
       end(
           OperatorAnswer.failed(
-              request.kind(), "%s %s, %s leads again".formatted(successor, why, node)));
+              request.kind(), "%s %s; %s is the leader again".formatted(successor, why, node)));
       return;
     }
     if (isPrimary(node, view)) {

@@ -134,7 +134,7 @@ class AccessTest {
       var agent = new TestAgent(kit, host, new TestAgent.Hub(kit));
       var record = agent.record(1, host.name(), 1, Optional.of(identifier));
       agent.hears(new LeaseView.Vacant(Optional.of(record)));
-      agent.decides("standby; there is no leader");
+      agent.decides("running as a standby; the cluster has no leader");
       var postmaster = host.postmaster();
 
       host.execute(
@@ -157,9 +157,9 @@ class AccessTest {
              WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()\
             """);
       }
-      agent.decides("PostgreSQL does not answer");
+      agent.decides("PostgreSQL does not respond");
       agent.supervisor.tell(new Supervisor.Task(NodeTask.CONFIGURE));
-      agent.decides("standby; there is no leader");
+      agent.decides("running as a standby; the cluster has no leader");
 
       assertAllLoginsWork();
       assertThat(Files.readString(hba())).endsWith(REJECT_ALL);

@@ -82,7 +82,7 @@ class DivergedFollowerTest {
     var writer = write();
 
     var again = new TestAgent(kit, hostC, hub);
-    again.decides("waiting for what the voter had stored");
+    again.decides("loading the voter state file");
     again.hears(new LeaseView.Theirs(B, led(2, B, identifier)));
 
     assertThatConfirmedIsThere(writer);
@@ -121,9 +121,9 @@ class DivergedFollowerTest {
   /** b is primary, and c has more of a's WAL than b. Nobody looks after b any more. Tells whose. */
   private String part() throws Exception {
     var a = new TestAgent(kit, hostA, hub);
-    a.decides("waiting for what the voter had stored");
+    a.decides("loading the voter state file");
     a.hears(new LeaseView.Vacant(Optional.empty()));
-    a.decides("no data; a new cluster begins");
+    a.decides("the data directory is empty; unless a member has data");
     a.leads(a.record(1, A, 1, Optional.empty()));
     var made =
         a.told(

@@ -53,7 +53,7 @@ class RehearsalTest {
     hostB = new TestHost("b", root, "", "  pre_promote: %s%n".formatted(prePromote));
     a = new TestAgent(kit, hostA, hub);
     a.hears(new LeaseView.Vacant(Optional.empty()));
-    a.decides("no data; a new cluster begins");
+    a.decides("the data directory is empty; unless a member has data");
     a.leads(a.record(1, A, 1, Optional.empty()));
     var identifier =
         a.told(
@@ -165,7 +165,7 @@ class RehearsalTest {
                 .run()
                 .fenceFailure()
                 .orElseThrow())
-        .endsWith("exited with 127: no bash");
+        .endsWith("exited with status 127: no bash");
   }
 
   @Test

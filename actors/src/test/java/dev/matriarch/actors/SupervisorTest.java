@@ -81,7 +81,7 @@ class SupervisorTest {
     a.leads(a.record(1, A, 1, Optional.of(identifier)), lease);
     var began = System.nanoTime();
     a.hears(new LeaseView.Vacant(Optional.of(first)));
-    a.decides("within its last lease");
+    a.decides("until the current lease expires");
     a.toldLocal("no primary any more", it -> it.primaryOn().isEmpty());
     assertThat(Duration.ofNanos(System.nanoTime() - began)).isLessThan(lease);
     a.toldLocal("position learnt", it -> it.position().isPresent());
@@ -181,11 +181,11 @@ class SupervisorTest {
     kit.stop(a.supervisor);
 
     var next = new TestAgent(kit, hostA, hub);
-    next.decides("waiting for what the voter had stored");
+    next.decides("loading the voter state file");
     var local = next.toldLocal("the primary", it -> it.primaryOn().isPresent());
     assertThat(local.primaryOn()).contains(1);
     next.hears(new LeaseView.Vacant(Optional.of(record)));
-    next.decides("within its last lease");
+    next.decides("until the current lease expires");
     next.leads(next.record(3, A, 1, Optional.of(identifier)));
     next.decides("I am (a), the leader with the lock");
     assertThat(hostA.postmaster()).isEqualTo(postmaster);
@@ -225,7 +225,7 @@ class SupervisorTest {
         "a is down", () -> Files.notExists(hostA.dataDir().resolve("postmaster.pid")));
 
     var again = new TestAgent(kit, hostA, hub);
-    again.decides("waiting for what the voter had stored");
+    again.decides("loading the voter state file");
     assertThat(Files.exists(hostA.dataDir().resolve("postmaster.pid"))).isFalse();
     var record =
         again
@@ -283,9 +283,9 @@ class SupervisorTest {
 
   /** a makes the cluster and leads it; returns the system identifier. */
   private String bootstrap() throws Exception {
-    a.decides("waiting for what the voter had stored");
+    a.decides("loading the voter state file");
     a.hears(NOBODY);
-    a.decides("no data; a new cluster begins");
+    a.decides("the data directory is empty; unless a member has data");
     a.leads(a.record(1, A, 1, Optional.empty()));
     assertThat(a.toldLocal("becoming", it -> it.primaryOn().isPresent()).position()).isEmpty();
     var identifier =

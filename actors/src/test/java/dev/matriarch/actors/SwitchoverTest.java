@@ -62,9 +62,9 @@ class SwitchoverTest {
     hub = new TestAgent.Hub(kit);
     host = new TestHost("a");
     a = new TestAgent(kit, host, hub);
-    a.decides("waiting for what the voter had stored");
+    a.decides("loading the voter state file");
     a.hears(new LeaseView.Vacant(Optional.empty()));
-    a.decides("no data; a new cluster begins");
+    a.decides("the data directory is empty; unless a member has data");
     a.leads(record(1, A, Optional.empty()));
     var identifier =
         a.told(
@@ -134,7 +134,8 @@ class SwitchoverTest {
       assertThat(answers.receiveMessage(TestHost.PATIENCE))
           .isEqualTo(
               new OperatorAnswer(
-                  Result.FAILED, "Switchover failed: no checkpoint was possible; see the log"));
+                  Result.FAILED,
+                  "Switchover failed: could not run a checkpoint. See the leader's log."));
       statement.execute("INSERT INTO t VALUES (2)");
     }
     thaw();
@@ -161,7 +162,7 @@ class SwitchoverTest {
             new OperatorAnswer(
                 Result.NOT_POSSIBLE,
                 "switchover is not possible: no good candidates have been found"
-                    + " (b does not stream from the leader)"));
+                    + " (b is not streaming from the leader)"));
     a.decides("I am (a), the leader with the lock");
     assertThat(host.postmaster()).isEqualTo(postmaster);
     a.forgetTold(Election.GiveUp.class);
@@ -178,7 +179,7 @@ class SwitchoverTest {
     said(Statuses.cutOff(DATA_OF_B, NOWHERE, FAR_AHEAD));
     thaw();
     assertThat(answers.receiveMessage(TestHost.PATIENCE).text())
-        .contains("b does not stream from the leader");
+        .contains("b is not streaming from the leader");
     a.forgetTold(Election.GiveUp.class);
   }
 
@@ -239,7 +240,7 @@ class SwitchoverTest {
     TestHost.eventually("c is to go over", () -> a.view().self().earlyFollowers().isPresent());
     said(Statuses.cutOff(DATA_OF_B, NOWHERE, FAR_AHEAD));
     assertThat(answers.receiveMessage(TestHost.PATIENCE).text())
-        .contains("b does not stream from the leader");
+        .contains("b is not streaming from the leader");
     TestHost.eventually("c is to stay", () -> a.view().self().earlyFollowers().isEmpty());
     a.forgetTold(Election.GiveUp.class);
   }
@@ -291,7 +292,7 @@ class SwitchoverTest {
         .isEqualTo(
             new OperatorAnswer(
                 Result.FAILED,
-                "Switchover failed: b was elected and did not become the primary, a leads again"));
+                "Switchover failed: b was elected but not promoted; a is the leader again"));
     a.decides("I am (a), the leader with the lock");
     assertThat(host.query("SELECT x FROM t")).isEqualTo("1");
     assertThat(host.query("SELECT pg_is_in_recovery()")).isEqualTo("f");
@@ -310,7 +311,8 @@ class SwitchoverTest {
     assertThat(answers.receiveMessage(TestHost.PATIENCE))
         .isEqualTo(
             new OperatorAnswer(
-                Result.FAILED, "Switchover failed: b did not win in time, a leads again"));
+                Result.FAILED,
+                "Switchover failed: b did not win the election in time; a is the leader again"));
     a.decides("I am (a), the leader with the lock");
     assertThat(host.query("SELECT pg_is_in_recovery()")).isEqualTo("f");
   }

@@ -56,7 +56,7 @@ class TablespaceTest {
 
   private String found() throws Exception {
     a.hears(new LeaseView.Vacant(Optional.empty()));
-    a.decides("no data; a new cluster begins");
+    a.decides("the data directory is empty; unless a member has data");
     a.leads(a.record(1, A, 1, Optional.empty()));
     var identifier =
         a.told(

@@ -47,7 +47,7 @@ class WritePathTest {
     hostB = new TestHost("b");
     a = new TestAgent(kit, hostA, hub);
     a.hears(NOBODY);
-    a.decides("no data;");
+    a.decides("the data directory is empty;");
     a.leads(record(Optional.empty()));
     var identifier =
         a.told(
@@ -105,16 +105,16 @@ class WritePathTest {
     var gone = givenUp();
     assertThat(gone.successor()).contains(B);
     assertThat(gone.because())
-        .contains("no commit has succeeded for 1 s: a new connection gets no answer");
-    a.decides("GiveUp: no commit has succeeded for 1 s");
+        .contains("no commit has succeeded for 1 s: a new connection gets no response");
+    a.decides("releasing the leader lease: no commit has succeeded for 1 s");
     assertThat(hostA.control()).isEqualTo("SHUT_DOWN");
   }
 
   @Test
   void withoutAnybodyElseTheLeaderStaysSaysWhyAndStartsAgain() throws Exception {
     hostA.signal("STOP");
-    a.decides("there is nobody who could take over");
-    assertThat(a.view().self().trouble().orElseThrow()).contains("nobody");
+    a.decides("no failover candidate is available");
+    assertThat(a.view().self().trouble().orElseThrow()).contains("no failover candidate");
     assertThat(a.view().writePath().failingFor()).isGreaterThanOrEqualTo(Duration.ofSeconds(1));
     hostA.signal("CONT");
     a.decides("the leader with the lock");
@@ -160,7 +160,7 @@ class WritePathTest {
       assertThat(took).isLessThan(Duration.ofSeconds(8));
       assertThat(RunningPostmaster.isHeld(hostA.dataDir())).isTrue();
       a.hears(new LeaseView.Theirs(B, record));
-      a.decides("the kernel does not let its processes end");
+      a.decides("its processes are stuck in the kernel");
       disk.thaw();
       assertThat(commit.get(30, TimeUnit.SECONDS)).as("an acknowledgement").isEqualTo(-1);
       TestHost.eventually("all has ended", () -> !RunningPostmaster.isHeld(hostA.dataDir()));
@@ -195,7 +195,7 @@ class WritePathTest {
     configure("pause", true);
     try (var client = hostA.connect()) {
       hostA.signal("TERM");
-      a.decides("the cluster is paused, and it is left to end");
+      a.decides("the cluster is paused, so the agent does not intervene");
       assertThat(client.isValid(1)).isTrue();
     }
   }
@@ -221,7 +221,9 @@ class WritePathTest {
       var gone = givenUp();
       assertThat(gone.successor()).contains(B);
       assertThat(gone.because())
-          .contains("nobody was let in for 1 s: somebody told PostgreSQL to shut down");
+          .contains(
+              "no connection was accepted for 1 s: PostgreSQL received a shutdown request from"
+                  + " outside the agent");
       assertThat(client.isValid(1)).isFalse();
     }
     assertThat(hostA.control()).isEqualTo("SHUT_DOWN");
@@ -263,7 +265,7 @@ class WritePathTest {
     hostA.execute("CREATE TABLE kept AS SELECT 1 AS x");
     disk.fill();
     writeUntilItEnds();
-    a.decides("the disk of its WAL is full; it has led for less than 600 s");
+    a.decides("the disk of its WAL is full; this member has been the leader for less than 600 s");
     disk.makeRoom();
     TestHost.eventually("primary again", () -> hostA.answers("SELECT count(*) FROM kept", "1"));
     a.decides("the leader with the lock");

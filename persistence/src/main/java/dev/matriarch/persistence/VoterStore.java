@@ -95,7 +95,8 @@ public final class VoterStore {
     return switch (command) {
       case Request request when waiting.size() == WAITING_MAX -> {
         waiting.add(request.replyTo());
-        yield breaks("%d commands wait for the disk".formatted(WAITING_MAX));
+        yield breaks(
+            "%d writes of the voter state file are waiting for the disk".formatted(WAITING_MAX));
       }
       case Load(var replyTo) -> {
         waiting.add(replyTo);
@@ -117,13 +118,13 @@ public final class VoterStore {
   private Behavior<Command> onSignal(Signal signal) {
     return switch (signal) {
       case ChildFailed failed -> breaks(rootOf(failed.cause()));
-      case Terminated _ -> breaks("the store has stopped");
+      case Terminated _ -> breaks("the writer of the voter state file has stopped");
       case Signal _ -> Behaviors.unhandled();
     };
   }
 
   private Behavior<Command> breaks(String reason) {
-    context.getLog().error("this node stops voting until the agent is restarted: {}", reason);
+    context.getLog().error("this member cannot vote until its agent is restarted: {}", reason);
     var broken = new Broken(reason);
     waiting.forEach(it -> it.tell(broken));
     waiting.clear();

@@ -107,7 +107,7 @@ final class VoterStoreTest {
   void anotherNodesFileIsReportedAndLeftAlone() throws IOException {
     onDisk();
     var before = Files.readAllBytes(path);
-    assertBroken(config(Samples.BETA), path + " is another node's");
+    assertBroken(config(Samples.BETA), path + " belongs to another member");
     assertThat(path).hasBinaryContent(before);
   }
 
@@ -129,7 +129,7 @@ final class VoterStoreTest {
     assertThat(errors.lines())
         .singleElement()
         .asString()
-        .startsWith("this node stops voting until the agent is restarted: " + reason);
+        .startsWith("this member cannot vote until its agent is restarted: " + reason);
   }
 
   @ParameterizedTest
@@ -155,7 +155,8 @@ final class VoterStoreTest {
     assertThat(errors.lines())
         .singleElement()
         .asString()
-        .startsWith("this node stops voting until the agent is restarted: cannot write " + path);
+        .startsWith(
+            "this member cannot vote until its agent is restarted: could not write " + path);
     assertThat(onDisk().promised().term()).isBetween(0L, 1L);
   }
 
@@ -171,12 +172,14 @@ final class VoterStoreTest {
       agent.probe.expectNoMessage();
       agent.store.tell(new Load(agent.probe.ref()));
       for (var command = 1; command <= 257; command++) {
-        assertThat(agent.broken()).isEqualTo("256 commands wait for the disk");
+        assertThat(agent.broken())
+            .isEqualTo("256 writes of the voter state file are waiting for the disk");
       }
       HangingDiskProvider.RELEASED.release();
       // The disk is back, the store is not.
       agent.store.tell(new Load(agent.probe.ref()));
-      assertThat(agent.broken()).isEqualTo("256 commands wait for the disk");
+      assertThat(agent.broken())
+          .isEqualTo("256 writes of the voter state file are waiting for the disk");
     }
     assertThat(errors.lines()).hasSize(1);
   }

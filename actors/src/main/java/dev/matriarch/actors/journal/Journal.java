@@ -3,16 +3,15 @@ package dev.matriarch.actors.journal;
 import dev.matriarch.actors.state.NodeState;
 import dev.matriarch.actors.state.OperationResult;
 import dev.matriarch.protocol.election.state.ElectionEffect;
+import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.explain.Explanation;
 import dev.matriarch.protocol.explain.OlderPatroni;
 import dev.matriarch.protocol.explain.Outage;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Operation;
-import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
-import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -23,15 +22,11 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * What the supervisor writes into the log. While nobody leads decisions follow each other for as
- * long as that lasts and say nothing of why; the reason is told instead.
+ * What the supervisor writes into the log. While there is no leader each round of the election
+ * repeats the same steps: they are logged once, and then the reason why it has no winner.
  */
 public final class Journal {
   private static final Logger LOG = LoggerFactory.getLogger("dev.matriarch.actors.Supervisor");
-
-  /** Each round of an election has them anew. */
-  private static final Set<Operation> OF_ELECTIONS =
-      EnumSet.of(Operation.FENCE, Operation.FETCH, Operation.TAKE_INCARNATION);
 
   /** An ordinary fail-over of synchronous mode is over by then. */
   private static final Duration BEFORE_FIRST = Duration.ofSeconds(2);
@@ -39,8 +34,19 @@ public final class Journal {
   private static final Duration BETWEEN_CHANGES = Duration.ofSeconds(5);
   private static final Duration AGAIN = Duration.ofMinutes(1);
 
-  /** Of decisions, since a leader was last known. */
+  /** Longer than the pause before a failed operation is tried again. */
+  private static final Duration LONG_WAIT = Duration.ofSeconds(3);
+
+  private final LeaderLines leaders = new LeaderLines();
+  private final MemberLines members = new MemberLines();
+
+  /** The lines since a leader was last known. */
   private final Set<String> said = new HashSet<>();
+
+  /** What the last decision waits for; most waits are over before they are worth a line. */
+  private Optional<String> waitsFor = Optional.empty();
+
+  private Lasting waiting = new Lasting(LONG_WAIT);
 
   /** A beat that is answered late is no news. */
   private final Lasting lost = new Lasting(Duration.ofMillis(500));
@@ -59,34 +65,61 @@ public final class Journal {
   private Optional<Duration> toldAt = Optional.empty();
   private String told = "";
 
-  /** Another decision than before. */
-  public void decided(Decision decision, NodeState knowledge) {
-    LOG.atLevel(level(decision, knowledge)).log("{}", decision.text());
+  /** Another leader than before, or none. */
+  public void leaderChanged(NodeState knowledge, ElectionView view, Duration now) {
+    leaders
+        .changed(knowledge.self(), view, knowledge.members().all().values(), now)
+        .forEach(Journal::write);
   }
 
-  Level level(Decision decision, NodeState knowledge) {
-    if (hasLeader(knowledge)) {
-      said.clear();
-      return Level.INFO;
+  /** Another decision than before. */
+  public void decided(Decision decision, NodeState knowledge) {
+    write(line(decision, knowledge));
+  }
+
+  Line line(Decision decision, NodeState knowledge) {
+    if (decision instanceof Decision.GiveUp) {
+      leaders.stepsDown();
     }
-    var isNews = said.add(decision.text());
-    return decision instanceof Decision.Stay
-        ? levelIf(isNews && knowledge.election().orders().fenceFor().isEmpty())
-        : levelIf(decision.operation().filter(OF_ELECTIONS::contains).isEmpty());
+    waiting = new Lasting(LONG_WAIT);
+    waitsFor =
+        decision instanceof Decision.Stay stay && !stay.isSteady()
+            ? Optional.of(stay.text())
+            : Optional.empty();
+    var planned = knowledge.tasks().isStopping() || knowledge.tasks().handover().isPresent();
+    var line = WorkLines.decided(decision, knowledge.self(), planned, isElecting(knowledge));
+    return decision instanceof Decision.Fetch ? once(line, knowledge) : line;
   }
 
   public void ended(OperationResult result, NodeState knowledge) {
-    switch (result.outcome()) {
-      case Outcome.Done(var detail) -> {
-        var level = levelIf(hasLeader(knowledge) || !OF_ELECTIONS.contains(result.operation()));
-        LOG.atLevel(level).log("{} done: {}", result.operation(), detail);
-      }
-      case Outcome.Failed(var reason) -> LOG.warn("{} failed: {}", result.operation(), reason);
-    }
+    lines(result, knowledge).forEach(Journal::write);
   }
 
-  private static Level levelIf(boolean isForOperators) {
-    return isForOperators ? Level.INFO : Level.DEBUG;
+  List<Line> lines(OperationResult result, NodeState knowledge) {
+    var line = WorkLines.ended(result);
+    if (result.operation() == Operation.FENCE
+        && result.learned() instanceof OperationResult.Learned.Measured(var end, _)
+        && !hasLeader(knowledge)) {
+      var fenced =
+          "stopped receiving WAL for the election; the local WAL ends at %s on timeline %d"
+              .formatted(end.lsn(), end.timeline());
+      return List.of(line, once(Line.info(fenced), knowledge));
+    }
+    return List.of(line);
+  }
+
+  private Line once(Line line, NodeState knowledge) {
+    return hasLeader(knowledge) || said.add(line.text())
+        ? line
+        : new Line(Level.DEBUG, line.text());
+  }
+
+  private static void write(Line line) {
+    LOG.atLevel(line.level()).log("{}", line.text());
+  }
+
+  private static boolean isElecting(NodeState knowledge) {
+    return knowledge.election().orders().fenceFor().isPresent();
   }
 
   private static boolean hasLeader(NodeState knowledge) {
@@ -95,7 +128,19 @@ public final class Journal {
 
   /** Says what has begun, or lasts. */
   public void look(NodeState knowledge, NodeView view, Duration now) {
+    if (hasLeader(knowledge)) {
+      said.clear();
+    }
+    longWait(knowledge, now).ifPresent(Journal::write);
+    members.news(view, now).forEach(Journal::write);
     news(knowledge, view, now).forEach(LOG::warn);
+  }
+
+  /** An operation has its own lines, and so has an election that lasts. */
+  Optional<Line> longWait(NodeState knowledge, Duration now) {
+    var isIdle = knowledge.work().busy().isEmpty() && !isElecting(knowledge);
+    var isLong = waiting.isNews(isIdle, now);
+    return waitsFor.filter(_ -> isLong).map(it -> once(Line.info(it), knowledge));
   }
 
   /**
@@ -110,7 +155,7 @@ public final class Journal {
       stopping = true;
       return majority.filter(it -> first && it.isNarrow()).stream()
           .map(it ->
-              "%d of %d members are gone with this agent: the primary stops. For maintenance say `matriarch pause` first"
+              "without this agent %d of %d members are down: quorum is lost, and the primary will stop. For maintenance, run `matriarch pause` first."
                   .formatted(it.voters() - it.heard() + 1, it.voters()))
           .toList();
     }
@@ -128,7 +173,7 @@ public final class Journal {
             majority
                 .filter(_ -> isNarrow)
                 .map(it ->
-                    "%s members are heard: if one more agent stops, the primary stops too"
+                    "only %s members are reachable: if one more fails, quorum is lost and the primary stops"
                         .formatted(it)),
             leaderless(knowledge, view, now),
             aboutOthers(knowledge, view))
@@ -165,35 +210,16 @@ public final class Journal {
     }
     toldAt = Optional.of(now);
     told = reason;
-    return Optional.of("nobody leads: " + reason);
-  }
-
-  /** Something that is told once it has lasted for a while. */
-  private static final class Lasting {
-    private final Duration atLeast;
-    private Optional<Duration> since = Optional.empty();
-    private boolean told;
-
-    Lasting(Duration atLeast) {
-      this.atLeast = atLeast;
-    }
-
-    boolean isNews(boolean holds, Duration now) {
-      since = holds ? since.or(() -> Optional.of(now)) : Optional.empty();
-      var lasts = since.filter(it -> now.minus(it).compareTo(atLeast) >= 0).isPresent();
-      var news = lasts && !told;
-      told = lasts;
-      return news;
-    }
+    return Optional.of("no leader: " + reason);
   }
 
   public void changed(ElectionEffect.Verdict verdict) {
     switch (verdict) {
       case ElectionEffect.Verdict.Chosen _ -> {}
       case ElectionEffect.Verdict.Refused(var reason) ->
-          LOG.info("the record was not changed: {}", reason);
+          LOG.info("could not change the cluster record: {}", reason);
       case ElectionEffect.Verdict.Unknown(var reason) ->
-          LOG.info("the record may not have changed: {}", reason);
+          LOG.info("could not confirm the change of the cluster record: {}", reason);
     }
   }
 }

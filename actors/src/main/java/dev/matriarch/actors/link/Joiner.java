@@ -108,13 +108,14 @@ public final class Joiner extends AbstractBehavior<Joiner.Command> {
     var view = new FormationView(self, configured.keySet(), own, others, now().minus(steadySince));
     switch (Formation.decide(view)) {
       case Formation.Action.Wait() -> {}
-      case Formation.Action.Found() -> join(cluster.selfMember().address(), "founding");
+      case Formation.Action.Found() -> join(cluster.selfMember().address(), "creating");
       case Formation.Action.Join(var peer) -> {
         var endpoint = configured.get(peer);
         if (endpoint != null) {
           var system = getContext().getSystem().name();
           join(
-              new Address("pekko", system, endpoint.urlHost(), endpoint.port()), "joining " + peer);
+              new Address("pekko", system, endpoint.urlHost(), endpoint.port()),
+              "joining %s in".formatted(peer));
         }
       }
       case Formation.Action.Restart(var because) -> restart.accept(because);
@@ -126,7 +127,7 @@ public final class Joiner extends AbstractBehavior<Joiner.Command> {
       return;
     }
     askedAt = now();
-    LOG.info("{} the agents' cluster", what);
+    LOG.debug("{} the connection group of the agents", what);
     cluster.manager().tell(Join.create(address));
   }
 

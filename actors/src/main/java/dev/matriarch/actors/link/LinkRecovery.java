@@ -40,7 +40,9 @@ public final class LinkRecovery {
       var _ = PeerConnections.limit(ports);
       return Behaviors.same();
     } catch (IOException e) {
-      LOG.warn("after a cut link it may take long to be heard again: {}", e.toString());
+      LOG.warn(
+          "could not set TCP timeouts; reconnecting after a network partition may be slow: {}",
+          e.toString());
       return Behaviors.stopped();
     }
   }

@@ -55,7 +55,7 @@ record CloneFromBackup(
   }
 
   private Outcome fill(Tools tools) {
-    Outcome filled = new Outcome.Failed("no replica method has no_leader");
+    Outcome filled = new Outcome.Failed("no method in create_replica_methods has no_leader set");
     for (var method : host.agent().scripts().withoutLeader()) {
       var agent = host.agent();
       var user = tools.user().switchTo();
@@ -104,7 +104,7 @@ record CloneFromBackup(
       host.site().mark().clear();
       return failure;
     } catch (IOException e) {
-      return new Outcome.Failed("could not remove the mark of the rebuild: " + e);
+      return new Outcome.Failed("could not remove the rebuild marker file: " + e);
     }
   }
 }

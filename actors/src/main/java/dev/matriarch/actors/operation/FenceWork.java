@@ -146,13 +146,27 @@ final class FenceWork {
         switch (result) {
           case StandbyFence.Result.Fenced(var position, _, var how, var why, var took) ->
               new Outcome.Done(
-                  "at %s, %s%s, in %d ms"
-                      .formatted(position, how, why.isEmpty() ? "" : ": " + why, took.toMillis()));
+                  "the WAL ends at %s on timeline %d; %s%s, took %d ms"
+                      .formatted(
+                          position.lsn(),
+                          position.timeline(),
+                          text(how),
+                          why.isEmpty() ? "" : " (" + why + ")",
+                          took.toMillis()));
           case StandbyFence.Result.WithoutPosition(var why, _) ->
-              new Outcome.Failed("fenced, but how much it has is not known yet: " + why);
+              new Outcome.Failed(
+                  "PostgreSQL is fenced, but its WAL position is not known yet: " + why);
           case StandbyFence.Result.NotFenced(var why) -> new Outcome.Failed(why);
         };
     return new OperationResult(operation, outcome, learned(result));
+  }
+
+  private static String text(StandbyFence.How how) {
+    return switch (how) {
+      case IN_PLACE -> "fenced without a restart";
+      case BY_STOP -> "fenced by a restart";
+      case BY_START -> "started fenced";
+    };
   }
 
   private static Learned learned(StandbyFence.Result result) {

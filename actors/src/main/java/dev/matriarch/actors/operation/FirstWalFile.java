@@ -90,10 +90,10 @@ final class FirstWalFile {
                 .unset(ServerFiles.WAL_INIT_ZERO)) {
               case PgConf.Result.NotWritten(var reason) -> new Outcome.Failed(reason);
               case PgConf.Result.Written(var changed) ->
-                  changed ? new PgReload(host.dataDir()).run() : new Outcome.Done("as it was");
+                  changed ? new PgReload(host.dataDir()).run() : new Outcome.Done("unchanged");
             });
     if (settled instanceof Outcome.Failed(var reason)) {
-      LOG.debug("{} stays as it is: {}", ServerFiles.WAL_INIT_ZERO, reason);
+      LOG.debug("could not reset {}: {}", ServerFiles.WAL_INIT_ZERO, reason);
     }
   }
 }

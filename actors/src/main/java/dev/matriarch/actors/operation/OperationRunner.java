@@ -80,7 +80,7 @@ final class OperationRunner {
     thread.interrupt();
     try {
       if (!thread.join(CLEAN_UP_MAX)) {
-        LOG.error("{} does not end", thread.getName());
+        LOG.error("could not stop the thread {}", thread.getName());
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -316,7 +316,7 @@ public final class Operations implements Unguarded {
             case Guardian.Start.NotStarted(var reason) -> failed.accept(reason);
           }
         },
-        e -> failed.accept("unexpected: " + e));
+        e -> failed.accept("unexpected error: " + e));
   }
 
   private static Supplier<OperationResult> plain(Operation operation, Supplier<Outcome> work) {
@@ -336,8 +336,8 @@ public final class Operations implements Unguarded {
     script
         .problem(host.settings().pgCtlTimeout())
         .ifPresentOrElse(
-            it -> LOG.warn("before_stop: {} {}; PostgreSQL is stopped all the same", name, it),
-            () -> LOG.info("before_stop: {} is done", name));
+            it -> LOG.warn("before_stop: {} {}; stopping PostgreSQL anyway", name, it),
+            () -> LOG.info("before_stop: {} completed", name));
   }
 
   private Supplier<OperationResult> stopping(Supplier<Outcome> work) {
@@ -374,14 +374,14 @@ public final class Operations implements Unguarded {
     try {
       return OperationResult.of(Operation.PROMOTE, promoted(run.get()));
     } catch (RuntimeException | Error e) {
-      return OperationResult.of(Operation.PROMOTE, stopped("unexpected: " + e));
+      return OperationResult.of(Operation.PROMOTE, stopped("unexpected error: " + e));
     }
   }
 
   private Outcome promoted(Promote.Result result) {
     return switch (result) {
       case Promote.Result.Promoted(var on, var took) ->
-          new Outcome.Done("on timeline %d in %d ms".formatted(on, took.toMillis()));
+          new Outcome.Done("now on timeline %d, took %d ms".formatted(on, took.toMillis()));
       case Promote.Result.NotPromoted(var why) -> new Outcome.Failed(why);
       case Promote.Result.Pending(var why) -> stopped(why);
       case Promote.Result.WrongTimeline(var why) -> stopped(why);
@@ -399,7 +399,7 @@ public final class Operations implements Unguarded {
     return new Outcome.Failed(
         switch (stop) {
           case Outcome.Done _ -> why + "; PostgreSQL was stopped";
-          case Outcome.Failed(var reason) -> why + "; and PostgreSQL does not stop: " + reason;
+          case Outcome.Failed(var reason) -> why + "; could not stop PostgreSQL: " + reason;
         });
   }
 

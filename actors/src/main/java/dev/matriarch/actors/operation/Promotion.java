@@ -60,7 +60,8 @@ record Promotion(PostgresHost host) {
         if ((names.count() > 0 || host.site().synchrony().isOurs())
             && host.site().synchrony().prepareStandby(names, connection)
                 instanceof SyncSettingRollout.Result.NotYet(var because)) {
-          return new Promote.Result.NotPromoted("commits would not wait as they must: " + because);
+          return new Promote.Result.NotPromoted(
+              "could not enable synchronous replication: " + because);
         }
         if (Archiver.settings(connection).isOn()) {
           takeOverArchiving(backlog);
@@ -76,7 +77,7 @@ record Promotion(PostgresHost host) {
         PgConnection.closeLater(connection);
       }
     } catch (SQLException e) {
-      return new Promote.Result.NotPromoted("cannot connect: " + e.getMessage());
+      return new Promote.Result.NotPromoted("could not connect to PostgreSQL: " + e.getMessage());
     }
   }
 

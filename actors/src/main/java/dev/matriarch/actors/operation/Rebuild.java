@@ -76,7 +76,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
                 host.openArchive(tools, dynamic));
         var role = host.settings().rewind().orElse(host.settings().superuser());
         var source = new Rewind.Source(leader.postgres(), role, timeline);
-        var result = rewind.from(source, watch("rewind to", leader, leader, leads));
+        var result = rewind.from(source, watch("pg_rewind from", leader, leader, leads));
         yield result instanceof Rewind.Result.Done
                 && rebuilt(tools, dynamic, leader, leads, gate, watching)
                     instanceof Outcome.Failed(var reason)
@@ -107,7 +107,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
             && host.control() instanceof ControlData.Reading.Read(var control)
             && control.state() == ControlData.State.IN_ARCHIVE_RECOVERY;
     if (!killed) {
-      return new Outcome.Done("nothing to recover");
+      return new Outcome.Done("no crash recovery required");
     }
     var name = host.agent().name().value();
     var started = host.standby(tools, dynamic, Optional.empty(), name, watching);
@@ -132,17 +132,25 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
       if (moved instanceof Outcome.Failed) {
         return moved;
       }
-      Outcome copied = new Outcome.Failed("there is no way to make a replica");
+      Outcome copied = new Outcome.Failed("no replica creation method is available");
       for (var method : host.agent().scripts().replicaMethods()) {
         for (var from : sources) {
           copied =
-              copyBy(method, tools, dynamic, from, leader, watch("copy of", from, leader, leads));
+              copyBy(
+                  method,
+                  tools,
+                  dynamic,
+                  from,
+                  leader,
+                  watch("base backup from", from, leader, leads));
           if (copied instanceof Outcome.Done || Thread.currentThread().isInterrupted()) {
             return copied instanceof Outcome.Failed
                 ? copied
                 : rebuilt(tools, dynamic, leader, leads, gate, watching);
           }
-          LOG.warn("no replica by this way: {}", copied);
+          LOG.warn(
+              "could not create a replica with this method: {}",
+              copied instanceof Outcome.Failed(var why) ? why : "");
         }
       }
       return copied;
@@ -205,7 +213,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
     var upstream = Optional.of(leader).filter(_ -> gate.mayFollow());
     var name = host.agent().name().value();
     var started =
-        watch("start behind", leader, leader, leads)
+        watch("start as a standby of", leader, leader, leads)
             .during(() -> host.standby(tools, dynamic, upstream, name, watching));
     try {
       new HalfCopy(host.agentDir()).over();
@@ -214,7 +222,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
       }
       return started;
     } catch (IOException e) {
-      return new Outcome.Failed("cannot take the mark away: " + e);
+      return new Outcome.Failed("could not remove the rebuild marker file: " + e);
     }
   }
 }

@@ -112,13 +112,16 @@ record WalComparison(PostgresHost host) {
           new ReplicationProtocol(source).timelineHistory(timeline).orElse(TimelineHistory.EMPTY);
     } catch (SQLException e) {
       return OperationResult.of(
-          Operation.JUDGE, new Outcome.Failed("the leader gave no history: " + e.getMessage()));
+          Operation.JUDGE,
+          new Outcome.Failed("could not read the leader's timeline history: " + e.getMessage()));
     }
     return switch (Divergence.judge(local, new Divergence.LeaderWal(timeline, history))) {
-      case Divergence.Same() -> fit("on the leader's timeline", against);
-      case Divergence.Behind() -> fit("can follow", against);
-      case Divergence.Diverged(var why) -> unfit("diverged: " + why, back, against);
-      case Divergence.RewindDecides(var why) -> unfit("may have diverged: " + why, back, against);
+      case Divergence.Same() -> fit("the local WAL is on the leader's timeline", against);
+      case Divergence.Behind() -> fit("the local WAL has not diverged from the leader's", against);
+      case Divergence.Diverged(var why) ->
+          unfit("the local WAL has diverged from the leader's: " + why, back, against);
+      case Divergence.RewindDecides(var why) ->
+          unfit("only pg_rewind can determine whether a rewind is required: " + why, back, against);
       case Divergence.Unknown(var why) ->
           OperationResult.of(Operation.JUDGE, new Outcome.Failed(why));
     };

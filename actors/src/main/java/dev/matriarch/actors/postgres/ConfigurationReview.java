@@ -136,7 +136,7 @@ public final class ConfigurationReview {
       var accepted = host.files().parameters(tools, dynamic, new PgConf.ServerRole.Primary());
       effective.keySet().stream()
           .filter(it -> !accepted.containsKey(it))
-          .map("the parameter %s is left out: PostgreSQL rejects its name or value"::formatted)
+          .map("the parameter %s is ignored: PostgreSQL rejects its name or value"::formatted)
           .forEach(problems::add);
     }
     var isManaged = place.isManaged();
@@ -149,7 +149,8 @@ public final class ConfigurationReview {
           var own = host.settings().parameters().get(name);
           if (own != null && !own.equals(value) && own.equals(effective.get(name))) {
             problems.add(
-                "postgresql.parameters in this member's file overrides the changed " + name);
+                "postgresql.parameters in this member's configuration file overrides the changed "
+                    + name);
           } else if (!isManaged) {
             problems.add(
                 "the changed %s takes effect once the agent has restarted this adopted server"

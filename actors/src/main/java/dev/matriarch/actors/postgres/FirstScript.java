@@ -33,11 +33,11 @@ record FirstScript(List<String> words, PostgresSettings settings, Optional<Strin
     var program = words.getFirst();
     var problem = new Script(argv, environment, osUser).problem(PostgresHost.LOCAL_WORK);
     if (problem.isEmpty()) {
-      LOG.info("{} has prepared the new cluster", program);
+      LOG.info("the post-bootstrap script {} completed", program);
     } else {
       LOG.error(
-          "{} {}. The new cluster is there without its work: correct it, and run it by hand on the"
-              + " primary, with {}",
+          "the post-bootstrap script {} {}. The cluster was bootstrapped without it. Correct the"
+              + " script and run it manually on the primary, with the argument {}",
           program,
           problem.get(),
           url());

@@ -86,7 +86,8 @@ record Founding(PostgresHost host) {
       }
       return made;
     } catch (IOException e) {
-      return new Outcome.Failed("cannot write beside %s: %s".formatted(host.dataDir(), e));
+      return new Outcome.Failed(
+          "could not write to the parent directory of %s: %s".formatted(host.dataDir(), e));
     }
   }
 
@@ -100,9 +101,9 @@ record Founding(PostgresHost host) {
       }
       return ensured;
     } catch (SQLException e) {
-      return new Outcome.Failed("cannot make the roles: " + e.getMessage());
+      return new Outcome.Failed("could not create the roles: " + e.getMessage());
     } catch (IOException e) {
-      return new Outcome.Failed("cannot take the mark away: " + e);
+      return new Outcome.Failed("could not remove the rebuild marker file: " + e);
     }
   }
 
@@ -116,7 +117,8 @@ record Founding(PostgresHost host) {
   Outcome restore(DynamicSettings dynamic) {
     return host.withTools(tools ->
         switch (host.agent().bootstrap().method()) {
-          case FoundingMethod.InitDb() -> new Outcome.Failed("bootstrap.method is initdb now");
+          case FoundingMethod.InitDb() ->
+              new Outcome.Failed("bootstrap.method has changed to initdb");
           case FoundingMethod.Command method -> restore(tools, dynamic, method);
         });
   }
@@ -144,7 +146,8 @@ record Founding(PostgresHost host) {
         case Outcome.Failed(var reason) -> failed(method, reason);
       };
     } catch (IOException e) {
-      return new Outcome.Failed("%s into %s: %s".formatted(method.name(), host.dataDir(), e));
+      return new Outcome.Failed(
+          "could not run %s for %s: %s".formatted(method.name(), host.dataDir(), e));
     }
   }
 
@@ -152,7 +155,7 @@ record Founding(PostgresHost host) {
   private Optional<String> obstacle(Tools tools, FoundingMethod.Command method) throws IOException {
     var where = "bootstrap." + method.name();
     if (method.words().isEmpty()) {
-      return Optional.of(where + ".command is missing: no program makes the cluster");
+      return Optional.of(where + ".command is not set, so the cluster cannot be bootstrapped");
     }
     if (method.recovery() instanceof Recovery.Configured(var parameters)) {
       var refused =
@@ -167,7 +170,7 @@ record Founding(PostgresHost host) {
     return Optional.of(failed)
         .filter(it -> it.size() >= FAILED_MAX)
         .map(it ->
-            "%d tries have failed, and another may fill the disk. What they left is in %s: look into it, and remove it; then it goes on by itself"
+            "%d attempts have failed, and another could fill the disk. Inspect and remove their directories: %s. The bootstrap then resumes automatically."
                 .formatted(it.size(), it));
   }
 
@@ -192,7 +195,7 @@ record Founding(PostgresHost host) {
       mark().clear();
     }
     return new Outcome.Failed(
-        "bootstrap.%s: %s. %s. It is tried again by itself; after a correction of the file restart this agent"
+        "bootstrap.%s: %s. %s. The agent retries automatically. If you correct the configuration file, restart the agent."
             .formatted(method.name(), reason, what(moved)));
   }
 

@@ -88,7 +88,7 @@ public record PostgresHost(Supplier<AgentSettings> source, Site site) {
       try {
         ConfPlace.of(settings()).find();
       } catch (IOException e) {
-        return new Outcome.Failed("cannot write the configuration: " + e);
+        return new Outcome.Failed("could not write the PostgreSQL configuration: " + e);
       }
     }
     if (site.mark().isOf(RebuildMark.Work.FOUNDING)) {
@@ -269,7 +269,8 @@ public record PostgresHost(Supplier<AgentSettings> source, Site site) {
       case Guardian.Start.Watching(var guardian) -> {
         watching.accept(guardian);
         yield switch (start.awaitReady(guardian, settings().pgCtlTimeout())) {
-          case PgStart.Readiness.Accepting() -> new Outcome.Done("PostgreSQL accepts connections");
+          case PgStart.Readiness.Accepting() ->
+              new Outcome.Done("PostgreSQL is accepting connections");
           case PgStart.Readiness.NotYet(var reason) -> new Outcome.Done("started; " + reason);
           case PgStart.Readiness.Ended(var reason) -> new Outcome.Failed(reason);
         };

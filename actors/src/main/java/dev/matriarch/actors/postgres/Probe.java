@@ -101,7 +101,7 @@ public final class Probe {
     clearedUp = true;
     switch (host.clearUp()) {
       case Outcome.Done(var what) when what.isEmpty() -> {}
-      case Outcome.Done(var what) -> LOG.info("after an agent that was killed: {}", what);
+      case Outcome.Done(var what) -> LOG.info("cleaning up after a killed agent: {}", what);
       case Outcome.Failed(var reason) -> LOG.warn("{}", reason);
     }
   }
@@ -119,7 +119,7 @@ public final class Probe {
       seen = seen(running, look.history());
     } catch (RuntimeException | Error e) {
       // What runs must not be taken for stopped because it could not be understood.
-      var why = "cannot look at PostgreSQL: " + e;
+      var why = "could not determine the state of PostgreSQL: " + e;
       seen =
           running.isPresent()
               ? new Seen.Silent(Optional.empty(), why, isPrimaryByFiles())
@@ -174,7 +174,7 @@ public final class Probe {
       try {
         mark.clear();
       } catch (IOException e) {
-        LOG.warn("cannot take away the mark of a rebuild: {}", e.toString());
+        LOG.warn("could not remove the rebuild marker file: {}", e.toString());
       }
     }
   }
@@ -207,7 +207,7 @@ public final class Probe {
         return noData(true);
       }
     } catch (IOException e) {
-      return new Seen.Unusable("cannot read %s: %s".formatted(host.dataDir(), e));
+      return new Seen.Unusable("could not read %s: %s".formatted(host.dataDir(), e));
     }
     return switch (host.control()) {
       case ControlData.Reading.Unreadable(var reason) -> new Seen.Unusable(reason);
@@ -232,14 +232,14 @@ public final class Probe {
     try {
       host.site().mark().set(RebuildMark.Work.DISOWNED, host.dataDir());
       LOG.warn(
-          "{} was primary on timeline {}, which this node was never elected for: was it promoted by"
-              + " hand? It counts as no data until it is copied anew from the leader; it will be"
-              + " moved aside then",
+          "{} ran as primary on timeline {}, for which this member was never elected; it may have"
+              + " been promoted manually. The directory will be moved aside and the member"
+              + " reinitialized from the leader.",
           host.dataDir(),
           newest.timeline());
       return new Seen.NoData(true);
     } catch (IOException e) {
-      return new Seen.Unusable("cannot note that the data count for nothing: " + e);
+      return new Seen.Unusable("could not mark the data directory for reinitialization: " + e);
     }
   }
 

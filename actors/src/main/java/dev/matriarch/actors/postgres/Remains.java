@@ -25,11 +25,11 @@ public record Remains(Path dataDir) {
       }
       var moved = new MoveAside(dataDir).run(reason, LocalDateTime.now(ZoneId.systemDefault()));
       if (moved instanceof Outcome.Done(var where)) {
-        LOG.warn("the old data are kept: {}", where);
+        LOG.warn("keeping the old data directory: {}", where);
       }
       return moved;
     } catch (IOException e) {
-      return new Outcome.Failed("cannot read %s: %s".formatted(dataDir, e));
+      return new Outcome.Failed("could not read %s: %s".formatted(dataDir, e));
     }
   }
 }

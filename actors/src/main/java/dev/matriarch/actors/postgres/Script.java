@@ -44,10 +44,10 @@ public record Script(List<String> words, Map<String, String> environment, Option
     return switch (new PgCommand(osUser, words, environment).run(limit)) {
       case PgCommand.Result.Exited(var code, _, _) when code == 0 -> Optional.empty();
       case PgCommand.Result.Exited(var code, _, var said) ->
-          Optional.of("exited with %d: %s".formatted(code, said));
+          Optional.of("exited with status %d: %s".formatted(code, said));
       case PgCommand.Result.TimedOut(var after, _) ->
-          Optional.of("did not end within %s s".formatted(after.toMillis() / 1000.0));
-      case PgCommand.Result.NotRun(var reason) -> Optional.of("was not run to its end: " + reason);
+          Optional.of("timed out after %s s".formatted(after.toMillis() / 1000.0));
+      case PgCommand.Result.NotRun(var reason) -> Optional.of("did not complete: " + reason);
     };
   }
 }

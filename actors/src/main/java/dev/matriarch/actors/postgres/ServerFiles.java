@@ -139,7 +139,7 @@ public record ServerFiles(
         case PgConf.Result.Written(var its) -> changed |= its;
       }
     }
-    return changed ? new PgReload(settings.dataDir()).run() : new Outcome.Done("as it was");
+    return changed ? new PgReload(settings.dataDir()).run() : new Outcome.Done("unchanged");
   }
 
   /**

@@ -52,7 +52,8 @@ public final class RestartClock {
             actor.execute(() -> {
               is(Optional.empty());
               LOG.error(
-                  "if a restart of PostgreSQL was scheduled here, schedule it again: {}",
+                  "could not read the scheduled restart. If one was scheduled, schedule it again."
+                      + " Reason: {}",
                   failure.getMessage());
             }));
   }
@@ -67,7 +68,9 @@ public final class RestartClock {
     var wanted = request.wanted();
     if (busy) {
       reply.accept(
-          new OperatorAnswer(Result.BUSY, "the schedule is being changed; try again in a moment"));
+          new OperatorAnswer(
+              Result.BUSY,
+              "another change of the schedule is in progress. Try again in a moment."));
     } else if (wanted.isPresent() && planned.get().isPresent()) {
       reply.accept(new OperatorAnswer(Result.BUSY, "Another restart is already scheduled"));
     } else if (wanted.isEmpty() && planned.get().isEmpty()) {
@@ -114,12 +117,12 @@ public final class RestartClock {
         then,
         why -> {
           planned.set(Optional.empty());
-          doesNotHappen(it, "it might happen twice, as its file cannot be removed: " + why);
+          doesNotHappen(it, "could not remove its file, so it might run twice: " + why);
         });
   }
 
   private static void doesNotHappen(ScheduledRestart it, String why) {
-    LOG.warn("the restart scheduled for {} does not happen: {}", it.at(), why);
+    LOG.warn("skipping the restart scheduled for {}: {}", it.at(), why);
   }
 
   private void write(Optional<ScheduledRestart> wanted, Runnable then, Consumer<String> failed) {

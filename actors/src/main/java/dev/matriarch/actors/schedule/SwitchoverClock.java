@@ -68,7 +68,9 @@ public record SwitchoverClock(Changes changes) {
       case Verdict.Unknown(var reason) ->
           new OperatorAnswer(
               Result.UNKNOWN,
-              "the schedule may have been changed; look with `matriarch list`: " + reason);
+              "could not confirm the change of the schedule. Check it with `matriarch list`."
+                  + " Reason: "
+                  + reason);
     };
   }
 
@@ -104,7 +106,7 @@ public record SwitchoverClock(Changes changes) {
   }
 
   private static void doesNotHappen(ScheduledSwitchover it, String why) {
-    LOG.warn("the switchover scheduled for {} does not happen: {}", it.at(), why);
+    LOG.warn("skipping the switchover scheduled for {}: {}", it.at(), why);
   }
 
   private void take(NodeView view, Runnable then) {
@@ -115,11 +117,12 @@ public record SwitchoverClock(Changes changes) {
           switch (verdict) {
             case Verdict.Chosen _ -> then.run();
             case Verdict.Refused(var reason) -> // the record is newer than the picture of it
-                LOG.debug("a scheduled switchover stays for now: {}", reason);
+                LOG.debug("could not remove the scheduled switchover yet: {}", reason);
             case Verdict.Unknown(var reason) ->
                 LOG.warn(
-                    "the scheduled switchover does not happen, unless `matriarch list` shows it"
-                        + " still: nobody knows whether it was taken from the record: {}",
+                    "could not confirm that the scheduled switchover was removed from the cluster"
+                        + " record. It will not run unless `matriarch list` still shows it. Reason:"
+                        + " {}",
                     reason);
           }
         });

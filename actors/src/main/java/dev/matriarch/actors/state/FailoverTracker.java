@@ -2,6 +2,7 @@ package dev.matriarch.actors.state;
 
 import dev.matriarch.actors.postgres.Observation;
 import dev.matriarch.actors.postgres.Observation.Seen;
+import dev.matriarch.protocol.election.state.Departure;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.node.state.Operation;
@@ -16,8 +17,10 @@ import dev.matriarch.protocol.status.Heartbeats;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * The fail-overs that this node won: follows the last one until a replica streams, and then says in
@@ -124,7 +127,13 @@ public final class FailoverTracker {
   private void close(Failover done) {
     open = Optional.empty();
     log = with(done);
-    LOG.info("{}", done.line());
+    LOG.atLevel(level(done)).log("{}", done.line());
+  }
+
+  /** Only a switchover that no failure has forced is not a warning. */
+  static Level level(Failover done) {
+    var reasonGiven = Stream.of(done.cause().split(": ", 2)).skip(1).findFirst();
+    return new Departure(done.released(), reasonGiven).isPlanned() ? Level.INFO : Level.WARN;
   }
 
   private FailoverLog with(Failover newest) {

@@ -59,8 +59,9 @@ final class Leaving {
     over = verdict != Verdict.WAIT;
     switch (verdict) {
       case FREE, WAIT -> {}
-      case OUT -> LOG.info("commits do not wait for this standby any more; it is stopped");
-      case OVERDUE -> LOG.info("commits still wait for this standby; it is stopped all the same");
+      case OUT -> LOG.info("this member is no longer a synchronous standby; stopping PostgreSQL");
+      case OVERDUE ->
+          LOG.info("this member is still a synchronous standby; stopping PostgreSQL anyway");
     }
   }
 

@@ -466,7 +466,7 @@ public final class NodeState {
     if (failedRecoveries >= RECOVERIES_MAX) {
       failedRecoveries = 0;
       work.notJudged();
-      var why = Optional.of("PostgreSQL cannot recover it from its crash");
+      var why = Optional.of("crash recovery has failed repeatedly");
       leader()
           .map(it -> new OperationResult.Learned.Judged(Rejoin.CLONE, new Against(it, term()), why))
           .ifPresent(it -> work.judged(it, now));

@@ -52,11 +52,11 @@ public record OperationResult(Operation operation, Outcome outcome, Learned lear
   }
 
   public static Outcome unheard(NodeId leader) {
-    return new Outcome.Failed("%s has not said where its PostgreSQL is".formatted(leader));
+    return new Outcome.Failed("%s has not reported its PostgreSQL address".formatted(leader));
   }
 
   /** A bug in an operation must not lose the supervisor its answer. */
   public static OperationResult broken(Operation operation, Throwable failure) {
-    return of(operation, new Outcome.Failed("unexpected: " + failure));
+    return of(operation, new Outcome.Failed("unexpected error: " + failure));
   }
 }

@@ -129,7 +129,7 @@ public final class SeenPostgres {
       case Seen.Down _, Seen.NoData _, Seen.Unusable _ ->
           new Seen.Silent(
               Optional.empty(),
-              "its process runs, and its files do not say so",
+              "the postmaster is running, but the data directory does not show it",
               wasPrimary || work.becoming().isPresent());
       case Seen.Up _, Seen.Starting _, Seen.Promoting _, Seen.Silent _, Seen.Killed _ -> seen;
     };

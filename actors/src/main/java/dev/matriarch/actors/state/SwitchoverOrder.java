@@ -36,13 +36,13 @@ public record SwitchoverOrder(
   /** Why this node had better go on leading. */
   public Optional<String> obstacle(NodeState knowledge, Duration now) {
     if (knowledge.isLost(successor, now)) {
-      return Optional.of(successor + " does not answer any more");
+      return Optional.of(successor + " is unreachable");
     }
     var instance = knowledge.instance(now);
     return instance instanceof Instance.Killed
             || (instance instanceof Instance.Stopped(_, _, var how)
                 && how == Instance.Shutdown.PRIMARY_UNCLEAN)
-        ? Optional.of("PostgreSQL did not shut down in order")
+        ? Optional.of("PostgreSQL did not shut down cleanly")
         : Optional.empty();
   }
 }

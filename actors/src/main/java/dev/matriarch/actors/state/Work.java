@@ -169,7 +169,7 @@ public final class Work {
     var errors = why.lines().filter(ERROR.asPredicate()).toList();
     var told = String.join(" | ", errors.isEmpty() ? why.strip().lines().toList() : errors);
     if (operation.state().isPresent()) {
-      failure = Optional.of("%s failed: %s".formatted(operation, told));
+      failure = Optional.of("%s failed: %s".formatted(operation.noun(), told));
     }
     description(operation)
         .ifPresent(it -> problems.report(operation.name(), Optional.of(it + ": " + told)));

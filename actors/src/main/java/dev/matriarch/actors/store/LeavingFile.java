@@ -69,7 +69,7 @@ public final class LeavingFile {
         members.put(new NodeId(member.getKey()), Endpoint.parse(member.getValue().asText()));
       }
     } catch (IllegalArgumentException e) {
-      throw new IOException("%s names no members".formatted(path), e);
+      throw new IOException("%s has no valid list of members".formatted(path), e);
     }
     if (members.isEmpty() || !json.path("left").isBoolean()) {
       throw new IOException("%s is damaged".formatted(path));

@@ -66,7 +66,7 @@ public final class GuardianKeeper {
             knowledge.dynamic().detection().fenceTimeout(),
             now);
     if (!knowledge.guardian().obey(order)) {
-      LOG.warn("the guardian has ended; PostgreSQL gets a new one");
+      LOG.warn("the guardian has exited; starting a new one");
       knowledge.guardian().letGo();
       return false;
     }
@@ -81,7 +81,7 @@ public final class GuardianKeeper {
             && knowledge.election().lease() instanceof LeaseView.Mine
             && (instance.runsAsPrimary() || instance instanceof Instance.Promoting);
     if (knowledge.guardian().isUnguarded(primary, now) && !stoppingUnguarded) {
-      LOG.error("PostgreSQL is primary without a guardian and is stopped");
+      LOG.error("PostgreSQL is running as primary without a guardian; stopping it");
       operations.ifPresent(it -> it.stopNow(true));
     }
     stoppingUnguarded = knowledge.guardian().isUnguarded(primary, now);
@@ -108,7 +108,7 @@ public final class GuardianKeeper {
   private void takeOver(Guardian guardian) {
     var now = Duration.ofNanos(HostClock.bootNanos());
     watch(guardian, Optional.of(now.plus(knowledge.dynamic().ttl())));
-    LOG.info("took over the guardian of process {}", guardian.postmaster().pid());
+    LOG.info("reconnected to the guardian of PostgreSQL (process {})", guardian.postmaster().pid());
   }
 
   /** The result of a stop may arrive before the notice that the postmaster has exited. */
@@ -125,12 +125,16 @@ public final class GuardianKeeper {
         knowledge.guardian().fence(now) instanceof HaView.GuardianDeadline.In(var left)
             && !left.isPositive();
     knowledge.guardian().letGo();
-    var how = "";
-    if (knowledge.work().busy().isEmpty() && !endedDuringOperation) {
-      how = byGuardian ? ": its guardian stopped it at the end of the lease" : ", unexpectedly";
-    }
+    var expected = knowledge.work().busy().isPresent() || endedDuringOperation;
     knowledge.postmasterGone(byGuardian, now);
-    LOG.info("PostgreSQL (process {}) has ended{}", guardian.postmaster().pid(), how);
+    var pid = guardian.postmaster().pid();
+    if (expected) {
+      LOG.debug("PostgreSQL (process {}) has exited", pid);
+    } else if (byGuardian) {
+      LOG.warn("the guardian stopped PostgreSQL (process {}): the leader lease has expired", pid);
+    } else {
+      LOG.warn("PostgreSQL (process {}) has exited unexpectedly", pid);
+    }
     return true;
   }
 
@@ -159,6 +163,6 @@ public final class GuardianKeeper {
 
   public void notAdopted(String reason) {
     adopting = false;
-    LOG.warn("PostgreSQL runs without a guardian: {}", reason);
+    LOG.warn("PostgreSQL is running without a guardian: {}", reason);
   }
 }

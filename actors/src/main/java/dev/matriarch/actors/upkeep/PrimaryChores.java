@@ -86,7 +86,7 @@ public final class PrimaryChores {
         new SlotNotes(
             host.site().guardian().controlDir(),
             names -> reports.accept(new Report.SlotsNoted(names)));
-    slots = new SlotKeeper(notes.names(), now, it -> LOG.warn("the members' slots: {}", it));
+    slots = new SlotKeeper(notes.names(), now, it -> LOG.warn("replication slots: {}", it));
   }
 
   /**
@@ -173,12 +173,12 @@ public final class PrimaryChores {
         () -> {
           var made = host.firstRoles();
           if (made instanceof Outcome.Failed(var reason)) {
-            LOG.warn("the roles of the agents: {}", reason);
+            LOG.warn("could not create the agent's roles: {}", reason);
           }
           return new Report.RolesDone(made instanceof Outcome.Done);
         },
         reports,
-        e -> failed("the roles of the agents", e, new Report.RolesDone(false)));
+        e -> failed("could not create the agent's roles", e, new Report.RolesDone(false)));
   }
 
   /**
@@ -204,7 +204,7 @@ public final class PrimaryChores {
         reports,
         e ->
             failed(
-                "no checkpoint after the promotion yet",
+                "could not run the checkpoint after the promotion yet",
                 e,
                 new Report.Checkpointed(timeline, false)));
   }
@@ -215,13 +215,13 @@ public final class PrimaryChores {
         () -> {
           try (var connection = host.local().open(PgConnection.SHORT_JOB, STATEMENT_TIMEOUT)) {
             if (MemberSlots.apply(connection, plan) instanceof Outcome.Failed(var reason)) {
-              LOG.warn("the members' slots: {}", reason);
+              LOG.warn("replication slots: {}", reason);
             }
           }
           return new Report.SlotsDone();
         },
         reports,
-        e -> failed("the members' slots wait", e, new Report.SlotsDone()));
+        e -> failed("could not update the replication slots yet", e, new Report.SlotsDone()));
   }
 
   /** What PostgreSQL refuses is tried again; all else is a fault of the agent. */

@@ -173,7 +173,7 @@ public final class RehearsalWatch {
       logged = kind;
       failure.ifPresentOrElse(
           it -> LOG.warn("failover rehearsal failed: this standby {}", it),
-          () -> LOG.info("failover rehearsal passed: the failure reported earlier is repaired"));
+          () -> LOG.info("failover rehearsal passed: the failure reported earlier is resolved"));
     }
   }
 }

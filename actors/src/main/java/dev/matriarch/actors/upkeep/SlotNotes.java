@@ -42,8 +42,8 @@ final class SlotNotes {
           case MemberSlotsFile.Reading.Noted(var names) -> Optional.of(names);
           case MemberSlotsFile.Reading.Unreadable(var reason) -> {
             LOG.warn(
-                "{}: if a member was taken out of cluster.members, drop its slot by hand, or it"
-                    + " holds WAL for ever",
+                "{}. If a member was removed from cluster.members, drop its replication slot"
+                    + " manually, or the slot retains WAL indefinitely.",
                 reason);
             yield Optional.empty();
           }
@@ -71,7 +71,9 @@ final class SlotNotes {
         written,
         e -> {
           if (isFirstFailure) {
-            LOG.warn("cannot note whose slots are members'; it is tried again: {}", e.toString());
+            LOG.warn(
+                "could not save the list of the members' replication slots; retrying: {}",
+                e.toString());
           }
           written.accept(Optional.empty());
         });

@@ -165,7 +165,9 @@ public final class SyncKeeper {
       notBefore = now.plus(AGAIN_AFTER);
     }
     if (!worked.problem().equals(lastProblem)) {
-      worked.problem().ifPresent(it -> LOG.info("the synchronous setting: {}", it));
+      worked
+          .problem()
+          .ifPresent(it -> LOG.info("could not apply synchronous_standby_names yet: {}", it));
       lastProblem = worked.problem();
     }
   }
@@ -175,12 +177,12 @@ public final class SyncKeeper {
       case ElectionEffect.Verdict.Chosen _ ->
           proposal = proposal.map(it -> new Proposal(it.by(), it.set(), State.CHOSEN));
       case ElectionEffect.Verdict.Refused(var reason) -> {
-        LOG.info("the change of the synchronous set is refused: {}", reason);
+        LOG.info("could not change the synchronous standbys: {}", reason);
         proposal = Optional.empty();
         notBefore = now.plus(AGAIN_AFTER);
       }
       case ElectionEffect.Verdict.Unknown(var reason) -> {
-        LOG.info("the synchronous set may not have changed: {}", reason);
+        LOG.info("could not confirm the change of the synchronous standbys: {}", reason);
         proposal = proposal.map(it -> new Proposal(it.by(), it.set(), State.UNKNOWN));
       }
     }
@@ -251,7 +253,8 @@ public final class SyncKeeper {
           var result = hand.bring(value);
           if (result instanceof SyncSettingRollout.Result.InForce(_, var proofs)
               && !proofs.isEmpty()) {
-            LOG.debug("commits wait for '{}' from now on ({})", value.format(), text(proofs));
+            LOG.debug(
+                "synchronous_standby_names = '{}' is in effect ({})", value.format(), text(proofs));
           }
           return problem(result);
         });
@@ -294,10 +297,11 @@ public final class SyncKeeper {
     if (!rests || possible.size() != 1) {
       return;
     }
-    var text = SyncText.state(possible.getFirst().meaning(me), me.node(), mode, step);
+    var setting = possible.getFirst().meaning(me);
+    var text = SyncText.state(setting, me.node(), mode, step);
     if (!said.equals(text)) {
       said = text;
-      LOG.info("{}", text);
+      LOG.atLevel(SyncText.level(setting, mode)).log("{}", text);
     }
   }
 
@@ -329,7 +333,7 @@ public final class SyncKeeper {
           return problem;
         },
         problem -> reports.accept(new Worked(problem)),
-        e -> reports.accept(new Worked(Optional.of("unexpected: " + e))));
+        e -> reports.accept(new Worked(Optional.of("unexpected error: " + e))));
   }
 
   private static Duration now() {

@@ -6,6 +6,7 @@ import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncSetting;
 import dev.matriarch.protocol.sync.SyncStep;
+import org.slf4j.event.Level;
 
 /** How synchronous replication is told in the log. */
 final class SyncText {
@@ -22,12 +23,23 @@ final class SyncText {
         switch (setting) {
           case SyncSetting.Unset _ ->
               mode == SyncMode.OFF
-                  ? "commits wait for nobody: synchronous_mode is off"
-                  : "commits wait for nobody: no standby streams that may be synchronous";
-          case SyncSetting.Held _ -> "commits wait until a standby streams";
-          case SyncSetting.Members(var set, _) -> "commits wait for " + members(set, leader);
+                  ? "replication is asynchronous: synchronous_mode is off"
+                  : "no synchronous standby is available; commits are acknowledged without"
+                      + " replication";
+          case SyncSetting.Held _ ->
+              "no synchronous standby is available; commits are blocked until one connects";
+          case SyncSetting.Members(var set, _) -> "synchronous standbys: " + members(set, leader);
         };
     return step instanceof SyncStep.Wait(var because) ? "%s (%s)".formatted(who, because) : who;
+  }
+
+  /** Lost redundancy is a warning. */
+  static Level level(SyncSetting setting, SyncMode mode) {
+    return switch (setting) {
+      case SyncSetting.Unset _ -> mode == SyncMode.OFF ? Level.INFO : Level.WARN;
+      case SyncSetting.Held _ -> Level.WARN;
+      case SyncSetting.Members _ -> Level.INFO;
+    };
   }
 
   private static String members(SyncSet set, NodeId leader) {
@@ -40,8 +52,8 @@ final class SyncText {
             .toList();
     var count = set.copies() - 1;
     return count == others.size()
-        ? String.join(" and ", others)
-        : "%d of %s".formatted(count, String.join(", ", others));
+        ? String.join(", ", others)
+        : "any %d of %s".formatted(count, String.join(", ", others));
   }
 
   /** For whoever looks into how it is done. */
@@ -50,16 +62,16 @@ final class SyncText {
       case SyncStep.Nothing(var because) -> because;
       case SyncStep.Wait(var because) -> because;
       case SyncStep.ProposeRecord(var set, var because) ->
-          "the record is to say %s: %s"
+          "recording %s: %s"
               .formatted(
                   set.map(it -> "%d copies on %s".formatted(it.copies(), it.members()))
                       .orElse("asynchronous"),
                   because);
       case SyncStep.SetPostgres(var setting, var because) ->
-          "commits are to wait for '%s': %s"
+          "setting synchronous_standby_names to '%s': %s"
               .formatted(StandbyNames.of(setting, leader).format(), because);
       case SyncStep.GiveUp(var setting, var because) ->
-          "commits are to wait for '%s' again: %s"
+          "reverting synchronous_standby_names to '%s': %s"
               .formatted(StandbyNames.of(setting, leader).format(), because);
     };
   }

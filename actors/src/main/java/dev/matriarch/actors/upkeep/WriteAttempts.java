@@ -54,7 +54,7 @@ public interface WriteAttempts {
             try {
               answer = probe.attempt(commit.last(), commit.due(), commit.connected());
             } catch (RuntimeException | Error e) {
-              answer = new Answer.Refused("unexpected: " + e);
+              answer = new Answer.Refused("unexpected error: " + e);
             }
             reports.accept(new Report.Tried(commit.number(), answer));
           });

@@ -44,7 +44,8 @@ public final class WriteWatch {
   /** Attempts that take no longer are not worth a word. */
   private static final Duration SHORT = Duration.ofMillis(500);
 
-  private static final String ENDING = "somebody told PostgreSQL to shut down";
+  private static final String ENDING =
+      "PostgreSQL received a shutdown request from outside the agent";
 
   /** What was seen. */
   public sealed interface Report {
@@ -261,7 +262,7 @@ public final class WriteWatch {
 
   private void well(Lsn onDisk) {
     if (warned) {
-      LOG.info("commits succeed again");
+      LOG.info("commits are succeeding again");
     }
     warned = false;
     wasWell = true;
@@ -341,7 +342,7 @@ public final class WriteWatch {
         failingFor = failedBefore;
         wasWell = false;
         untriedFor = trouble.isPresent() ? untriedFor : Duration.ZERO;
-        LOG.debug("whether commits succeed is not known: {}", why);
+        LOG.debug("could not determine whether commits succeed: {}", why);
       }
       case Answer.Failed(var fault, var why) -> {
         var found = Optional.of(new Trouble(fault, why));
@@ -443,7 +444,7 @@ public final class WriteWatch {
           case WritePathVerdict.Endure(var because) -> Optional.of(because);
           case WritePathVerdict.Restart(var because) -> Optional.of(because);
           case WritePathVerdict.Leave(var to, var because, _) ->
-              Optional.of("%s; handing over to %s".formatted(because, to));
+              Optional.of("%s; stepping down in favor of %s".formatted(because, to));
         };
     return new WritePathStatus(isCalm() ? Duration.ZERO : notCommittedFor(), said);
   }
@@ -453,7 +454,7 @@ public final class WriteWatch {
   }
 
   private static String endingText(Duration lasting) {
-    return "nobody was let in for %d s: %s".formatted(seconds(lasting), ENDING);
+    return "no connection was accepted for %d s: %s".formatted(seconds(lasting), ENDING);
   }
 
   /** Rounded: the other members are told of each change. */

@@ -5,10 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.actors.Statuses;
 import dev.matriarch.actors.state.Hears;
 import dev.matriarch.actors.state.NodeState;
-import dev.matriarch.protocol.election.state.ElectionOrders;
+import dev.matriarch.actors.state.OperationResult;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Decision;
+import dev.matriarch.protocol.node.state.Operation;
+import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.StoreId;
@@ -17,8 +21,10 @@ import dev.matriarch.protocol.status.FailoverLog;
 import dev.matriarch.protocol.status.InstanceDetail;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
+import dev.matriarch.protocol.status.Silence;
 import dev.matriarch.protocol.status.WritePathStatus;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -48,32 +54,35 @@ class JournalTest {
 
   private final NodeState knowledge = new NodeState(ME, false, Set.of(ME, B, C), Map.of());
   private final Journal journal = new Journal();
+  private final SortedMap<NodeId, Silence> silent = new TreeMap<>();
   private Duration now = Duration.ofHours(1);
 
   private List<String> after(Duration time) {
     now = now.plus(time);
+    return journal.news(knowledge, view(), now);
+  }
+
+  private NodeView view() {
     SortedMap<NodeId, MemberStatus> heard = new TreeMap<>(knowledge.members().all());
     heard.put(ME, Statuses.of(ME));
-    var view =
-        new NodeView(
-            "main",
-            Statuses.of(ME),
-            InstanceDetail.NONE,
-            false,
-            Duration.ZERO,
-            Optional.empty(),
-            Optional.empty(),
-            heard,
-            new TreeMap<>(),
-            List.of(ME, B, C),
-            knowledge.election().lease().known(),
-            Optional.empty(),
-            knowledge.dynamic(),
-            now,
-            "",
-            WritePathStatus.WELL,
-            FailoverLog.EMPTY);
-    return journal.news(knowledge, view, now);
+    return new NodeView(
+        "main",
+        Statuses.of(ME),
+        InstanceDetail.NONE,
+        false,
+        Duration.ZERO,
+        Optional.empty(),
+        Optional.empty(),
+        heard,
+        silent,
+        List.of(ME, B, C),
+        knowledge.election().lease().known(),
+        Optional.empty(),
+        knowledge.dynamic(),
+        now,
+        "",
+        WritePathStatus.WELL,
+        FailoverLog.EMPTY);
   }
 
   private void hears(NodeId... others) {
@@ -88,30 +97,77 @@ class JournalTest {
     hears(B);
     assertThat(after(Duration.ZERO)).isEmpty();
     assertThat(after(Duration.ofSeconds(2)))
-        .containsExactly("nobody leads: the cluster is not founded yet; nothing is heard of c");
+        .containsExactly("no leader: the cluster has not been bootstrapped yet; unreachable: c");
     assertThat(after(Duration.ofSeconds(30))).isEmpty();
     hears();
     assertThat(after(Duration.ofSeconds(1)))
-        .containsExactly("nobody leads: the cluster is not founded yet; nothing is heard of b, c");
+        .containsExactly("no leader: the cluster has not been bootstrapped yet; unreachable: b, c");
     assertThat(after(Duration.ofSeconds(59))).isEmpty();
     assertThat(after(Duration.ofSeconds(1))).hasSize(1);
   }
 
   @Test
-  void theWayOfAnElectionIsForWhoeverLooksIntoIt() {
-    var fence = new Decision.Fence("fenced for b in term 3");
-    Hears.lease(knowledge, new LeaseView.Theirs(B, RECORD));
-    assertThat(journal.level(fence, knowledge)).isEqualTo(Level.INFO);
+  void whatEachRoundOfAnElectionRepeatsIsLoggedOnce() {
     Hears.lease(knowledge, new LeaseView.Vacant(Optional.of(RECORD)));
-    var stay = new Decision.Stay("standby; there is no leader");
-    assertThat(journal.level(stay, knowledge)).isEqualTo(Level.INFO);
-    assertThat(journal.level(stay, knowledge)).isEqualTo(Level.DEBUG);
-    Hears.orders(
-        knowledge,
-        new ElectionOrders(
-            Optional.of(new Ballot(3, B, new StoreId("b"))), Optional.empty(), Optional.empty()));
-    assertThat(journal.level(fence, knowledge)).isEqualTo(Level.DEBUG);
-    assertThat(journal.level(new Decision.Stop(true, "no lease"), knowledge)).isEqualTo(Level.INFO);
+    var fenced =
+        new OperationResult(
+            Operation.FENCE,
+            new Outcome.Done("fenced"),
+            new OperationResult.Learned.Measured(new Position(3, Lsn.parse("0/5000")), true));
+
+    assertThat(journal.lines(fenced, knowledge))
+        .containsExactly(
+            new Line(Level.DEBUG, "fencing completed: fenced"),
+            Line.info(
+                "stopped receiving WAL for the election; the local WAL ends at 0/5000 on"
+                    + " timeline 3"));
+    assertThat(journal.lines(fenced, knowledge)).extracting(Line::level).containsOnly(Level.DEBUG);
+  }
+
+  @Test
+  void aWaitIsLoggedOnlyIfItLasts() {
+    Hears.lease(knowledge, new LeaseView.Theirs(B, RECORD));
+
+    var line = journal.line(new Decision.Stay("not streaming from b yet"), knowledge);
+
+    assertThat(line.level()).isEqualTo(Level.DEBUG);
+    assertThat(journal.longWait(knowledge, now)).isEmpty();
+    assertThat(journal.longWait(knowledge, now.plusSeconds(3)))
+        .contains(Line.info("not streaming from b yet"));
+    assertThat(journal.longWait(knowledge, now.plusSeconds(60))).isEmpty();
+  }
+
+  @Test
+  void anIdleMemberLogsNothingButPatronisLine() {
+    Hears.lease(knowledge, new LeaseView.Theirs(B, RECORD));
+    hears(B, C);
+
+    assertThat(journal.line(Decision.Stay.asStandby(ME, B), knowledge))
+        .isEqualTo(Line.info("no action. I am (a), a secondary, and following a leader (b)"));
+    assertThat(journal.longWait(knowledge, now)).isEmpty();
+    assertThat(journal.longWait(knowledge, now.plusSeconds(60))).isEmpty();
+    assertThat(after(Duration.ofMinutes(1))).isEmpty();
+  }
+
+  @Test
+  void aMemberThatStaysUnreachableIsAWarningAndItsReturnIsLogged() {
+    var members = new MemberLines();
+    Hears.lease(knowledge, new LeaseView.Theirs(B, RECORD));
+    hears(B, C);
+    silent.put(C, new Silence(Instant.EPOCH, Optional.of(Statuses.of(C))));
+
+    assertThat(members.news(view(), now)).isEmpty();
+    assertThat(members.news(view(), now.plusSeconds(3)))
+        .containsExactly(Line.warning("member c is unreachable"));
+    assertThat(members.news(view(), now.plusSeconds(60))).isEmpty();
+    silent.clear();
+    assertThat(members.news(view(), now.plusSeconds(61)))
+        .containsExactly(Line.info("member c is reachable again"));
+
+    silent.put(C, new Silence(Instant.EPOCH, Optional.of(Statuses.of(C))));
+    assertThat(members.news(view(), now.plusSeconds(62))).isEmpty();
+    silent.clear();
+    assertThat(members.news(view(), now.plusSeconds(66))).as("its agent restarted").isEmpty();
   }
 
   @Test
@@ -127,7 +183,8 @@ class JournalTest {
     assertThat(after(Duration.ZERO)).isEmpty();
     assertThat(after(Duration.ofSeconds(2)))
         .containsExactly(
-            "2 of 3 members are heard: if one more agent stops, the primary stops too");
+            "only 2 of 3 members are reachable: if one more fails, quorum is lost and the primary"
+                + " stops");
     assertThat(after(Duration.ofSeconds(2))).isEmpty();
     Hears.present(knowledge, Set.of(ME));
     assertThat(after(Duration.ofSeconds(2))).as("late answers are no news").isEmpty();
@@ -146,7 +203,7 @@ class JournalTest {
     assertThat(after(Duration.ZERO))
         .singleElement()
         .asString()
-        .startsWith("members of Patroni below 4.0 take synchronous_mode quorum for off");
+        .startsWith("Patroni before 4.0 treats synchronous_mode quorum as off");
     assertThat(after(Duration.ofMinutes(2))).isEmpty();
     leads("on");
     assertThat(after(Duration.ZERO)).isEmpty();
@@ -178,8 +235,8 @@ class JournalTest {
     knowledge.stops();
     assertThat(after(Duration.ZERO))
         .containsExactly(
-            "2 of 3 members are gone with this agent: the primary stops. For maintenance say"
-                + " `matriarch pause` first");
+            "without this agent 2 of 3 members are down: quorum is lost, and the primary will stop."
+                + " For maintenance, run `matriarch pause` first.");
     assertThat(after(Duration.ZERO)).isEmpty();
   }
 }

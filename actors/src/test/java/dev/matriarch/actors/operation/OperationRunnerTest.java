@@ -46,7 +46,7 @@ class OperationRunnerTest {
           throw new IllegalStateException("a bug");
         });
     assertThat(results.receiveMessage().outcome())
-        .isEqualTo(new Outcome.Failed("unexpected: java.lang.IllegalStateException: a bug"));
+        .isEqualTo(new Outcome.Failed("unexpected error: java.lang.IllegalStateException: a bug"));
     results.expectTerminated(lifecycle);
   }
 

@@ -52,7 +52,7 @@ class ScriptsTest {
                 .formatted(root));
     a = new TestAgent(kit, host, hub);
     a.hears(new LeaseView.Vacant(Optional.empty()));
-    a.decides("no data; a new cluster begins");
+    a.decides("the data directory is empty; unless a member has data");
     a.leads(a.record(1, A, 1, Optional.empty()));
     identifier =
         a.told(
@@ -116,7 +116,7 @@ class ScriptsTest {
     Files.writeString(host.root().resolve("promote.does"), "echo the address is taken >&2; exit 3");
     host.kill();
     isElectedIn(2);
-    assertThat(givesUp()).contains("pre_promote", "exited with 3: the address is taken");
+    assertThat(givesUp()).contains("pre_promote", "exited with status 3: the address is taken");
     assertThat(host.query("SELECT pg_is_in_recovery()")).isEqualTo("t");
     assertThat(told()).containsExactly("promote 1 two words up");
     assertThat(a.view().self().ability().orElseThrow().obstacle().orElseThrow())
@@ -128,7 +128,7 @@ class ScriptsTest {
     a = new TestAgent(kit, host, hub);
     Files.writeString(host.root().resolve("promote.does"), "sleep 1234.5");
     isElectedIn(3);
-    assertThat(givesUp()).contains("pre_promote", "did not end within 2.0 s");
+    assertThat(givesUp()).contains("pre_promote", "timed out after 2.0 s");
     assertThat(host.query("SELECT pg_is_in_recovery()")).isEqualTo("t");
     assertThat(ProcessHandle.allProcesses())
         .noneMatch(it -> it.info().commandLine().orElse("").contains("sleep 1234.5"));

@@ -125,8 +125,9 @@ class ConfigurationReviewTest {
   void parametersThatDoNotReachTheServerAreNamed() throws Exception {
     assertThat(configure(Map.of("shared_buffers", "32MB", "wrk_mem", "1MB"), HBA))
         .containsExactly(
-            "the parameter wrk_mem is left out: PostgreSQL rejects its name or value",
-            "postgresql.parameters in this member's file overrides the changed shared_buffers");
+            "the parameter wrk_mem is ignored: PostgreSQL rejects its name or value",
+            "postgresql.parameters in this member's configuration file overrides the changed"
+                + " shared_buffers");
   }
 
   @Test

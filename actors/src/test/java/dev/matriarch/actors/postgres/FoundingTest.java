@@ -137,7 +137,7 @@ class FoundingTest {
     assertThat(host.postgres.restore(host.dynamic()))
         .isInstanceOfSatisfying(
             Outcome.Failed.class,
-            it -> assertThat(it.reason()).contains("exited with 3: no space", ".failed"));
+            it -> assertThat(it.reason()).contains("exited with status 3: no space", ".failed"));
     assertThat(host.postgres.site().mark().isSet()).isFalse();
     assertThat(host.dataDir()).doesNotExist();
 
@@ -146,7 +146,7 @@ class FoundingTest {
     }
     assertThat(host.postgres.restore(host.dynamic()))
         .isInstanceOfSatisfying(
-            Outcome.Failed.class, it -> assertThat(it.reason()).contains("3 tries have failed"));
+            Outcome.Failed.class, it -> assertThat(it.reason()).contains("3 attempts have failed"));
   }
 
   @Test

@@ -82,7 +82,7 @@ class LifecycleTest {
     assertThat(control.walLogHints()).isFalse();
     assertThat(control.limits()).containsEntry("max_connections", 100).hasSize(5);
     assertThat(new PgStop(instance.dataDir, PgStop.Mode.FAST, TIMEOUT).run())
-        .isEqualTo(new Outcome.Done("PostgreSQL does not run"));
+        .isEqualTo(new Outcome.Done("PostgreSQL is not running"));
   }
 
   @Test
@@ -109,7 +109,7 @@ class LifecycleTest {
     assertThat(recovery().run())
         .isInstanceOfSatisfying(
             Outcome.Failed.class,
-            failed -> assertThat(failed.reason()).contains("PostgreSQL runs in"));
+            failed -> assertThat(failed.reason()).contains("PostgreSQL is running in"));
   }
 
   private CrashRecovery recovery() {
@@ -198,7 +198,7 @@ class LifecycleTest {
     stopping.interrupt();
 
     assertThat(outcome.get(5, TimeUnit.SECONDS))
-        .isEqualTo(new Outcome.Failed("cancelled while PostgreSQL shuts down"));
+        .isEqualTo(new Outcome.Failed("canceled while PostgreSQL was shutting down"));
   }
 
   @Test
@@ -228,7 +228,7 @@ class LifecycleTest {
 
     Thread.currentThread().interrupt();
     assertThat(instance.start().awaitReady(guardian, TIMEOUT))
-        .isEqualTo(new PgStart.Readiness.NotYet("cancelled while PostgreSQL starts"));
+        .isEqualTo(new PgStart.Readiness.NotYet("canceled while PostgreSQL was starting"));
     assertThat(Thread.interrupted()).isTrue();
     assertThat(guardian.postmaster().alive()).isTrue();
   }
@@ -298,7 +298,7 @@ class LifecycleTest {
     assertThat(RunningPostmaster.find(instance.dataDir)).isEmpty();
     assertThat(RunningPostmaster.in(instance.dataDir)).isEmpty();
     Files.writeString(instance.dataDir.resolve("postmaster.pid"), "");
-    assertThat(RunningPostmaster.in(instance.dataDir).orElseThrow()).contains("remove it");
+    assertThat(RunningPostmaster.in(instance.dataDir).orElseThrow()).contains("Remove it");
   }
 
   @Test
@@ -356,7 +356,7 @@ class LifecycleTest {
 
     assertThat(RunningPostmaster.find(instance.dataDir)).isEmpty();
     assertThat(RunningPostmaster.beforeStart(instance.dataDir).orElseThrow())
-        .contains("use the shared memory");
+        .contains("are attached to the shared memory");
     assertThat(new MoveAside(instance.dataDir).run("diverged", LocalDateTime.MIN))
         .isInstanceOf(Outcome.Failed.class);
     assertThat(instance.query("SELECT 1")).isEqualTo("1");

@@ -30,6 +30,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.slf4j.event.Level;
 
 /** How a fail-over that this node won is followed to its end. */
 class FailoverTrackerTest {
@@ -65,6 +66,31 @@ class FailoverTrackerTest {
     after(100);
     primary(Optional.of("b"));
     assertThat(failovers.log().count()).isEqualTo(1);
+  }
+
+  @Test
+  void onlyAPlannedSwitchoverIsNotAWarning() {
+    assertThat(level(false, "the leader is lost")).isEqualTo(Level.WARN);
+    assertThat(level(true, "the leader handed over: PostgreSQL is down")).isEqualTo(Level.WARN);
+    assertThat(level(true, "the leader handed over: an operator asked for it"))
+        .isEqualTo(Level.INFO);
+    assertThat(level(true, "the leader handed over: the agent is stopping")).isEqualTo(Level.INFO);
+    assertThat(level(true, "b has given up")).isEqualTo(Level.INFO);
+  }
+
+  private Level level(boolean released, String cause) {
+    return FailoverTracker.level(
+        new Failover(
+            6,
+            TIMELINE,
+            Optional.of(B),
+            ME,
+            released,
+            cause,
+            1,
+            new TreeMap<>(),
+            now,
+            State.COMPLETE));
   }
 
   @Test

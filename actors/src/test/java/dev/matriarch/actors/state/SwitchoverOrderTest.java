@@ -49,9 +49,9 @@ class SwitchoverOrderTest {
     hub = new TestAgent.Hub(kit);
     a = new TestAgent(kit, host, hub);
     calledOff = kit.createTestProbe();
-    a.decides("waiting for what the voter had stored");
+    a.decides("loading the voter state file");
     a.hears(new LeaseView.Vacant(Optional.empty()));
-    a.decides("no data; a new cluster begins");
+    a.decides("the data directory is empty; unless a member has data");
     a.leads(a.record(1, A, 1, Optional.empty()));
     var identifier =
         a.told(
@@ -109,7 +109,8 @@ class SwitchoverOrderTest {
     handOver();
     a.told("giving up", it -> it instanceof Election.GiveUp ? Optional.of(it) : Optional.empty());
     a.hears(new LeaseView.Vacant(Optional.of(record)));
-    a.decides("START_STANDBY waits a moment; no leader: to learn its position");
+    a.decides(
+        "waiting before the next attempt at startup as standby: no leader; the election needs");
     TestHost.eventually(
         "a standby all the same",
         () -> host.answers("SELECT pg_is_in_recovery()", "t") && host.postmaster() != postmaster);
@@ -121,7 +122,7 @@ class SwitchoverOrderTest {
     a.leads(record, Set.of(A));
     calledOff.expectNoMessage(SUSPICION);
     handOver();
-    assertThat(calledOff.receiveMessage(TestHost.PATIENCE)).isEqualTo("b does not answer any more");
+    assertThat(calledOff.receiveMessage(TestHost.PATIENCE)).isEqualTo("b is unreachable");
     a.decides("I am (a), the leader with the lock");
     assertThat(host.postmaster()).isEqualTo(postmaster);
   }
@@ -133,9 +134,9 @@ class SwitchoverOrderTest {
     host.execute("CREATE TABLE t AS SELECT 1 AS x");
     a.forgetTold();
     handOver();
-    a.decides("busy: STOP");
+    a.decides("shutdown is in progress");
     a.leads(record, Set.of(A));
-    assertThat(calledOff.receiveMessage(TestHost.PATIENCE)).isEqualTo("b does not answer any more");
+    assertThat(calledOff.receiveMessage(TestHost.PATIENCE)).isEqualTo("b is unreachable");
     TestHost.eventually(
         "primary again",
         () ->

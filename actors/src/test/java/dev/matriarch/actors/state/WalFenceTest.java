@@ -178,7 +178,7 @@ class WalFenceTest {
     synchronous();
     assertThat(tell().position()).isEmpty();
     assertThat(HaPolicy.decide(knowledge.view(now)))
-        .isEqualTo(new Decision.Fence("no leader: to learn its position"));
+        .isEqualTo(new Decision.Fence("no leader; the election needs the local WAL position"));
   }
 
   /** Standbys that connect meanwhile get all that was received, the part of a record too. */

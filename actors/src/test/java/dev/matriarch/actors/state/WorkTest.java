@@ -95,15 +95,15 @@ class WorkTest {
         pg_basebackup: removing contents of data directory "/data"; the partial copy was removed
         """);
     var why =
-        "CLONE failed: pg_basebackup: error: could not write to file \"base/1\": No space left on"
-            + " device";
+        "replica creation failed: pg_basebackup: error: could not write to file \"base/1\": No"
+            + " space left on device";
     assertThat(work.failure()).contains(why);
     work.failed(Operation.JUDGE, "the leader gave no history");
     work.succeeded(Operation.FENCE);
     assertThat(work.failure()).contains(why);
     work.failed(Operation.START_STANDBY, "PostgreSQL ended while starting: it printed nothing");
     assertThat(work.failure())
-        .contains("START_STANDBY failed: PostgreSQL ended while starting: it printed nothing");
+        .contains("startup as standby failed: PostgreSQL ended while starting: it printed nothing");
     work.succeeded(Operation.CLONE);
     assertThat(work.failure()).isEmpty();
   }

@@ -45,7 +45,7 @@ class GuardianKeeperTest {
       keeper.postmasterGone(guardian, Duration.ZERO);
 
       assertThat(lines.list.getLast().getFormattedMessage())
-          .endsWith(during ? "has ended" : "unexpectedly");
+          .endsWith(during ? "has exited" : "unexpectedly");
     } finally {
       logger.detachAppender(lines);
       logger.setLevel(null);

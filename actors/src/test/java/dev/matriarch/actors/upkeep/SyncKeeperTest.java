@@ -169,7 +169,8 @@ class SyncKeeperTest {
     var keeper = leader(QUORUM);
     untilProblem(keeper);
     assertThat(keeper.problems())
-        .containsExactly("commits do not wait yet: the checkpointer has not read the setting");
+        .containsExactly(
+            "commits are not synchronous yet: the checkpointer has not read the setting");
     assertThat(keeper.asked()).isEmpty();
     // Whoever asks is told that commits are held, and yet they are not.
     assertThat(scene.shown()).isEqualTo(HOLDS);

@@ -11,6 +11,7 @@ import dev.matriarch.protocol.sync.SyncStep;
 import java.util.Arrays;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
+import org.slf4j.event.Level;
 
 class SyncTextTest {
   private static final NodeId LEADER = new NodeId("n1");
@@ -31,13 +32,23 @@ class SyncTextTest {
   @Test
   void whomCommitsWaitForIsSaidInWords() {
     assertThat(said(new SyncSetting.Unset()))
-        .isEqualTo("commits wait for nobody: no standby streams that may be synchronous");
-    assertThat(said(new SyncSetting.Held())).isEqualTo("commits wait until a standby streams");
-    assertThat(said(on(2, "n1", "n2"))).isEqualTo("commits wait for n2");
-    assertThat(said(on(3, "n1", "n2", "n3"))).isEqualTo("commits wait for n2 and n3");
-    assertThat(said(on(2, "n1", "n2", "n3"))).isEqualTo("commits wait for 1 of n2, n3");
+        .isEqualTo(
+            "no synchronous standby is available; commits are acknowledged without replication");
+    assertThat(said(new SyncSetting.Held()))
+        .isEqualTo("no synchronous standby is available; commits are blocked until one connects");
+    assertThat(said(on(2, "n1", "n2"))).isEqualTo("synchronous standbys: n2");
+    assertThat(said(on(3, "n1", "n2", "n3"))).isEqualTo("synchronous standbys: n2, n3");
+    assertThat(said(on(2, "n1", "n2", "n3"))).isEqualTo("synchronous standbys: any 1 of n2, n3");
     assertThat(SyncText.state(new SyncSetting.Unset(), LEADER, SyncMode.OFF, SETTLED))
-        .isEqualTo("commits wait for nobody: synchronous_mode is off");
+        .isEqualTo("replication is asynchronous: synchronous_mode is off");
+  }
+
+  @Test
+  void lostRedundancyIsAWarning() {
+    assertThat(SyncText.level(new SyncSetting.Unset(), SyncMode.QUORUM)).isEqualTo(Level.WARN);
+    assertThat(SyncText.level(new SyncSetting.Held(), SyncMode.QUORUM)).isEqualTo(Level.WARN);
+    assertThat(SyncText.level(on(2, "n1", "n2"), SyncMode.QUORUM)).isEqualTo(Level.INFO);
+    assertThat(SyncText.level(new SyncSetting.Unset(), SyncMode.OFF)).isEqualTo(Level.INFO);
   }
 
   @Test
@@ -45,6 +56,6 @@ class SyncTextTest {
     assertThat(
             SyncText.state(
                 on(2, "n1", "n2"), LEADER, SyncMode.PRIORITY, new SyncStep.Wait("n2 is silent")))
-        .isEqualTo("commits wait for n2 (n2 is silent)");
+        .isEqualTo("synchronous standbys: n2 (n2 is silent)");
   }
 }

@@ -152,7 +152,7 @@ class WriteWatchTest {
     observeFor(30, true);
     assertThat(verdict()).isInstanceOf(WritePathVerdict.Fine.class);
 
-    var timedOut = new WriteProbe.Answer.Failed(Fault.SILENT, "there is no answer");
+    var timedOut = new WriteProbe.Answer.Failed(Fault.SILENT, "PostgreSQL does not respond");
     watch.done(new WriteWatch.Report.Tried(asked.attempt, timedOut), now);
     observeFor(11, true);
     assertThat(verdict()).isInstanceOf(WritePathVerdict.Leave.class);

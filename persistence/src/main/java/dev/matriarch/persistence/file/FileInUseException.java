@@ -9,8 +9,8 @@ public final class FileInUseException extends IOException {
 
   FileInUseException(Path file, Path lock, String holder) {
     super(
-        ("%s is in use by another agent (%s holds %s): stop that agent, or give this one another"
-                + " cluster.data_dir")
+        ("%s is in use by another agent (%s holds %s). Stop that agent, or give this one a"
+                + " different cluster.data_dir.")
             .formatted(file, holder, lock));
   }
 }

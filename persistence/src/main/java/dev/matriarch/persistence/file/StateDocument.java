@@ -95,13 +95,14 @@ final class StateDocument {
     if (version.intValue() > FORMAT_VERSION) {
       throw UnusableFileException.newer(
           path,
-          "it has format %d, this one reads %d".formatted(version.intValue(), FORMAT_VERSION));
+          "it has format version %d, and this agent reads version %d"
+              .formatted(version.intValue(), FORMAT_VERSION));
     }
     var stated = document.path("checksum").asText();
     document.remove("checksum");
     var actual = checksum(document);
     if (!actual.equals(stated)) {
-      throw damaged("its content has checksum %s, not '%s'".formatted(actual, stated));
+      throw damaged("its checksum is %s, expected '%s'".formatted(actual, stated));
     }
     refuseForeign(document);
     return stored(document);
@@ -114,9 +115,9 @@ final class StateDocument {
       }
       throw damaged(bytes.length == 0 ? "it is empty" : "it is not a JSON object");
     } catch (JsonProcessingException e) {
-      throw damaged("it is not complete JSON, " + describe(e));
+      throw damaged("it is not valid JSON, " + describe(e));
     } catch (IOException e) {
-      throw damaged("it is not JSON text, " + e.getMessage());
+      throw damaged("it is not valid JSON, " + e.getMessage());
     }
   }
 
@@ -126,7 +127,7 @@ final class StateDocument {
     if (!itsScope.equals(scope) || !itsNode.equals(node.value())) {
       throw UnusableFileException.foreign(
           path,
-          "it belongs to node '%s' of cluster '%s', this is node '%s' of cluster '%s'"
+          "it was written by member '%s' of cluster '%s', but this is member '%s' of cluster '%s'"
               .formatted(itsNode, itsScope, node, scope));
     }
   }
@@ -139,11 +140,11 @@ final class StateDocument {
         throw damaged("it has no state or no revision");
       }
       if (!state.node().equals(node)) {
-        throw damaged("it has the state of node '%s'".formatted(state.node()));
+        throw damaged("it contains the state of member '%s'".formatted(state.node()));
       }
       return new Stored(revision.longValue(), state);
     } catch (JsonProcessingException e) {
-      throw damaged("it does not hold a voter's state, " + describe(e));
+      throw damaged("it does not contain a valid voter state, " + describe(e));
     }
   }
 

@@ -74,7 +74,7 @@ public final class StateFile implements Closeable {
     } catch (FileInUseException | UnusableFileException e) {
       throw e;
     } catch (IOException e) {
-      throw new IOException("cannot use %s: %s".formatted(absolute, describe(e)), e);
+      throw new IOException("could not use %s: %s".formatted(absolute, describe(e)), e);
     }
   }
 
@@ -137,7 +137,7 @@ public final class StateFile implements Closeable {
       stored = next;
       complete = true;
     } catch (IOException e) {
-      broken = Optional.of("cannot write %s: %s".formatted(path, describe(e)));
+      broken = Optional.of("could not write %s: %s".formatted(path, describe(e)));
       throw new IOException(broken.get(), e);
     } finally {
       if (!complete && broken.isEmpty()) {

@@ -8,8 +8,8 @@ public final class UnusableFileException extends IOException {
   private static final long serialVersionUID = 1;
 
   private static final String ASIDE =
-      " or move the file aside: this voter then gets a new store id, and does not count until the"
-          + " leader names it";
+      " or move the file aside. The member then gets a new voter ID and has no vote until the"
+          + " leader registers it.";
 
   private UnusableFileException(String message) {
     super(message);
@@ -17,8 +17,8 @@ public final class UnusableFileException extends IOException {
 
   static UnusableFileException damaged(Path path, String problem) {
     return new UnusableFileException(
-        ("%s is damaged: %s. Put back the file as it was last written (an older copy has forgotten"
-                + " promises and is not safe),%s")
+        ("%s is damaged: %s. Restore the file exactly as it was last written (an older copy lacks"
+                + " recent votes and is not safe),%s")
             .formatted(path, problem, ASIDE));
   }
 
@@ -30,7 +30,7 @@ public final class UnusableFileException extends IOException {
 
   static UnusableFileException foreign(Path path, String problem) {
     return new UnusableFileException(
-        "%s is another node's: %s. Correct scope, name or cluster.data_dir,%s"
+        "%s belongs to another member: %s. Correct scope, name or cluster.data_dir,%s"
             .formatted(path, problem, ASIDE));
   }
 }

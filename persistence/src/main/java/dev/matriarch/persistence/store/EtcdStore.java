@@ -75,7 +75,7 @@ public final class EtcdStore implements Store {
       var question = JSON.createObjectNode().put("TTL", String.valueOf(seconds));
       return lease(etcd.ask("/v3/lease/grant", question))
           .orElseThrow(
-              () -> new StoreException("etcd granted a lease that is over at once", false));
+              () -> new StoreException("etcd granted a lease that has already expired", false));
     } catch (EtcdException e) {
       throw failure(e);
     }

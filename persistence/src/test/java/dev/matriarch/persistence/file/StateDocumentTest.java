@@ -57,7 +57,7 @@ final class StateDocumentTest {
               () -> document.decode(sealed(it -> ((ObjectNode) it.get("state")).remove(name))))
           .as(name)
           .isInstanceOf(UnusableFileException.class)
-          .hasMessageContaining("does not hold a voter's state");
+          .hasMessageContaining("does not contain a valid voter state");
     }
   }
 
@@ -74,7 +74,7 @@ final class StateDocumentTest {
     assertThatThrownBy(() -> document.decode(sealed(it -> it.put("formatVersion", 2))))
         .isInstanceOf(UnusableFileException.class)
         .hasMessageContaining("written by a newer agent")
-        .hasMessageContaining("format 2, this one reads 1");
+        .hasMessageContaining("format version 2, and this agent reads version 1");
   }
 
   @Test

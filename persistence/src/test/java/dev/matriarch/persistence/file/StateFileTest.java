@@ -92,7 +92,7 @@ final class StateFileTest {
       for (var attempt = 1; attempt <= 3; attempt++) {
         assertThatThrownBy(() -> file.save(2, Samples.promising(state, 1)))
             .isInstanceOf(IOException.class)
-            .hasMessageContaining("cannot write " + path)
+            .hasMessageContaining("could not write " + path)
             .hasMessageContaining("Input/output error");
       }
       assertThat(file.stored()).isEqualTo(new Stored(1, state));
@@ -134,7 +134,7 @@ final class StateFileTest {
     assertThatThrownBy(() -> StateFile.open(new FileDisk(), path, SCOPE, BETA))
         .isInstanceOf(UnusableFileException.class)
         .hasMessageContaining(path.toString())
-        .hasMessageContaining("node 'alpha' of cluster 'demo', this is node 'beta'")
+        .hasMessageContaining("member 'alpha' of cluster 'demo', but this is member 'beta'")
         .hasMessageContaining("move the file aside");
     assertThatThrownBy(() -> StateFile.open(new FileDisk(), path, "other", ALPHA))
         .isInstanceOf(UnusableFileException.class)
@@ -183,7 +183,7 @@ final class StateFileTest {
             .isInstanceOf(FileInUseException.class)
             .hasMessageContaining(path.toString())
             .hasMessageContaining("in use by another agent")
-            .hasMessageContaining("stop that agent");
+            .hasMessageContaining("Stop that agent");
       }
       first.save(2, Samples.promising(first.stored().state(), 1));
     }
@@ -195,7 +195,7 @@ final class StateFileTest {
     Files.createDirectories(path);
     assertThatThrownBy(this::open)
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("cannot use " + path);
+        .hasMessageContaining("could not use " + path);
     assertThat(path).isDirectory();
   }
 

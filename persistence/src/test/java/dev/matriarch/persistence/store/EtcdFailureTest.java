@@ -68,7 +68,7 @@ class EtcdFailureTest {
               try {
                 store.renew(lease.id()).ifPresent(renewed::add);
               } catch (StoreException e) {
-                assertThat(e).hasMessageStartingWith("etcd does not answer: http://");
+                assertThat(e).hasMessageStartingWith("etcd is unavailable: http://");
               }
               return !renewed.isEmpty();
             });
@@ -155,7 +155,7 @@ class EtcdFailureTest {
           "the refusal",
           () -> failure(store).filter(it -> it.contains("restored from a backup")).isPresent());
       assertThatThrownBy(() -> store.grant(Duration.ofSeconds(5)))
-          .hasMessageContaining("restart all agents");
+          .hasMessageContaining("Restart all agents");
     }
   }
 

@@ -166,7 +166,7 @@ class EtcdStoreTest {
     try (var lost = new EtcdStore(EtcdServers.settings(List.of(nowhere)))) {
       assertThatThrownBy(lost::read)
           .isInstanceOf(StoreException.class)
-          .hasMessage("etcd does not answer: %s: nothing listens there", nowhere);
+          .hasMessage("etcd is unavailable: %s: connection refused", nowhere);
       assertThat(lost.write(new StoreWrite(List.of(), List.of())))
           .isInstanceOf(Outcome.Unknown.class);
     }

@@ -146,7 +146,7 @@ class EtcdTlsTest {
   @Test
   void renewedFilesCountWithoutARestart() throws IOException {
     try (var store = store(Optional.of("renewed"), "ca")) {
-      assertThatThrownBy(store::read).hasMessageContaining("does not take the certificate");
+      assertThatThrownBy(store::read).hasMessageContaining("rejected the client certificate");
       Files.copy(file("pkcs8.crt"), file("renewed.crt"), StandardCopyOption.REPLACE_EXISTING);
       EtcdServers.await("an answer to the new certificate", () -> isAnswered(store));
     }

@@ -113,11 +113,11 @@ class EtcdUsersTest {
   @Test
   void whoMayNotReadIsToldWhatToChange() {
     assertThat(refusal(as("agent", "wrong")))
-        .contains("correct etcd3.username and etcd3.password")
+        .contains("Correct etcd3.username and etcd3.password")
         .doesNotContain("wrong");
-    assertThat(refusal(store(Optional.empty()))).contains("write etcd3.username");
+    assertThat(refusal(store(Optional.empty()))).contains("Set etcd3.username");
     assertThat(refusal(as("stranger", "secret")))
-        .contains("permission denied: give the user 'stranger' a role")
+        .contains("permission denied. Grant the user 'stranger' a role")
         .contains(EtcdServers.PREFIX);
   }
 }

@@ -28,7 +28,7 @@ final class CandidateRules {
       case ElectionRole.PreVoting preVoting -> PreVoteRules.whenPreVoting(turn, preVoting);
       case ElectionRole.Waiting(var until, var reason) -> {
         if (turn.hasLeader() || !canStand(turn)) {
-          turn.idle(turn.now, "a leader is heard");
+          turn.idle(turn.now, "the leader is reachable");
         } else if (turn.reached(until)) {
           prepare(turn, ElectionRole.Purpose.Lead.because(reason), Optional.empty());
         }
@@ -120,7 +120,7 @@ final class CandidateRules {
     if (turn.hasLeader() || !turn.local.able()) {
       return;
     }
-    turn.idle(turn.now, "an operator has forced an election"); // whoever asked gets to know
+    turn.idle(turn.now, "an operator forced an election"); // whoever asked gets to know
     prepare(turn, new ElectionRole.Purpose.Lead(reason, true), Optional.empty());
   }
 
@@ -135,7 +135,9 @@ final class CandidateRules {
       boolean fence,
       Optional<ElectionRole.Held> held) {
     if (isOutlived(turn)) {
-      var reason = "the cluster was recovered without this node; it waits to hear of that";
+      var reason =
+          "the cluster was recovered without this member, which is waiting for the new cluster"
+              + " record";
       if (purpose instanceof ElectionRole.Purpose.Care(var request)) {
         turn.decided(request.id(), new ElectionEffect.Verdict.Refused(reason));
       }
@@ -185,7 +187,7 @@ final class CandidateRules {
       return;
     }
     if (refused.retryAfterMs() == 0) {
-      backOff(turn, "a higher ballot is in the way");
+      backOff(turn, "another member started a newer election");
       return;
     }
     var askAgain = new HashMap<>(preparing.askAgainAt());
@@ -208,7 +210,9 @@ final class CandidateRules {
             : turn.timing().roundTimeout();
     var wait = round.multipliedBy(WinRules.fetch(turn).isPresent() ? 10 : 1);
     if (turn.reached(preparing.startedAt().plus(wait))) {
-      backOff(turn, PauseRules.whyInVain(turn, preparing).orElse("no majority promised"));
+      backOff(
+          turn,
+          PauseRules.whyInVain(turn, preparing).orElse("a majority of the members did not vote"));
       return;
     }
     var askAgain = new HashMap<>(preparing.askAgainAt());

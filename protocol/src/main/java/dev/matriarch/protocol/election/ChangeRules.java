@@ -15,7 +15,7 @@ final class ChangeRules {
   /** Why nobody else can make the change; empty: any node can. */
   static Optional<String> whyOnlyALeader(Transition turn, RecordChange change) {
     return needsLeader(change)
-        ? Optional.of("only a leader can change that; there is none")
+        ? Optional.of("this change requires a leader, and the cluster has none")
         : PauseRules.whyNot(turn, change);
   }
 
@@ -36,7 +36,7 @@ final class ChangeRules {
   /** Whether somebody else's change came first, also where nobody leads. */
   static Optional<String> outdated(ClusterRecord record, RecordChange change) {
     return change instanceof RecordChange.Configure configure && configure.isOutdated(record)
-        ? Optional.of("the settings have been changed meanwhile")
+        ? Optional.of("the dynamic configuration was changed concurrently")
         : Optional.empty();
   }
 
@@ -70,13 +70,13 @@ final class ChangeRules {
       return Optional.empty();
     }
     if (record.systemIdentifier().isEmpty()) {
-      return Optional.of("the record does not name the database cluster yet"); // who could win?
+      return Optional.of("the cluster record has no system identifier yet"); // who could win?
     }
     if (!turn.local.primaryOn().equals(Optional.of(record.timeline()))) {
-      return Optional.of("PostgreSQL is not primary yet");
+      return Optional.of("PostgreSQL is not running as primary yet");
     }
     if (set.get().copies() == 1 && !isHeard(turn, record.voters())) {
-      return Optional.of("no majority of the voters answers");
+      return Optional.of("no quorum: a majority of the voting members is unreachable");
     }
     var replication = turn.local.replication();
     var now =
@@ -84,7 +84,8 @@ final class ChangeRules {
             && replication.settings().stream()
                 .allMatch(it -> SyncGuarantee.holds(turn.self(), it, set));
     if (!now) {
-      return Optional.of("PostgreSQL may still acknowledge commits that would not be covered");
+      return Optional.of(
+          "PostgreSQL may still acknowledge commits that the new synchronous set would not cover");
     }
     var before = SyncGuarantee.holds(turn.self(), record.sync(), set);
     return before || replication.proven().equals(set)
@@ -97,17 +98,17 @@ final class ChangeRules {
       Transition turn, ClusterRecord record, RecordChange.Disenfranchise change) {
     var node = change.node();
     if (node.equals(turn.self())) {
-      return Optional.of("the leader stays a voter; hand over first");
+      return Optional.of("the leader cannot be removed. Switch over first.");
     }
     if (record.outgoing().isPresent()) {
-      return Optional.of("the last change of voters is not finished");
+      return Optional.of("the previous membership change is still in progress");
     }
     if (record.sync().filter(it -> SynchronousWinRules.isMember(it, node)).isPresent()) {
       return Optional.of("%s is in the synchronous set".formatted(node));
     }
     return isHeard(turn, record.voters().without(node))
         ? Optional.empty()
-        : Optional.of("a majority of the remaining voters is not there");
+        : Optional.of("the remaining members would have no quorum");
   }
 
   private static boolean isHeard(Transition turn, VoterSet voters) {

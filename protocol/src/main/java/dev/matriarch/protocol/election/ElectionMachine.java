@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.election;
 
+import dev.matriarch.protocol.election.state.Departure;
 import dev.matriarch.protocol.election.state.ElectionInput;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionOrders;
@@ -48,7 +49,8 @@ public record ElectionMachine(
   public ElectionMachine {
     members = Collections.unmodifiableSortedSet(new TreeSet<>(members));
     if (!members.contains(self)) {
-      throw new IllegalArgumentException("%s is no member of %s".formatted(self, members));
+      throw new IllegalArgumentException(
+          "%s is not one of the members %s".formatted(self, members));
     }
   }
 
@@ -179,7 +181,14 @@ public record ElectionMachine(
         isQuiet(state, now),
         HandOverRules.awaitsWal(turn),
         state.hearing().leaderPosition().filter(_ -> lease instanceof LeaseView.Vacant),
-        DetectionRules.overdueSince(turn));
+        DetectionRules.overdueSince(turn),
+        lease instanceof LeaseView.Vacant ? departure(state, now) : Optional.empty());
+  }
+
+  private Optional<Departure> departure(ElectionState state, Duration now) {
+    return state.hearing().released()
+        ? Optional.of(new Departure(true, state.hearing().because()))
+        : evidence(state, now).map(it -> new Departure(false, Optional.of(it.text())));
   }
 
   /** What this member knows about the host of another leader apart from heartbeats. */

@@ -27,7 +27,7 @@ final class LeaderRules {
       return;
     }
     if (!leading.lease().isLive(turn.now)) {
-      turn.idle(turn.now.plus(turn.jitter), "the lease has ended");
+      turn.idle(turn.now.plus(turn.jitter), "the leader lease has expired");
       return;
     }
     if (turn.reached(leading.nextBeatAt())) {
@@ -186,7 +186,7 @@ final class LeaderRules {
         && refused.retryAfterMs() == 0
         && !becomesPrimary(turn, leading)) {
       var held = Optional.of(new ElectionRole.Held(leading.lease(), leading.chosen()));
-      turn.idle(turn.now, "a voter has promised a higher ballot");
+      turn.idle(turn.now, "a member has voted in a newer election");
       CandidateRules.prepare(
           turn, ElectionRole.Purpose.Lead.because("a voter had promised another"), held);
     }
@@ -231,7 +231,7 @@ final class LeaderRules {
             : giveUp.because().isEmpty()
                 ? Duration.ZERO // the hand-over itself says when it may stand again
                 : turn.timing().roundTimeout().multipliedBy(3);
-    turn.idle(turn.now.plus(rest).plus(turn.jitter), "the lease was given up");
+    turn.idle(turn.now.plus(rest).plus(turn.jitter), "the leader has stepped down");
     turn.sendToAll(
         new ElectionMessage.Release(
             leading.lease().ballot(),
@@ -251,7 +251,7 @@ final class LeaderRules {
     switch (turn.standing) {
       case ElectionRole.Leading leading -> {
         var rest = Duration.ofMillis(leading.chosen().record().ttlMs());
-        turn.idle(turn.now.plus(rest), "the lease is left to end");
+        turn.idle(turn.now.plus(rest), "the leader is letting its lease expire");
         // The port of a PostgreSQL that hangs stays open; the others must not wait because of it.
         turn.sendToAll(
             new ElectionMessage.Beat(

@@ -105,10 +105,11 @@ final class PauseRules {
       return Optional.empty();
     }
     if (!isEndedBy(record.get(), change)) {
-      return Optional.of("the cluster is paused, and nobody leads: resume it first");
+      return Optional.of("the cluster is paused and has no leader. Resume it first.");
     }
     return goesOn(turn)
-        ? Optional.of("PostgreSQL runs as primary here, and is about to lead; try again")
+        ? Optional.of(
+            "this member is running as primary and is about to become the leader. Try again.")
         : Optional.empty();
   }
 
@@ -120,7 +121,7 @@ final class PauseRules {
             .flatMap(ClusterRecord::elected)
             .filter(it -> !preparing.promises().containsKey(it))
             .map(it ->
-                "%s led last, and its PostgreSQL may run as primary: start its agent, or make another member lead"
+                "%s was the last leader, and its PostgreSQL may still be running as primary. Start its agent, or fail over to another member."
                     .formatted(it))
         : Optional.empty();
   }

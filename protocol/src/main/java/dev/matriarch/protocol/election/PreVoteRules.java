@@ -66,16 +66,16 @@ final class PreVoteRules {
             ? preVoting.startedAt().plus(turn.timing().roundTimeout())
             : patience;
     if (turn.hasLeader() || !CandidateRules.canStand(turn)) {
-      turn.idle(turn.now, "a leader is heard");
+      turn.idle(turn.now, "the leader is reachable");
     } else if (wouldShutDataOut(turn, opinions.values())) {
       var rest = turn.timing().roundTimeout().plus(turn.jitter);
-      turn.idle(turn.now.plus(rest), "another node has the data of the new cluster");
+      turn.idle(turn.now.plus(rest), "another member has the data of the new cluster");
     } else if (!awaited.isEmpty() && !turn.reached(patience)) {
       askAgain(turn, preVoting, unheard);
     } else if (majorityHasLost(turn, opinions.values())) {
       rank(turn, opinions);
     } else if (unheard.isEmpty() || turn.reached(atLast)) {
-      turn.idle(turn.now.plus(turn.timing().rankStep()).plus(turn.jitter), "no majority");
+      turn.idle(turn.now.plus(turn.timing().rankStep()).plus(turn.jitter), "no quorum");
     } else {
       opinions.values().stream()
           .filter(it -> !it.lost()) // a moment ago

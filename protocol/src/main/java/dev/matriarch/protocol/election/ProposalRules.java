@@ -35,7 +35,7 @@ final class ProposalRules {
     switch (turn.standing) {
       case ElectionRole.Leading leading when leading.queue().size() >= QUEUE_MAX ->
           turn.decided(
-              request.id(), new ElectionEffect.Verdict.Refused("too many changes at once"));
+              request.id(), new ElectionEffect.Verdict.Refused("too many concurrent changes"));
       case ElectionRole.Leading leading -> {
         var queue = new ArrayList<>(leading.queue());
         queue.add(request);
@@ -55,7 +55,8 @@ final class ProposalRules {
           ElectionRole.Accepting _ ->
           turn.decided(
               request.id(),
-              new ElectionEffect.Verdict.Refused("this node is not the leader; ask it"));
+              new ElectionEffect.Verdict.Refused(
+                  "this member is not the leader. Send the request to the leader."));
     }
   }
 

@@ -170,7 +170,7 @@ final class VoterRules {
       grant(turn, beat.from(), beat.ttlMs());
       if (!beat.from().equals(turn.self())) {
         // Who rests gives others the time to win, and one has: its loss would be another matter.
-        turn.idle(turn.now, "another node leads");
+        turn.idle(turn.now, "another member is the leader");
         turn.hearing = heard(turn, beat.position());
         turn.suspicion = turn.suspicion.cleared(turn.now, beat.primary());
         if (isPrimaryAsRecorded(turn, beat)) {
@@ -256,7 +256,7 @@ final class VoterRules {
           rest(turn, atLeast);
       case ElectionRole.Preparing _, ElectionRole.Accepting _, ElectionRole.Leading _ -> {
         var until = turn.now.plus(turn.timing().roundTimeout()).plus(turn.jitter);
-        turn.idle(until, "another node stood for election");
+        turn.idle(until, "another member started an election");
       }
     }
   }

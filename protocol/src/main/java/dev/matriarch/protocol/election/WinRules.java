@@ -96,10 +96,10 @@ final class WinRules {
   /** It could have had the majority, but must not lead now; others go first for a while. */
   private static void notFit(Transition turn) {
     if (turn.local.primaryOn().isPresent()) {
-      CandidateRules.backOff(turn, "another node was elected meanwhile");
+      CandidateRules.backOff(turn, "another member has been elected since");
     } else {
       var rest = turn.timing().roundTimeout().multipliedBy(3).plus(turn.jitter);
-      turn.idle(turn.now.plus(rest), "another node holds WAL that would be lost");
+      turn.idle(turn.now.plus(rest), "another member has WAL that would be lost");
     }
   }
 
@@ -129,7 +129,7 @@ final class WinRules {
             .multipliedBy(HandOverRules.hasSucceeded(turn) ? 2 : 1) // they gave it as much
             .plus(turn.timing().rankStep().multipliedBy(3))
             .plus(turn.jitter);
-    turn.idle(turn.now.plus(rest), "a better candidate can lead");
+    turn.idle(turn.now.plus(rest), "a better candidate is available");
   }
 
   private static boolean isMore(Optional<Position> other, Optional<Position> mine) {
@@ -190,7 +190,7 @@ final class WinRules {
       // Some have promised the term to another, or are not heard: now it takes a vote.
       CandidateRules.prepare(turn, ElectionRole.Purpose.Lead.because(reason), Optional.empty());
     } else if (turn.reached(proposal.sentAt().plus(turn.timing().roundTimeout()))) {
-      CandidateRules.backOff(turn, "no majority stored the record");
+      CandidateRules.backOff(turn, "a majority of the members did not store the cluster record");
     } else if (turn.reached(proposal.sendAgainAt())) {
       turn.standing =
           new ElectionRole.Accepting(
@@ -211,7 +211,7 @@ final class WinRules {
       return;
     }
     if (!turn.voter.promised().equals(accepted.version().ballot())) {
-      turn.idle(turn.now, "another ballot was promised meanwhile");
+      turn.idle(turn.now, "this member has voted in a newer election");
       return;
     }
     switch (purpose) {

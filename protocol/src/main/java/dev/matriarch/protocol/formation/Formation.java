@@ -89,7 +89,8 @@ public final class Formation {
                 && new TreeSet<>(strangers).first().compareTo(new TreeSet<>(companions).first())
                     < 0);
     return smaller
-        ? new Action.Restart("%s are together without this node".formatted(strangers))
+        ? new Action.Restart(
+            "%s have formed a connection group without this member".formatted(strangers))
         : new Action.Wait();
   }
 

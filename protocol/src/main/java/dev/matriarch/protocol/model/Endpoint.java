@@ -15,7 +15,7 @@ public record Endpoint(String host, int port) {
    */
   public Endpoint {
     if (host.isBlank() || port < 1 || port > 65_535) {
-      throw new IllegalArgumentException("not host:port: '%s:%d'".formatted(host, port));
+      throw new IllegalArgumentException("not a valid host:port: '%s:%d'".formatted(host, port));
     }
   }
 
@@ -33,7 +33,7 @@ public record Endpoint(String host, int port) {
           host.startsWith("[") && host.endsWith("]") ? host.substring(1, host.length() - 1) : host;
       return new Endpoint(bare, Integer.parseInt(text.substring(colon + 1)));
     } catch (IllegalArgumentException e) {
-      throw new IllegalArgumentException("not host:port: '%s'".formatted(text), e);
+      throw new IllegalArgumentException("not a valid host:port: '%s'".formatted(text), e);
     }
   }
 

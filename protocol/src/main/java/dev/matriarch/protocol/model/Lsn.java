@@ -28,7 +28,7 @@ public record Lsn(@JsonValue long bytes) implements Comparable<Lsn> {
       var low = Integer.parseUnsignedInt(text.substring(slash + 1), 16);
       return new Lsn(Integer.toUnsignedLong(high) << Integer.SIZE | Integer.toUnsignedLong(low));
     } catch (NumberFormatException e) {
-      throw new IllegalArgumentException("not a log position: '%s'".formatted(text), e);
+      throw new IllegalArgumentException("not a valid LSN: '%s'".formatted(text), e);
     }
   }
 

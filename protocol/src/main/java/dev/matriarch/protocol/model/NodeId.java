@@ -11,7 +11,7 @@ public record NodeId(@JsonValue String value) implements Comparable<NodeId> {
   @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
   public NodeId {
     if (value.isBlank()) {
-      throw new IllegalArgumentException("a member's name is blank");
+      throw new IllegalArgumentException("a member name must not be blank");
     }
   }
 

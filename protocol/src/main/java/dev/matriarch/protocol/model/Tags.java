@@ -45,7 +45,7 @@ public record Tags(Map<String, Object> values) {
       return Optional.empty();
     }
     return is("maintenance")
-        ? Optional.of("it is in maintenance")
+        ? Optional.of("it is in maintenance mode")
         : Optional.ofNullable(values.get(UNSUPPORTED))
             .map("the dynamic configuration has '%s', which is not supported with etcd"::formatted);
   }

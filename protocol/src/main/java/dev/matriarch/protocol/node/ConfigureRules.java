@@ -24,7 +24,7 @@ final class ConfigureRules {
             && !view.stopping()
             && !view.resting().contains(Operation.CONFIGURE);
     return isDue && canWait(view, decision) && isOurs(view) && isReloadable(view)
-        ? Optional.of(new Decision.Configure("the settings have changed"))
+        ? Optional.of(new Decision.Configure("the configuration has changed"))
         : Optional.empty();
   }
 
@@ -68,7 +68,7 @@ final class ConfigureRules {
             && view.instance() instanceof Instance.Silent(_, _, var since)
             && since.compareTo(view.patience().silentPrimary().multipliedBy(2)) >= 0
         ? Optional.of(
-            new Decision.Resign("PostgreSQL does not answer, and its files cannot be written"))
+            new Decision.Resign("PostgreSQL does not respond, and its files cannot be written"))
         : Optional.empty();
   }
 }

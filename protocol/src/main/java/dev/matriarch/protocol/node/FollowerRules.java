@@ -30,32 +30,36 @@ final class FollowerRules {
   static Decision decide(HaView view, NodeId leader, ClusterRecord record) {
     return switch (view.instance()) {
       case Unseen _ -> new Stay(HaPolicy.LOOKING);
-      case Absent _ -> new Stay("witness; the leader is " + leader);
+      case Absent _ -> new Stay("this member is a witness; the leader is " + leader);
       case Empty(var remains, _, _) ->
           view.leaderReady() && record.systemIdentifier().isPresent()
-              ? new Decision.Clone(leader, remains ? "the last try was not finished" : "no data")
-              : new Stay("no data; waiting for the leader %s to be ready".formatted(leader));
+              ? new Decision.Clone(
+                  leader,
+                  remains ? "the previous attempt did not finish" : "the data directory is empty")
+              : new Stay(
+                  "the data directory is empty; waiting for the leader %s to be ready"
+                      .formatted(leader));
       case Unusable(var reason) -> new Stay(reason);
       case Stopped stopped -> stoppedBehind(view, leader, record, stopped);
       case Killed _ -> new Stay(HaPolicy.KILLED);
       case Starting(_, var asPrimary) ->
           asPrimary ? primaryBehind(view, leader, record) : startingBehind(view, leader, record);
-      case Promoting _ -> new Stop(true, leader + " leads");
+      case Promoting _ -> new Stop(true, leader + " is the leader");
       case Primary _ -> primaryBehind(view, leader, record);
       case Standby standby -> standbyBehind(view, leader, record, standby);
       case Silent(_, var primary, _) ->
-          primary ? primaryBehind(view, leader, record) : new Stay("PostgreSQL does not answer");
+          primary ? primaryBehind(view, leader, record) : new Stay("PostgreSQL does not respond");
     };
   }
 
   private static Decision primaryBehind(HaView view, NodeId leader, ClusterRecord record) {
     return record.systemIdentifier().isEmpty() && !HaPolicy.wasManaged(view)
         ? new Stay(waitingForFounder(leader))
-        : new Stop(true, leader + " leads");
+        : new Stop(true, leader + " is the leader");
   }
 
   private static String waitingForFounder(NodeId leader) {
-    return "waiting until %s has made or adopted the cluster".formatted(leader);
+    return "waiting for %s to bootstrap or adopt the cluster".formatted(leader);
   }
 
   private static Decision stoppedBehind(
@@ -73,11 +77,11 @@ final class FollowerRules {
     }
     if (stopped.history() == Shutdown.PRIMARY_UNCLEAN
         && !view.rejoin().equals(Optional.of(Rejoin.CLONE))) {
-      return new Decision.RecoverCrash("a former primary that was not shut down");
+      return new Decision.RecoverCrash("this former primary was not shut down cleanly");
     }
     return view.rejoin()
         .map(it -> rejoin(view, it, leader, endIsKnown(stopped, record)))
-        .orElseGet(() -> new Decision.Judge(leader, "%s leads".formatted(leader)));
+        .orElseGet(() -> new Decision.Judge(leader, "%s is the leader".formatted(leader)));
   }
 
   /** The control file of a standby tells no more than the least that it holds. */
@@ -97,7 +101,7 @@ final class FollowerRules {
             && view.leaderAddressed()
             && view.numbered()
             && record.systemIdentifier().isPresent()
-        ? new Decision.Follow(leader, "%s leads".formatted(leader))
+        ? new Decision.Follow(leader, "%s is the leader".formatted(leader))
         : new Stay("PostgreSQL is starting");
   }
 
@@ -110,16 +114,16 @@ final class FollowerRules {
       return unnumbered();
     }
     return view.leaderAddressed()
-        ? new Decision.StartStandby(Optional.of(leader), "%s leads".formatted(leader))
+        ? new Decision.StartStandby(Optional.of(leader), "%s is the leader".formatted(leader))
         : unaddressed(leader);
   }
 
   private static Decision unnumbered() {
-    return new Stay("waiting until the election knows the incarnation of these data");
+    return new Stay("waiting for the data directory's ID to be registered");
   }
 
   private static Decision unaddressed(NodeId leader) {
-    return new Stay("waiting until %s says where its PostgreSQL is".formatted(leader));
+    return new Stay("waiting for %s to report its PostgreSQL address".formatted(leader));
   }
 
   private static Decision rejoin(HaView view, Rejoin rejoin, NodeId leader, boolean endIsKnown) {
@@ -128,11 +132,12 @@ final class FollowerRules {
           endIsKnown
               ? follow(view, leader)
               : new Decision.StartStandby(
-                  Optional.empty(), "%s leads: how much is there".formatted(leader));
-      case REWIND -> new Decision.Rewind(leader, "its WAL is not a part of the leader's");
+                  Optional.empty(),
+                  "its WAL position is needed before it can follow %s".formatted(leader));
+      case REWIND -> new Decision.Rewind(leader, "the local WAL must match the leader's history");
       case CLONE ->
           new Decision.Clone(
-              leader, "it cannot be brought behind the leader as it is, nor be rewound");
+              leader, "the data directory can neither follow the leader nor be rewound");
     };
   }
 
@@ -157,23 +162,22 @@ final class FollowerRules {
     }
     var waits = standby.notStreamingFor().compareTo(view.patience().brokenStream()) < 0;
     if (!view.leaderReady() || (waits && !view.isKnownToDiverge(standby, record))) {
-      return new Stay(
-          "I am (%s), a secondary, and following a leader (%s)".formatted(view.self(), leader));
+      return Stay.asStandby(view.self(), leader);
     }
     return view.rejoin()
         .<Decision>map(it ->
             switch (it) {
-              case FOLLOW -> new Stay("does not stream from %s yet".formatted(leader));
-              case REWIND -> new Stop(false, "its WAL is not a part of the leader's");
-              case CLONE -> new Stop(false, "it cannot be brought behind the leader as it is");
+              case FOLLOW -> new Stay("not streaming from %s yet".formatted(leader));
+              case REWIND -> new Stop(false, "the local WAL has diverged from the leader's");
+              case CLONE -> new Stop(false, "the data directory cannot follow the leader");
             })
-        .orElseGet(() -> new Decision.Judge(leader, "it does not stream"));
+        .orElseGet(() -> new Decision.Judge(leader, "the standby is not streaming"));
   }
 
   private static Decision behindSuccessor(NodeId successor, Standby standby) {
     return standby.upstream().equals(Optional.of(successor))
-        ? new Stay("following %s, which is about to lead".formatted(successor))
-        : new Decision.Follow(successor, "%s is about to lead".formatted(successor));
+        ? new Stay("following %s, which is about to become the leader".formatted(successor))
+        : new Decision.Follow(successor, "%s is about to become the leader".formatted(successor));
   }
 
   /**
@@ -183,7 +187,7 @@ final class FollowerRules {
    */
   private static Decision redirected(
       HaView view, NodeId leader, ClusterRecord record, Standby standby) {
-    var follow = new Decision.Follow(leader, "%s leads".formatted(leader));
+    var follow = new Decision.Follow(leader, "%s is the leader".formatted(leader));
     // That it was told so a moment ago may not show yet.
     var isTold = view.resting().contains(Operation.FOLLOW);
     var timeline = standby.position().timeline();
@@ -194,7 +198,8 @@ final class FollowerRules {
       return follow;
     }
     if (view.sealed() != HaView.Seal.MEASURED) {
-      return new Decision.Fence("%s leads: how much is there".formatted(leader));
+      return new Decision.Fence(
+          "its WAL position is needed before it can follow %s".formatted(leader));
     }
     if (Divergence.isRuledOut(standby.position(), record)) {
       return follow;
@@ -206,9 +211,10 @@ final class FollowerRules {
         .map(it ->
             switch (it) {
               case FOLLOW -> follow;
-              case REWIND, CLONE -> new Stop(false, "its WAL is not a part of the leader's");
+              case REWIND, CLONE -> new Stop(false, "the local WAL has diverged from the leader's");
             })
-        .orElseGet(
-            () -> new Decision.Judge(leader, "it may hold WAL that %s has not".formatted(leader)));
+        .orElseGet(() ->
+            new Decision.Judge(
+                leader, "the standby may have WAL that %s does not have".formatted(leader)));
   }
 }

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.node;
 
+import dev.matriarch.protocol.election.state.Departure;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
@@ -39,8 +40,12 @@ public final class HaPolicy {
   /** A promotion begins only if the guardian lets PostgreSQL run for so long at least. */
   public static final Duration PROMOTION_NEEDS = Duration.ofSeconds(1);
 
-  static final String LOOKING = "looking at PostgreSQL";
+  static final String LOOKING = "checking the state of PostgreSQL";
   static final String KILLED =
+      "PostgreSQL was killed, but its processes are stuck in the kernel. Check for hung disk I/O.";
+
+  /** The same as the cause of a failover, which is a released value of a metric's label. */
+  private static final String KILLED_CAUSE =
       "PostgreSQL was killed, and the kernel does not let its processes end; does its disk hang?";
 
   private HaPolicy() {}
@@ -48,12 +53,15 @@ public final class HaPolicy {
   public static Decision decide(HaView view) {
     var wish = HandsOffRules.judged(view, WritePathRules.enduring(view, wish(view)));
     if (isUnstoppable(view) && (wish instanceof Stop || view.instance() instanceof Unseen)) {
-      return new Decision.Resign("PostgreSQL cannot even be killed");
+      return new Decision.Resign("PostgreSQL could not be stopped, even with SIGKILL");
     }
     var decision =
         wish.operation()
             .filter(it -> it != Operation.STOP && view.resting().contains(it))
-            .<Decision>map(it -> new Stay("%s waits a moment; %s".formatted(it, wish.because())))
+            .<Decision>map(it ->
+                new Stay(
+                    "waiting before the next attempt at %s: %s"
+                        .formatted(it.noun(), wish.because())))
             .orElse(wish);
     return ConfigureRules.instead(view, decision).orElse(decision);
   }
@@ -86,7 +94,7 @@ public final class HaPolicy {
       case LeaseView.Mine(_, _, var record) -> withLease(view, record);
       case LeaseView.Theirs(var leader, var record) -> FollowerRules.decide(view, leader, record);
       case LeaseView.Vacant(var known) -> withoutLeader(view, known);
-      case LeaseView.Loading _ -> new Stay("waiting for what the voter had stored");
+      case LeaseView.Loading _ -> new Stay("loading the voter state file");
       case LeaseView.Mute _ -> mute(view);
     };
   }
@@ -117,18 +125,18 @@ public final class HaPolicy {
    */
   private static Optional<Decision> whileRestoring(HaView view) {
     return view.lease() instanceof LeaseView.Theirs(var leader, _)
-        ? Optional.of(new Stop(true, "%s makes the cluster".formatted(leader)))
+        ? Optional.of(new Stop(true, "%s is bootstrapping the cluster".formatted(leader)))
         : Optional.empty();
   }
 
   private static Decision busy(Operation operation) {
-    return new Stay("busy: " + operation);
+    return new Stay(operation.noun() + " is in progress");
   }
 
   private static Decision makingPrimary(HaView view, Operation operation) {
     return fenceHolds(view)
         ? busy(operation)
-        : new Stop(true, "lost the lease while busy: " + operation);
+        : new Stop(true, "the leader lease was lost during " + operation.noun());
   }
 
   /** Nothing is done to them, whatever the lease says: they are not this cluster's. */
@@ -138,7 +146,7 @@ public final class HaPolicy {
         .filter(view.instance()::isForeignTo)
         .map(record -> {
           var because =
-              "the data are of another cluster (system identifier %s, not %s) and are left alone; move them away to join this one"
+              "the data directory belongs to another cluster (system identifier %s, expected %s) and is left untouched. Move it away to join this cluster."
                   .formatted(
                       view.instance().dataOf().orElse("-"), record.systemIdentifier().orElse("-"));
           return view.lease() instanceof LeaseView.Mine
@@ -169,11 +177,12 @@ public final class HaPolicy {
         .map(_ ->
             new Stop(
                 false,
-                "PostgreSQL was told to shut down, and has let nobody in since; it starts again"));
+                "PostgreSQL received a shutdown request and has refused connections since; it will"
+                    + " be restarted"));
   }
 
   private static Decision stopping(HaView view) {
-    var because = "the agent is stopping";
+    var because = Departure.STOPPING;
     return switch (view.instance()) {
       case Starting _, Promoting _, Primary _, Standby _, Silent _ -> new Stop(false, because);
       case Unseen _ -> new Stay(because);
@@ -194,14 +203,14 @@ public final class HaPolicy {
       case Empty(_, var toRestore, _) -> emptyWithLease(record, toRestore);
       case Unusable(var reason) -> new GiveUp(Optional.empty(), reason);
       case Stopped stopped -> stoppedWithLease(view, record, stopped);
-      case Killed _ -> new GiveUp(view.successor(), KILLED);
-      case Starting _ -> new Stay("the leader's PostgreSQL is starting");
-      case Promoting _ -> new Stop(true, "a promotion of an earlier leadership is under way");
+      case Killed _ -> new GiveUp(view.successor(), KILLED_CAUSE);
+      case Starting _ -> new Stay("PostgreSQL is starting on the leader");
+      case Promoting _ -> new Stop(true, "a promotion from an earlier term is still in progress");
       case Primary(var identifier, var position) -> {
         if (position.timeline() != record.timeline() && !isRestored(record, position)) {
           yield new Stop(
               true,
-              "PostgreSQL is on timeline %d, the record says %d"
+              "PostgreSQL is on timeline %d, but the cluster is on timeline %d"
                   .formatted(position.timeline(), record.timeline()));
         }
         if (view.handover().isPresent()) {
@@ -209,14 +218,14 @@ public final class HaPolicy {
         }
         yield record.systemIdentifier().isEmpty()
             ? new Decision.Identify(
-                identifier, position.timeline(), "the first primary of this cluster")
-            : new Stay("I am (%s), the leader with the lock".formatted(view.self()));
+                identifier, position.timeline(), "this is the first primary of the cluster")
+            : Stay.asLeader(view.self());
       }
       case Standby standby -> standbyWithLease(view, record, standby);
       case Silent(_, var primary, var since) ->
           since.compareTo(view.patience().silentPrimary()) < 0
-              ? new Stay("PostgreSQL does not answer; waiting")
-              : new Stop(true, "PostgreSQL does not answer" + (primary ? " as primary" : ""));
+              ? new Stay("PostgreSQL does not respond; waiting")
+              : new Stop(true, "PostgreSQL does not respond" + (primary ? " as primary" : ""));
     };
   }
 
@@ -249,8 +258,10 @@ public final class HaPolicy {
     }
     var wasPrimary = stopped.history() != Shutdown.STANDBY;
     return wasPrimary && stopped.timeline() == record.timeline()
-        ? new Decision.StartPrimary(record.timeline(), "the leader's PostgreSQL is down")
-        : new Decision.StartStandby(Optional.empty(), "elected; to be promoted");
+        ? new Decision.StartPrimary(
+            record.timeline(), "this member is the leader, and PostgreSQL is not running")
+        : new Decision.StartStandby(
+            Optional.empty(), "this member was elected and will be promoted");
   }
 
   /** Also while its last processes end: what has shut down writes nothing any more. */
@@ -263,7 +274,7 @@ public final class HaPolicy {
   }
 
   private static String handingOver(NodeId successor) {
-    return "handing over to " + successor;
+    return "switchover to " + successor;
   }
 
   private static Decision standbyWithLease(HaView view, ClusterRecord record, Standby standby) {
@@ -283,11 +294,12 @@ public final class HaPolicy {
             standby.position().timeline(),
             record.timeline(),
             "elected in term %d".formatted(record.term()))
-        : new Stay("elected; waiting until the guardian has the lease");
+        : new Stay("elected; waiting for the guardian to receive the lease deadline");
   }
 
   static Decision tooSmall() {
-    return new Stop(false, "its replay has stopped until it is started with larger limits");
+    return new Stop(
+        false, "WAL replay is paused until a restart with the primary's higher parameter values");
   }
 
   private static boolean fenceAllows(HaView view) {
@@ -301,16 +313,17 @@ public final class HaPolicy {
   private static Decision withoutLeader(HaView view, Optional<ClusterRecord> known) {
     return switch (view.instance()) {
       case Unseen _ -> new Stay(LOOKING);
-      case Absent _ -> new Stay("witness; there is no leader");
+      case Absent _ -> new Stay("this member is a witness; the cluster has no leader");
       case Empty(_, _, var hasBackup)
           when hasBackup && known.flatMap(ClusterRecord::systemIdentifier).isPresent() ->
-          new Decision.CloneFromBackup("no data, and there is no leader");
+          new Decision.CloneFromBackup(
+              "the data directory is empty, and the cluster has no leader");
       case Empty _ ->
           known.isPresent()
-              ? new Stay("no data, and there is no leader")
+              ? new Stay("the data directory is empty, and the cluster has no leader")
               : new Stay(
-                  "no data; a new cluster begins once all members are heard, or after ttl, unless"
-                      + " one has data");
+                  "the data directory is empty; unless a member has data, a new cluster is"
+                      + " bootstrapped when all members are reachable, or after ttl");
       case Unusable(var reason) -> new Stay(reason);
       case Stopped _ -> stoppedWithoutLeader(view, known);
       case Killed _ -> new Stay(KILLED);
@@ -319,7 +332,7 @@ public final class HaPolicy {
       case Promoting _, Primary _ -> stopUnlessFenced(view, known);
       case Standby standby -> standbyWithoutLeader(view, known, standby);
       case Silent(_, var primary, _) ->
-          primary ? stopUnlessFenced(view, known) : new Stay("PostgreSQL does not answer");
+          primary ? stopUnlessFenced(view, known) : new Stay("PostgreSQL does not respond");
     };
   }
 
@@ -331,17 +344,18 @@ public final class HaPolicy {
     }
     var synchronous = known.flatMap(ClusterRecord::sync).isPresent();
     return synchronous && view.sealed() != HaView.Seal.MEASURED && !standby.measured()
-        ? new Decision.Fence("no leader: to learn its position")
-        : new Stay("standby; there is no leader");
+        ? new Decision.Fence("no leader; the election needs the local WAL position")
+        : new Stay("running as a standby; the cluster has no leader");
   }
 
   /** They may be another cluster's: what the record says of them is awaited before a start. */
   private static Decision stoppedWithoutLeader(HaView view, Optional<ClusterRecord> known) {
     return known.flatMap(ClusterRecord::systemIdentifier).isPresent() || view.unfounded()
-        ? new Decision.StartStandby(Optional.empty(), "no leader: to learn its position")
+        ? new Decision.StartStandby(
+            Optional.empty(), "no leader; the election needs the local WAL position")
         : new Stay(
-            "data, and no record of their cluster; waiting until a majority of members says that"
-                + " there is none");
+            "there is a data directory but no cluster record; waiting for a majority of the members"
+                + " to confirm that no cluster exists");
   }
 
   /**
@@ -349,7 +363,8 @@ public final class HaPolicy {
    * record, so a primary is not taken for one of no cluster.
    */
   private static Decision mute(HaView view) {
-    var because = "this node does not vote any more; restart its agent once the store is repaired";
+    var because =
+        "this member has stopped voting. Repair the voter state file and restart the agent.";
     return switch (view.instance()) {
       case Unseen _ -> new Stay(LOOKING);
       case Absent _, Empty _, Unusable _, Stopped _, Killed _, Standby _ -> new Stay(because);
@@ -361,8 +376,8 @@ public final class HaPolicy {
 
   private static Decision stopOnceFenced(HaView view) {
     return fenceHolds(view)
-        ? new Stay("primary within its last lease")
-        : new Stop(true, "no lease, and no vote to get one");
+        ? new Stay("running as primary until the current lease expires")
+        : new Stop(true, "this member has no leader lease and has stopped voting");
   }
 
   /**
@@ -371,13 +386,13 @@ public final class HaPolicy {
    */
   private static Decision stopUnlessFenced(HaView view, Optional<ClusterRecord> known) {
     if (fenceHolds(view)) {
-      return new Stay("primary within its last lease; standing again");
+      return new Stay("running as primary until the current lease expires; trying to be reelected");
     }
     // While it is being elected, there is a record without data.
     var unfounded = known.flatMap(ClusterRecord::systemIdentifier).isEmpty();
     return unfounded && !wasManaged(view)
-        ? new Stay("primary of no cluster yet; waiting to be elected")
-        : new Stop(true, "no lease");
+        ? new Stay("running as primary, and no cluster exists yet; waiting to be elected")
+        : new Stop(true, "this member does not hold the leader lease");
   }
 
   /** A primary that an agent has started, or led with, has a guardian with a deadline. */

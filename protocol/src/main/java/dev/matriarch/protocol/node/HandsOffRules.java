@@ -28,8 +28,7 @@ public final class HandsOffRules {
   static Decision judged(HaView view, Decision wish) {
     return view.pause()
         .filter(it -> !isWanted(view, it, wish))
-        .<Decision>map(
-            _ -> new Decision.Stay("operators see to PostgreSQL; else: %s".formatted(wish.text())))
+        .<Decision>map(_ -> new Decision.Stay("maintenance mode: not %s".formatted(wish.text())))
         .orElse(wish);
   }
 

@@ -45,11 +45,11 @@ public final class SourceRules {
       NodeId source, NodeId behind, Optional<NodeId> leader, Duration silence) {
     var successor = leader.filter(it -> !it.equals(behind));
     if (successor.isPresent()) {
-      return Optional.of("%s leads now, and no more %s".formatted(successor.get(), behind));
+      return Optional.of("the leader has changed to %s from %s".formatted(successor.get(), behind));
     }
     return silence.compareTo(SILENCE_MAX) >= 0
         ? Optional.of(
-            "%s has sent and answered nothing for %d s".formatted(source, silence.toSeconds()))
+            "%s has sent no data and no response for %d s".formatted(source, silence.toSeconds()))
         : Optional.empty();
   }
 }

@@ -12,7 +12,7 @@ import java.util.Optional;
 
 /** What an operator wants done: where PostgreSQL is well, and may stay so. */
 final class TaskRules {
-  private static final String REBUILD = "an operator wants its data copied anew";
+  private static final String REBUILD = "an operator requested reinitialization";
 
   private TaskRules() {}
 
@@ -72,7 +72,7 @@ final class TaskRules {
 
   private static Optional<Decision> decision(NodeTask task) {
     return switch (task) {
-      case RESTART -> Optional.of(new Stop(false, "an operator wants a restart"));
+      case RESTART -> Optional.of(new Stop(false, "an operator requested a restart"));
       case CONFIGURE, REBUILD -> Optional.empty();
     };
   }

@@ -34,14 +34,17 @@ public final class WalFenceRules {
   }
 
   private static Decision fence(HaView view, Ballot ballot) {
-    var because = "fenced for %s in term %d".formatted(ballot.candidate(), ballot.term());
+    var because =
+        "%s is a candidate in the election for term %d"
+            .formatted(ballot.candidate(), ballot.term());
     return switch (view.instance()) {
-      case Unseen _ -> new Stay("looking at PostgreSQL");
-      case Absent _, Empty _ -> new Stay(because + ": nothing here could receive WAL");
-      case Unusable(var reason) -> new Stay(because + ", and cannot be: " + reason);
-      case Killed _ -> new Stay(because + ": what is left of PostgreSQL runs no more");
+      case Unseen _ -> new Stay(HaPolicy.LOOKING);
+      case Absent _, Empty _ -> new Stay(because + "; there is no PostgreSQL to fence");
+      case Unusable(var reason) -> new Stay(because + "; could not fence PostgreSQL: " + reason);
+      case Killed _ -> new Stay(because + "; PostgreSQL has been killed");
       case Stopped _ ->
-          new Decision.StartStandby(Optional.empty(), because + ": how much is there");
+          new Decision.StartStandby(
+              Optional.empty(), because + ", and the local WAL position is needed");
       case Primary _, Promoting _ -> new Stop(true, because);
       case Starting(_, var primary) ->
           primary || view.sealed() == Seal.OPEN ? new Stop(true, because) : new Stay(because);
@@ -56,8 +59,9 @@ public final class WalFenceRules {
     }
     return view.orders()
         .fetch()
-        .<Decision>map(
-            it -> new Decision.Fetch(it, "%s has more WAL, and does not lead".formatted(it.from())))
+        .<Decision>map(it ->
+            new Decision.Fetch(
+                it, "%s has more WAL but cannot become the leader".formatted(it.from())))
         .orElseGet(() -> new Stay(because));
   }
 
@@ -67,7 +71,7 @@ public final class WalFenceRules {
         .incarnation()
         .filter(_ -> holdsData(view.instance()))
         .map(number ->
-            new Decision.TakeIncarnation(number, "these data are not what they were before"));
+            new Decision.TakeIncarnation(number, "the data directory is new or has been replaced"));
   }
 
   private static boolean holdsData(Instance instance) {
@@ -84,10 +88,12 @@ public final class WalFenceRules {
         .fenceFor()
         .flatMap(ballot ->
             switch (operation.wal()) {
-              case WRITTEN -> Optional.of(new Stop(true, "fenced while busy: " + operation));
+              case WRITTEN ->
+                  Optional.of(new Stop(true, "an election started during " + operation.noun()));
               case RECEIVED_ONCE_OPEN ->
                   view.sealed() == Seal.OPEN
-                      ? Optional.of(new Stop(true, "fenced while busy: " + operation))
+                      ? Optional.of(
+                          new Stop(true, "an election started during " + operation.noun()))
                       : Optional.empty();
               case AS_IT_WAS, FLOWS -> Optional.empty();
             });

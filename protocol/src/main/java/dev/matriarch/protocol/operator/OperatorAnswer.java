@@ -46,7 +46,7 @@ public record OperatorAnswer(Result result, String text) {
 
   public static OperatorAnswer busy() {
     return new OperatorAnswer(
-        Result.BUSY, "another switchover is under way; wait until it has ended");
+        Result.BUSY, "another switchover is in progress. Wait until it has finished.");
   }
 
   /**

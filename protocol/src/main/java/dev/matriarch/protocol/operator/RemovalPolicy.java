@@ -16,16 +16,17 @@ public final class RemovalPolicy {
       return Optional.of(
           OperatorAnswer.notPossible(
               view.leader()
-                  .map("this member does not lead: ask the agent of %s"::formatted)
-                  .orElse("nobody leads, so nobody can take a vote")));
+                  .map("this member is not the leader. Send the request to %s."::formatted)
+                  .orElse("the cluster has no leader, so no member can be removed")));
     }
     if (votes.isEmpty()) {
-      return Optional.of(OperatorAnswer.notPossible("%s has no vote".formatted(member)));
+      return Optional.of(OperatorAnswer.notPossible("%s is not a voting member".formatted(member)));
     }
     return view.members().containsKey(member)
         ? Optional.of(
             OperatorAnswer.notPossible(
-                "the agent of %s runs: stop it first, or it gets its vote back".formatted(member)))
+                "the agent of %s is running. Stop it first, or the member rejoins automatically."
+                    .formatted(member)))
         : Optional.empty();
   }
 }

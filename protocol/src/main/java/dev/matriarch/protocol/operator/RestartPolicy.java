@@ -27,14 +27,14 @@ public final class RestartPolicy {
       return Optional.of("PostgreSQL is starting");
     }
     if (wanted.role().filter(it -> it != roleOf(member)).isPresent()) {
-      return Optional.of(NOT_MET + "its role is another one");
+      return Optional.of(NOT_MET + "the member has a different role");
     }
     if (wanted.olderThan().isPresent()
         && version.filter(it -> it < wanted.olderThan().get()).isEmpty()) {
-      return Optional.of(NOT_MET + "its version is not lower");
+      return Optional.of(NOT_MET + "the PostgreSQL version is not older");
     }
     return wanted.pending() && !member.pendingRestart()
-        ? Optional.of(NOT_MET + "no setting waits for a restart")
+        ? Optional.of(NOT_MET + "no restart is pending")
         : Optional.empty();
   }
 

@@ -39,7 +39,7 @@ public final class ScheduleRules {
       ScheduledSwitchover planned, NodeId leader, boolean paused, Instant now) {
     return judge(
         planned.at(),
-        Optional.of("%s leads, not %s".formatted(leader, planned.from()))
+        Optional.of("the leader is %s, not %s".formatted(leader, planned.from()))
             .filter(_ -> !leader.equals(planned.from()))
             .or(() -> Optional.of(PAUSED).filter(_ -> paused)),
         now);
@@ -53,7 +53,7 @@ public final class ScheduleRules {
   private static Verdict judge(String at, Optional<String> obstacle, Instant now) {
     var time = ScheduledTime.instant(at);
     if (time.isEmpty()) {
-      return new Verdict.Drop("this is no time");
+      return new Verdict.Drop("the scheduled time is not valid");
     }
     var late = Duration.between(time.get(), now);
     if (late.isNegative()) {
@@ -61,7 +61,7 @@ public final class ScheduleRules {
     }
     return late.compareTo(TOLERANCE) > 0
         ? new Verdict.Drop(
-            "that was %d s ago, and %d s are the most: nobody did it in time"
+            "it is %d s overdue, and the limit is %d s"
                 .formatted(late.toSeconds(), TOLERANCE.toSeconds()))
         : obstacle.<Verdict>map(Verdict.Drop::new).orElseGet(Verdict.CarryOut::new);
   }

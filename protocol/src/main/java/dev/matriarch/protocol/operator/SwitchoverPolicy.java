@@ -51,7 +51,7 @@ public final class SwitchoverPolicy {
   public static Optional<OperatorAnswer> obstacleToForce(NodeId candidate, NodeView view) {
     if (view.leader().isPresent()) {
       return Optional.of(
-          OperatorAnswer.notPossible("the cluster has a leader, " + view.leader().get()));
+          OperatorAnswer.notPossible("the cluster already has a leader, " + view.leader().get()));
     }
     var status = Optional.ofNullable(view.members().get(candidate));
     if (status.isEmpty()) {
@@ -101,7 +101,7 @@ public final class SwitchoverPolicy {
                     considered.stream()
                         .flatMap(it -> objection(it, view).stream())
                         .findFirst()
-                        .orElse("only witnesses are heard"))));
+                        .orElse("only witnesses are reachable"))));
   }
 
   /** A commit may be on no other standby than those of the set. */
@@ -119,26 +119,26 @@ public final class SwitchoverPolicy {
       return Optional.of("%s is a witness".formatted(node));
     }
     if (member.inability().isPresent()) {
-      return Optional.of("%s could not lead: %s".formatted(node, member.inability().get()));
+      return Optional.of("%s cannot be promoted: %s".formatted(node, member.inability().get()));
     }
     if (!member.streams() && !view.confirmed().containsKey(node)) {
-      return Optional.of("%s does not stream from the leader".formatted(node));
+      return Optional.of("%s is not streaming from the leader".formatted(node));
     }
     var lag = view.lagBytes(member);
     return lag > view.lagMaxBytes()
         ? Optional.of(
             lag == Long.MAX_VALUE
-                ? "it is not known how much WAL %s has".formatted(node)
-                : "%s lacks %d bytes of WAL, maximum_lag_on_failover is %d"
+                ? "the WAL position of %s is not known".formatted(node)
+                : "%s lags by %d bytes, and maximum_lag_on_failover is %d"
                     .formatted(node, lag, view.lagMaxBytes()))
         : Optional.empty();
   }
 
   private static String barred(MemberStatus member) {
-    return "%s must not lead%s"
+    return "%s must not be promoted%s"
         .formatted(
             member.node(),
-            member.tags().imposedBecause().map(": "::concat).orElse(", by its tags"));
+            member.tags().imposedBecause().map(": "::concat).orElse(", according to its tags"));
   }
 
   private static String noGood(Kind kind, String why) {

@@ -99,12 +99,12 @@ public record InstanceStatus(
                 .formatted(receiver.sender().map(Endpoint::format).orElse("unknown"), leader));
       }
       if (!receiver.status().equals("streaming")) {
-        return new Following.No("the receiver is " + receiver.status());
+        return new Following.No("the WAL receiver is " + receiver.status());
       }
       return receiver.timeline() == leadersTimeline
           ? new Following.Yes()
           : new Following.No(
-              "it still streams timeline %d, not %d"
+              "it is still streaming timeline %d, not %d"
                   .formatted(receiver.timeline(), leadersTimeline));
     }
   }

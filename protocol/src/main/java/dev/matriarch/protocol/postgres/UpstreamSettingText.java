@@ -81,7 +81,7 @@ public final class UpstreamSettingText {
     at++;
     while (peek() != '\'') {
       if (atEnd()) {
-        throw new IllegalArgumentException("a quote is not closed");
+        throw new IllegalArgumentException("unterminated quoted string");
       }
       value.append(next());
     }

@@ -43,7 +43,7 @@ public final class MajorityRecovery {
         survivor
             .record()
             .filter(it -> it.systemIdentifier().isPresent())
-            .orElseThrow(() -> new IllegalArgumentException("it has no record of a cluster"));
+            .orElseThrow(() -> new IllegalArgumentException("it has no cluster record"));
     var newest = Math.max(survivor.promised().term(), record.term());
     var ballot = new Ballot((count(newest) + 1) * TERMS, survivor.node(), survivor.store());
     var alone = VoterSet.ofUnheard(Set.of()).with(survivor.voter());

@@ -154,7 +154,7 @@ public record SlotPlan(
   private void keep(ReplicationSlot slot) {
     if (!slot.physical() || slot.temporary()) {
       problems.add(
-          "slot %s is needed, but a %s slot has that name: drop or rename it"
+          "the replication slot %s is needed, but a %s slot has that name. Drop or rename it."
               .formatted(slot.name(), slot.physical() ? "temporary" : "logical"));
     } else if (!slot.active() && (slot.lost() || slot.restartLsn().isEmpty())) {
       recreate.add(slot.name());

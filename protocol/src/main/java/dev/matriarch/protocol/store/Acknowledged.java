@@ -29,7 +29,7 @@ record Acknowledged(RaceView view, SyncKey sync) {
   Optional<String> obstacle() {
     var isLeft = view.timing().mode() == SyncMode.PRIORITY && !isMember(view.self());
     return isLeft
-        ? Optional.of("commits did not wait for this node, so that it may lack some")
+        ? Optional.of("this member was not a synchronous standby and may be missing commits")
         : Optional.empty();
   }
 

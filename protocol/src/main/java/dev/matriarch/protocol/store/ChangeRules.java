@@ -41,7 +41,7 @@ final class ChangeRules {
           turn,
           request.done() > 0
               ? chosen(turn, request.done())
-              : unsure(request, "the store does not answer"));
+              : unsure(request, "etcd is unavailable"));
       return;
     }
     if (request.done() > 0 || !turn.isUpToDate()) {
@@ -56,11 +56,11 @@ final class ChangeRules {
         if (turn.role instanceof StoreRole.Leading leading && leading.isLive(turn.now)) {
           asLeader(turn, request, leading.reign());
         } else {
-          end(turn, unsure(request, "this node does not lead"));
+          end(turn, unsure(request, "this member is not the leader"));
         }
       }
       case RecordChange.Disenfranchise _, RecordChange.Enfranchise _, RecordChange.Settle _ ->
-          end(turn, new Verdict.Refused("a store keeps the lease: members have no votes"));
+          end(turn, new Verdict.Refused("the cluster uses etcd, so its members have no votes"));
     }
   }
 
@@ -72,12 +72,17 @@ final class ChangeRules {
       return;
     }
     if (turn.keys().flatMap(StoreKeys::leader).filter(LeaderKey::isMark).isPresent()) {
-      end(turn, unsure(request, "the cluster has left the store, and takes its settings along"));
+      end(
+          turn,
+          unsure(
+              request,
+              "the cluster has left etcd, and its dynamic configuration is no longer stored"
+                  + " there"));
       return;
     }
     var record = new StoreRecord(turn.machine, turn.memory.orElseThrow()).vacant();
     if (record.filter(configure::isOutdated).isPresent()) {
-      end(turn, unsure(request, "the settings were changed meanwhile"));
+      end(turn, unsure(request, "the dynamic configuration was changed concurrently"));
       return;
     }
     var conditions = new ArrayList<StoreWrite.Condition>();
@@ -90,8 +95,9 @@ final class ChangeRules {
               turn,
               unsure(
                   request,
-                  "with failsafe_mode only the leader's agent may shorten ttl while a member is"
-                      + " away or of Patroni: ask that one, while etcd answers it"));
+                  "with failsafe_mode, only the leader can shorten ttl while a member is"
+                      + " unreachable or runs Patroni. Send the request to the leader while it can"
+                      + " reach etcd."));
         }
         return;
       }
@@ -177,7 +183,7 @@ final class ChangeRules {
       return;
     }
     if (request.lease() != turn.leadsUnder()) {
-      end(turn, new Verdict.Refused("it was meant for an earlier leadership"));
+      end(turn, new Verdict.Refused("the request belongs to an earlier leader term"));
       return;
     }
     conditions.add(new StoreWrite.Condition.Unmodified(StoreKey.SYNC, before.modified()));

@@ -31,7 +31,7 @@ final class Race {
   private static final Position NOTHING = new Position(0, Lsn.ZERO);
 
   private static final String TOO_FEW =
-      "too few members of the synchronous set answer to tell whether all commits are here";
+      "too few synchronous standbys are reachable to confirm that this member has all commits";
 
   private final RaceView view;
   private final StoreKeys keys;
@@ -79,8 +79,8 @@ final class Race {
     var unbound = PauseRules.unbound(keys).filter(it -> !it.equals(view.self()));
     if (unbound.isPresent() && !isForced()) {
       return new RaceVerdict.KeepBack(
-          ("%s led last, and its PostgreSQL may run as primary since a pause: start its agent, or"
-                  + " make another member lead")
+          ("%s was the last leader, and its PostgreSQL may still be running as primary after a"
+                  + " pause. Start its agent, or fail over to another member.")
               .formatted(unbound.get()));
     }
     var free =
@@ -92,12 +92,12 @@ final class Race {
       return new RaceVerdict.Wait(
           free,
           wasLed()
-              ? "the last leader's lease may not have ended"
+              ? "the previous leader's lease may not have expired"
               : "the bootstrap waits for loop_wait, in case another member has data");
     }
     if (backsOff(view.memory(), view.local(), view.timing(), view.now())) {
       return new RaceVerdict.Wait(
-          view.now().plus(FENCING), "the primary still sends WAL (primary_race_backoff)");
+          view.now().plus(FENCING), "the primary is still sending WAL (primary_race_backoff)");
     }
     if (acknowledged.isPresent()) {
       return synchronous(acknowledged.get());
@@ -107,7 +107,7 @@ final class Race {
     }
     if (!isOrdered(view.self()) && lag() > view.local().lagMaxBytes()) {
       return new RaceVerdict.KeepBack(
-          "too much of the last leader's WAL is missing here", isLeft());
+          "the replication lag exceeds maximum_lag_on_failover", isLeft());
     }
     return view.answers().map(this::compare).orElseGet(RaceVerdict.Ask::new);
   }
@@ -136,35 +136,36 @@ final class Race {
     }
     return RaceView.isAsked(view.memory(), view.self())
         ? unfitness()
-        : Optional.of("a leader may go on without asking this node: the key 'failsafe' lacks it");
+        : Optional.of(
+            "this member is not in the etcd key 'failsafe', so a leader may still be running");
   }
 
   private Optional<String> unfitness() {
     var identifier = keys.initialize().value();
     if (identifier.filter(String::isEmpty).isPresent()) {
-      return Optional.of("another member is making the cluster");
+      return Optional.of("another member is bootstrapping the cluster");
     }
     if (keys.sync().isUnreadable() || keys.initialize().isUnreadable()) {
-      return Optional.of("the store's keys cannot be read");
+      return Optional.of("could not parse the keys in etcd");
     }
     if (identifier.isPresent() && !identifier.equals(view.local().systemIdentifier())) {
       return Optional.of(
           view.local().hasData().isEmpty()
               ? "the data directory has not been examined yet"
-              : "there are no data of this cluster here");
+              : "this member has no data of this cluster");
     }
     if (identifier.isEmpty()
         && view.local().hasNothing()
         && hasSomebodyData()
         && !isOrdered(view.self())) {
-      return Optional.of("another member has data, which are to become the cluster's");
+      return Optional.of("another member has data, from which the cluster will be bootstrapped");
     }
     if (view.local().hasData().isEmpty() || (!view.local().able() && !isRunning())) {
-      return Optional.of("this node could not lead at the moment");
+      return Optional.of("this member cannot be promoted at the moment");
     }
     return Reigns.isOutdated(view.local(), view.memory())
             || (isRunning() && !SyncKeys.isLedBy(view.self(), keys.sync()))
-        ? Optional.of("another node was elected meanwhile; PostgreSQL stops first")
+        ? Optional.of("another member has been elected since; PostgreSQL must stop first")
         : Optional.empty();
   }
 
@@ -213,7 +214,7 @@ final class Race {
   private RaceVerdict compare(Map<NodeId, PeerAnswer> answers) {
     for (var entry : answers.entrySet()) {
       if (entry.getValue().primary()) {
-        return new RaceVerdict.KeepBack(entry.getKey() + " runs as primary");
+        return new RaceVerdict.KeepBack(entry.getKey() + " is running as primary");
       }
     }
     if (isOrdered(view.self())) {
@@ -230,7 +231,7 @@ final class Race {
       // It may lack acknowledged commits, and must not lead then.
       var isLess = acknowledged.isPresent() && ahead < 0;
       if (canLead && isOrdered(node) && !isLess) {
-        return new RaceVerdict.KeepBack(node + " is to lead, by an operator's order");
+        return new RaceVerdict.KeepBack(node + " is the candidate that an operator requested");
       }
       if (canLead && ahead > 0) {
         return new RaceVerdict.KeepBack(node + " has more WAL", endsLaterThan(its));

@@ -29,7 +29,7 @@ final class StandingRules {
   private static final Duration REST = Duration.ofSeconds(3);
 
   private static final Duration ASK_AGAIN = Duration.ofSeconds(1);
-  private static final String GIVEN_UP = "this node has given the leadership up";
+  private static final String GIVEN_UP = "this member has stepped down";
 
   private StandingRules() {}
 
@@ -178,9 +178,9 @@ final class StandingRules {
             .or(() ->
                 SyncKeys.isLedBy(turn.self(), turn.keys().orElseThrow().sync())
                     ? Optional.empty()
-                    : Optional.of("commits may be missing here"));
+                    : Optional.of("this member may be missing commits"));
     if (unfit.isPresent()) {
-      turn.because = "the leader's key has this node's name; " + unfit.get();
+      turn.because = "the leader key has this member's name; " + unfit.get();
       // The lease of an earlier life runs out; the present one would not.
       if (turn.local.hasData().isPresent()
           && turn.local.primaryOn().isEmpty()
@@ -196,7 +196,7 @@ final class StandingRules {
       return;
     }
     if (turn.local.primaryOn().isPresent() && mayOutlive(turn)) {
-      turn.because = "PostgreSQL runs within a longer lease, which has to run down first";
+      turn.because = "PostgreSQL is running under a longer lease, which must run down first";
       return;
     }
     var reign = Reigns.next(turn, "its agent has begun anew").since(key.created());
@@ -270,7 +270,7 @@ final class StandingRules {
       turn.because = "";
       lead(turn, begun(reign, revision), Duration.ZERO);
     } else {
-      turn.follow(turn.now, "the leader's key was not free any more");
+      turn.follow(turn.now, "the leader key was already taken");
       turn.again(StoreCall.LEAD);
     }
   }
@@ -308,14 +308,14 @@ final class StandingRules {
     switch (turn.role) {
       case StoreRole.Leading(var reign, var until, var renewal, var retake) -> {
         if (leader.isPresent() && own.isEmpty()) {
-          turn.follow(turn.now, "another node leads");
+          turn.follow(turn.now, "another member is the leader");
         } else if (own.filter(it -> it.created() != reign.created()).isPresent()) {
           // A write that was lost has come in after all.
           var key = own.get();
           var actual = reign.since(key.created()).under(key.lease());
           turn.role = new StoreRole.Leading(actual, until, Optional.empty(), retake);
         } else if (own.isEmpty() && !mayGoOn(turn, reign, until)) {
-          turn.follow(turn.now, "the store has lost the lease");
+          turn.follow(turn.now, "the lease no longer exists in etcd");
         } else {
           turn.role = new StoreRole.Leading(reign, until, renewal, retake);
         }
@@ -326,7 +326,7 @@ final class StandingRules {
         }
       }
       case StoreRole.Ordering _ when !turn.calls.contains(StoreCall.LEAD) ->
-          turn.follow(turn.now, "an operator wants this node to lead");
+          turn.follow(turn.now, "an operator requested a failover to this member");
       case StoreRole.Following _, StoreRole.Asking _, StoreRole.Taking _, StoreRole.Ordering _ -> {}
     }
   }
@@ -375,7 +375,8 @@ final class StandingRules {
     if (turn.role instanceof StoreRole.Leading leading) {
       turn.lease = Optional.empty();
       turn.follow(
-          leading.until().plus(turn.timing().ttl()), "PostgreSQL can neither serve nor be ended");
+          leading.until().plus(turn.timing().ttl()),
+          "PostgreSQL is not serving clients and could not be stopped");
     }
   }
 

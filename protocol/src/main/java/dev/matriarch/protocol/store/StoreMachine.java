@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.store;
 
+import dev.matriarch.protocol.election.state.Departure;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
@@ -98,7 +99,7 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
     if (turn.role instanceof StoreRole.Leading leading
         && !leading.isLive(turn.now)
         && !leading.until().isZero()) {
-      turn.follow(turn.now, "the lease has ended");
+      turn.follow(turn.now, "the leader lease has expired");
     }
     PauseRules.look(turn);
     LeaseRules.look(turn);
@@ -139,14 +140,22 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
   public ElectionView outlook(StoreState state, Duration now) {
     var lease = view(state, now);
     var members = state.memory().map(it -> it.keys().members().keySet()).orElse(Set.of());
+    var vacant = state.memory().filter(_ -> lease instanceof LeaseView.Vacant);
     return new ElectionView(
         lease,
         PauseRules.guarding(OrderRules.orders(this, state, lease, now), self, state),
         state.local().replication().incarnation(),
         lease instanceof LeaseView.Mine ? members : Set.of(),
-        lease instanceof LeaseView.Vacant && state.memory().isPresent(),
+        vacant.isPresent(),
         false,
-        state.memory().filter(_ -> lease instanceof LeaseView.Vacant).flatMap(StoreRecord::lost));
+        vacant.flatMap(StoreRecord::lost),
+        Optional.empty(),
+        vacant.map(it -> departure(it.released())));
+  }
+
+  private static Departure departure(boolean released) {
+    return new Departure(
+        released, released ? Optional.empty() : Optional.of("its leader key in etcd has expired"));
   }
 
   /** Whether others are to keep back for this node if it holds more WAL than they do. */

@@ -38,7 +38,7 @@ public final class IncarnationName {
   public static String format(Incarnation incarnation) {
     if (!canName(incarnation.node())) {
       throw new IllegalArgumentException(
-          "'%s' is no name for a synchronous standby: use at most %d printable ASCII characters"
+          "'%s' is not a valid name for a synchronous standby. Use at most %d printable ASCII characters."
               .formatted(incarnation.node(), NODE_MAX));
     }
     return incarnation.isOfMember()

@@ -30,7 +30,7 @@ public final class SyncPlan {
   public static SyncStep next(SyncPolicy policy, SyncView view) {
     var step =
         view.proposed()
-            ? new SyncStep.Wait("a change of the record is under way")
+            ? new SyncStep.Wait("a change of the cluster record is in progress")
             : new SyncPlan(policy, view).next();
     // What nobody watches is waited for in vain.
     return step instanceof SyncStep.Wait(var because) && !view.postgres().watched()
@@ -43,16 +43,16 @@ public final class SyncPlan {
       return new SyncStep.ProposeRecord(Optional.empty(), "synchronous mode is off");
     }
     if (view.record().isPresent() && !view.isMember(view.leader())) {
-      return new SyncStep.Wait("the record does not name these data yet");
+      return new SyncStep.Wait("the cluster record does not list this data directory yet");
     }
     if (!isCovered()) {
       return postgres.asked().equals(own)
-          ? new SyncStep.Wait("the record's setting is not in force yet")
-          : new SyncStep.SetPostgres(own, "the record asks for it");
+          ? new SyncStep.Wait("the recorded setting is not in effect yet")
+          : new SyncStep.SetPostgres(own, "the cluster record requires it");
     }
     if (policy.mode() != SyncMode.OFF && !IncarnationName.canName(view.leader().node())) {
       return new SyncStep.Wait(
-          "'%s' cannot be a synchronous standby's name: use at most %d printable ASCII characters"
+          "'%s' is not a valid name for a synchronous standby. Use at most %d printable ASCII characters."
               .formatted(view.leader().node(), IncarnationName.NODE_MAX));
     }
     var wanted = SyncTarget.of(policy, view);
@@ -63,7 +63,7 @@ public final class SyncPlan {
     var recordFirst = SyncRoute.recordFirst(view.leader().node(), view.record(), next);
     if (!mayStart(next, recordFirst)) {
       return rest(
-          "%d of %d members are there; waiting for %d"
+          "%d of %d members are available; waiting for %d"
               .formatted(view.present(next), next.members().size(), needed(next)));
     }
     return recordFirst ? recordFirst(next) : postgresFirst(next);
@@ -84,7 +84,7 @@ public final class SyncPlan {
     var waiting =
         own instanceof SyncSetting.Held
             || view.record().filter(it -> view.present(it) < it.copies()).isPresent();
-    return waiting ? "commits wait for a standby" : "settled";
+    return waiting ? "commits are blocked until a synchronous standby is available" : "settled";
   }
 
   /** Whether what PostgreSQL does keeps the record's promise. */
@@ -126,23 +126,23 @@ public final class SyncPlan {
             && postgres.possible().stream()
                 .allMatch(it -> SyncRoute.recordFirst(view.leader().node(), it.waitsFor(), next));
     return guaranteed
-        ? new SyncStep.ProposeRecord(Optional.of(next), "from now on " + text(next))
-        : rest("the setting in force does not allow %s yet".formatted(text(next)));
+        ? new SyncStep.ProposeRecord(Optional.of(next), "changing to " + text(next))
+        : rest("the current setting does not allow %s yet".formatted(text(next)));
   }
 
   private SyncStep postgresFirst(SyncSet next) {
     var setting = policy.settingFor(Optional.of(next));
     if (postgres.asked().equals(setting)) {
       if (!postgres.inForce(setting)) {
-        return new SyncStep.Wait("%s is not in force yet".formatted(text(next)));
+        return new SyncStep.Wait("%s is not in effect yet".formatted(text(next)));
       }
       return postgres.proven().equals(Optional.of(next))
-          ? new SyncStep.ProposeRecord(Optional.of(next), text(next) + " is proven")
+          ? new SyncStep.ProposeRecord(Optional.of(next), text(next) + " is confirmed")
           : new SyncStep.Wait("earlier commits are not on %s yet".formatted(text(next)));
     }
     return postgres.inForce(postgres.asked())
-        ? new SyncStep.SetPostgres(setting, "to become " + text(next))
-        : rest("another setting is not in force yet");
+        ? new SyncStep.SetPostgres(setting, "changing to " + text(next))
+        : rest("another setting is not in effect yet");
   }
 
   /** What there is to do while the record stays as it is. */
@@ -153,12 +153,12 @@ public final class SyncPlan {
           : new SyncStep.Wait(because);
     }
     if (postgres.asked().equals(own)) {
-      return new SyncStep.Wait("the record's setting is not in force yet");
+      return new SyncStep.Wait("the recorded setting is not in effect yet");
     }
     var proven =
         postgres.inForce(postgres.asked()) && postgres.asked().waitsFor().equals(postgres.proven());
     return proven
-        ? new SyncStep.SetPostgres(own, "the record asks for it")
+        ? new SyncStep.SetPostgres(own, "the cluster record requires it")
         : new SyncStep.GiveUp(own, because);
   }
 

@@ -35,11 +35,11 @@ public record SyncPolicy(
   public SyncPolicy {
     if (nodeCount < 1) {
       throw new IllegalArgumentException(
-          "synchronous_node_count is %d: use 1 or more".formatted(nodeCount));
+          "synchronous_node_count is %d, but must be at least 1".formatted(nodeCount));
     }
     if (lagMaxBytes.orElse(0) < 0) {
       throw new IllegalArgumentException(
-          "the lag allowed is %d bytes: leave it out for no limit"
+          "the maximum lag is %d bytes, but must not be negative. Omit it for no limit."
               .formatted(lagMaxBytes.getAsLong()));
     }
     if (patience.isNegative()) {

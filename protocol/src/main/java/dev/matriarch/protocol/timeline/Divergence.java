@@ -73,7 +73,8 @@ public sealed interface Divergence {
       return new Unknown("the local timeline is not known");
     }
     if (local.origin() == Origin.CRASHED_PRIMARY) {
-      return new Unknown("the former primary did not stop in order: crash recovery comes first");
+      return new Unknown(
+          "the former primary was not shut down cleanly and needs crash recovery first");
     }
     if (timeline == leader.timeline()) {
       return new Same();
@@ -90,23 +91,24 @@ public sealed interface Divergence {
     var ancestors = leader.history().ancestors();
     if (ancestors.isEmpty() || ancestors.getLast().timeline() >= leader.timeline()) {
       return new Unknown(
-          "the leader gave no usable history of its timeline %d".formatted(leader.timeline()));
+          "the leader returned no usable history for its timeline %d".formatted(leader.timeline()));
     }
     var found = leader.history().forkOf(timeline);
     if (found.isEmpty()) {
       return new Diverged(
-          "timeline %d is not in the history of the leader's %d"
+          "timeline %d is not in the history of the leader's timeline %d"
               .formatted(timeline, leader.timeline()));
     }
     var fork = found.get();
     var order = local.end().lsn().compareTo(fork);
-    var where = "%s, the leader left its timeline at %s".formatted(local.end(), fork);
+    var where =
+        "%s, and the leader's history forks from that timeline at %s".formatted(local.end(), fork);
     return switch (local.origin()) {
       case REPLICA -> order > 0 ? new Diverged(where) : new Behind();
       case STOPPED_PRIMARY ->
           order >= 0
-              ? new Diverged("last checkpoint at " + where)
-              : new RewindDecides("last checkpoint at " + where);
+              ? new Diverged("the last checkpoint is at " + where)
+              : new RewindDecides("the last checkpoint is at " + where);
       case CRASHED_PRIMARY -> throw new IllegalStateException("judged before: " + local);
     };
   }

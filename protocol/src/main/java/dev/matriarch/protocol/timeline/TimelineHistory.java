@@ -41,7 +41,7 @@ public record TimelineHistory(List<Ancestor> ancestors) {
       var ancestor = parseLine(line);
       if (!ancestors.isEmpty() && ancestor.timeline() <= ancestors.getLast().timeline()) {
         throw new IllegalArgumentException(
-            "timelines of a history do not rise: '%s'".formatted(line));
+            "the timeline IDs in the history are not increasing: '%s'".formatted(line));
       }
       ancestors.add(ancestor);
     }
@@ -61,11 +61,12 @@ public record TimelineHistory(List<Ancestor> ancestors) {
     try {
       var timeline = Integer.parseInt(fields[0]);
       if (timeline < 1 || fields.length < 2) {
-        throw new IllegalArgumentException("number or position missing");
+        throw new IllegalArgumentException("the timeline ID or the LSN is missing");
       }
       return new Ancestor(timeline, Lsn.parse(fields[1]), fields.length > 2 ? fields[2] : "");
     } catch (IllegalArgumentException e) {
-      throw new IllegalArgumentException("not a line of a history file: '%s'".formatted(line), e);
+      throw new IllegalArgumentException(
+          "invalid line in a timeline history file: '%s'".formatted(line), e);
     }
   }
 }

@@ -28,10 +28,12 @@ public record WalGap(Lsn from, Lsn to) {
   /** For the log. */
   public String text(boolean isNewCopy) {
     var what =
-        "cannot follow: it ends at %s, and the leader has removed what was before %s"
+        "cannot follow the leader: the local WAL ends at %s, and the leader has removed the WAL before %s"
             .formatted(from, to);
     return isNewCopy
-        ? what + "; another copy could not either: have more kept, see use_slots and wal_keep_size"
+        ? what
+            + ". A new base backup would fail in the same way. Retain more WAL with use_slots or"
+            + " wal_keep_size."
         : what;
   }
 }

@@ -28,7 +28,7 @@ class ChangeRulesTest {
     var wanted = Optional.of(set(2, A, B));
     runsWith(Set.of(Optional.empty(), wanted), Optional.empty());
     assertThat(refusal(new RecordChange.Synchronise(wanted)))
-        .hasValueSatisfying(it -> assertThat(it).contains("would not be covered"));
+        .hasValueSatisfying(it -> assertThat(it).contains("would not cover"));
     runsWith(Set.of(wanted), Optional.empty());
     assertThat(refusal(new RecordChange.Synchronise(wanted)))
         .hasValueSatisfying(it -> assertThat(it).contains("not known to be on 2"));
@@ -56,13 +56,13 @@ class ChangeRulesTest {
     var named = leader.state.voter().record().orElseThrow();
     assertThat(ChangeRules.obstacle(turn, named, change)).isEmpty();
     assertThat(ChangeRules.obstacle(turn, ofNoCluster(named), change))
-        .hasValueSatisfying(it -> assertThat(it).contains("does not name the database cluster"));
+        .hasValueSatisfying(it -> assertThat(it).contains("has no system identifier"));
   }
 
   @Test
   void aVoterIsRemovedWhileAMajorityOfTheOthersAnswers() {
     assertThat(refusal(new RecordChange.Disenfranchise(C)))
-        .contains("a majority of the remaining voters is not there");
+        .contains("the remaining members would have no quorum");
     answers(B);
     var record = proposed(new RecordChange.Disenfranchise(C));
     assertThat(record.voters().stores()).containsOnlyKeys(A, B);
@@ -73,7 +73,7 @@ class ChangeRulesTest {
   void theLeaderKeepsItsVote() {
     answers(B);
     assertThat(refusal(new RecordChange.Disenfranchise(A)))
-        .contains("the leader stays a voter; hand over first");
+        .contains("the leader cannot be removed. Switch over first.");
   }
 
   @Test

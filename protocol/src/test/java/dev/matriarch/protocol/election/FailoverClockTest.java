@@ -235,10 +235,12 @@ class FailoverClockTest {
         promoted.reached(
             FailoverPhase.ATTACHED, Failover.State.COMPLETE, promoted.reachedAt().plusMillis(210));
     assertThat(complete.line())
-        .startsWith("fail-over to a in term 6: suspected ")
-        .endsWith(", promoted 85 ms, first replica 210 ms; cause: the leader is lost; was a");
+        .startsWith("failover to a in term 6: detection ")
+        .endsWith(
+            ", promotion 85 ms, first replica 210 ms; cause: the leader was lost; previous leader:"
+                + " a");
     assertThat(promoted.ended(Failover.State.WITHOUT_REPLICA).line())
-        .contains("promoted 85 ms, no replica came; cause: ");
+        .contains("promotion 85 ms, no replica connected; cause: ");
   }
 
   private static Duration total(Failover it) {

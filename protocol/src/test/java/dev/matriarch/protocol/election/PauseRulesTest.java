@@ -120,7 +120,7 @@ class PauseRulesTest {
     node.hears(promise(C, ballot, Optional.empty()));
     assertThat(node.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
     node.ticksAfter(2_000);
-    assertThat(node.decided().getFirst().verdict().toString()).contains("b led last");
+    assertThat(node.decided().getFirst().verdict().toString()).contains("b was the last leader");
 
     node.takes(new ElectionInput.Propose(node.now, 8, resume));
     ballot = node.ballot();
@@ -136,6 +136,6 @@ class PauseRulesTest {
     var node = paused(B);
     var change = new RecordChange.Configure(Map.of("pause", "on", "ttl", 20), 20_000);
     node.takes(new ElectionInput.Propose(node.now, 7, change));
-    assertThat(node.decided().getFirst().verdict().toString()).contains("resume it first");
+    assertThat(node.decided().getFirst().verdict().toString()).contains("Resume it first");
   }
 }

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class FollowerRulesTest extends HaPolicySpace {
   private static final long FORK = 100;
   private static final NodeId FORMER = new NodeId("c");
-  private static final Decision FOLLOW = new Decision.Follow(OTHER, "b leads");
+  private static final Decision FOLLOW = new Decision.Follow(OTHER, "b is the leader");
 
   @Test
   void itIsCutOffFirstSoThatWhatItHoldsIsKnown() {
@@ -137,11 +137,11 @@ class FollowerRulesTest extends HaPolicySpace {
         view(streamingFrom(OTHER, FORK, TIMELINE), theirs, new HaView.GuardianDeadline.None());
     behindLeader.early = Optional.of(FORMER);
     assertThat(HaPolicy.decide(behindLeader.build()))
-        .isEqualTo(new Decision.Follow(FORMER, "c is about to lead"));
+        .isEqualTo(new Decision.Follow(FORMER, "c is about to become the leader"));
     var behindSuccessor = standbyAt(FORK, TIMELINE);
     behindSuccessor.early = Optional.of(FORMER);
     assertThat(HaPolicy.decide(behindSuccessor.build()))
-        .isEqualTo(new Decision.Stay("following c, which is about to lead"));
+        .isEqualTo(new Decision.Stay("following c, which is about to become the leader"));
     behindSuccessor.early = Optional.empty();
     assertThat(HaPolicy.decide(behindSuccessor.build())).isEqualTo(FOLLOW);
   }
@@ -161,7 +161,7 @@ class FollowerRulesTest extends HaPolicySpace {
             Decision.StartStandby.class, it -> assertThat(it.upstream()).isEqualTo(alone));
     assertThat(stopped(TIMELINE - 1, Instance.Shutdown.STANDBY, Rejoin.REWIND))
         .isInstanceOf(Decision.Rewind.class);
-    var follows = new Decision.StartStandby(Optional.of(OTHER), "b leads");
+    var follows = new Decision.StartStandby(Optional.of(OTHER), "b is the leader");
     assertThat(stopped(TIMELINE - 1, Instance.Shutdown.PRIMARY_CLEAN, Rejoin.FOLLOW))
         .as("pg_rewind has read its end")
         .isEqualTo(follows);

@@ -45,7 +45,8 @@ public abstract class HaPolicySpace {
   static final GuardianDeadline PAST = new GuardianDeadline.In(Duration.ZERO);
 
   static final Decision RESTART =
-      new Decision.Stop(false, "its replay has stopped until it is started with larger limits");
+      new Decision.Stop(
+          false, "WAL replay is paused until a restart with the primary's higher parameter values");
 
   public static final List<Instance> INSTANCES = instances();
   public static final List<LeaseView> LEASES =

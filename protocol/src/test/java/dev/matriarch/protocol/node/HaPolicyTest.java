@@ -35,10 +35,10 @@ class HaPolicyTest extends HaPolicySpace {
     var lease = mine(Optional.of(OURS));
     var primary = new Instance.Primary(OURS, new Position(TIMELINE, new Lsn(7)));
     assertThat(HaPolicy.decide(view(primary, lease, HELD).handingOverTo(OTHER).build()))
-        .isEqualTo(new Decision.Stop(false, "handing over to " + OTHER));
+        .isEqualTo(new Decision.Stop(false, "switchover to " + OTHER));
     var stopped = new Instance.Stopped(OURS, TIMELINE, Shutdown.PRIMARY_CLEAN);
     assertThat(HaPolicy.decide(view(stopped, lease, HELD).handingOverTo(OTHER).build()))
-        .isEqualTo(new Decision.GiveUp(Optional.of(OTHER), "handing over to " + OTHER));
+        .isEqualTo(new Decision.GiveUp(Optional.of(OTHER), "switchover to " + OTHER));
   }
 
   /** What it acknowledged last may be on its disk alone. */
@@ -230,7 +230,9 @@ class HaPolicyTest extends HaPolicySpace {
   void crashedLeaderRestartsInPlace() {
     var down = new Instance.Stopped(OURS, TIMELINE, Shutdown.PRIMARY_UNCLEAN);
     assertThat(decide(down, mine(Optional.of(OURS))))
-        .isEqualTo(new Decision.StartPrimary(TIMELINE, "the leader's PostgreSQL is down"));
+        .isEqualTo(
+            new Decision.StartPrimary(
+                TIMELINE, "this member is the leader, and PostgreSQL is not running"));
   }
 
   @Test
@@ -304,7 +306,7 @@ class HaPolicyTest extends HaPolicySpace {
     assertThat(HaPolicy.decide(judged.build())).isInstanceOf(Decision.Rewind.class);
     var rewound = new Instance.Stopped(OURS, TIMELINE, Shutdown.STANDBY);
     assertThat(decide(rewound, theirs))
-        .isEqualTo(new Decision.StartStandby(Optional.of(OTHER), "b leads"));
+        .isEqualTo(new Decision.StartStandby(Optional.of(OTHER), "b is the leader"));
   }
 
   /** It tries again and again, and may look as if it streamed whenever it is looked at. */

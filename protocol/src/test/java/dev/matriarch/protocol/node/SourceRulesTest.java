@@ -26,13 +26,13 @@ class SourceRulesTest {
   @Test
   void endsAtOnceWhenAnotherLeads() {
     assertThat(SourceRules.whyEnd(SOURCE, SOURCE, Optional.of(new NodeId("b")), NONE))
-        .hasValue("b leads now, and no more a");
+        .hasValue("the leader has changed to b from a");
   }
 
   @Test
   void endsWhenTheSourceIsSilentThoughItMayLead() {
     assertThat(SourceRules.whyEnd(SOURCE, SOURCE, Optional.of(SOURCE), SourceRules.SILENCE_MAX))
-        .hasValue("a has sent and answered nothing for 10 s");
+        .hasValue("a has sent no data and no response for 10 s");
   }
 
   @Test

@@ -49,7 +49,8 @@ class StartTimeoutTest {
                 OTHER, "PostgreSQL has not come up again within 300 s", true));
     assertThat(down(START).alone().judge())
         .isInstanceOfSatisfying(
-            WritePathVerdict.Endure.class, it -> assertThat(it.because()).contains("nobody"));
+            WritePathVerdict.Endure.class,
+            it -> assertThat(it.because()).contains("no failover candidate"));
   }
 
   @Test
@@ -122,7 +123,7 @@ class StartTimeoutTest {
     assertThat(down(START).full(OnDiskFull.STAY, Optional.of(THIRD)).judge())
         .isInstanceOfSatisfying(
             WritePathVerdict.Endure.class,
-            it -> assertThat(it.because()).contains("as on_disk_full says"));
+            it -> assertThat(it.because()).contains("on_disk_full keeps this member"));
   }
 
   @Test

@@ -51,7 +51,7 @@ class TaskRulesTest extends HaPolicySpace {
     var view = view(PRIMARY, LEADS, HELD);
     view.task = Optional.of(NodeTask.RESTART);
     assertThat(HaPolicy.decide(view.build()))
-        .isEqualTo(new Decision.Stop(false, "an operator wants a restart"));
+        .isEqualTo(new Decision.Stop(false, "an operator requested a restart"));
     view.task = Optional.of(NodeTask.CONFIGURE);
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Configure.class);
   }

@@ -91,7 +91,7 @@ class WalFenceRulesTest extends HaPolicySpace {
       var view = fenced(new Instance.Promoting(TIMELINE), mine(Optional.of(OURS)));
       view.busy = Optional.of(operation);
       assertThat(HaPolicy.decide(view.build()))
-          .isEqualTo(new Decision.Stop(true, "fenced while busy: " + operation));
+          .isEqualTo(new Decision.Stop(true, "an election started during " + operation.noun()));
     }
   }
 
@@ -115,7 +115,7 @@ class WalFenceRulesTest extends HaPolicySpace {
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Fence.class);
     view.sealed = Seal.MEASURED;
     assertThat(HaPolicy.decide(view.build()))
-        .isEqualTo(new Decision.Fetch(fetch, "b has more WAL, and does not lead"));
+        .isEqualTo(new Decision.Fetch(fetch, "b has more WAL but cannot become the leader"));
   }
 
   @Test
@@ -126,7 +126,9 @@ class WalFenceRulesTest extends HaPolicySpace {
       assertThat(HaPolicy.decide(view.build()))
           .isEqualTo(
               new Decision.StartStandby(
-                  Optional.empty(), "fenced for b in term 6: how much is there"));
+                  Optional.empty(),
+                  "b is a candidate in the election for term 6, and the local WAL position is"
+                      + " needed"));
     }
   }
 
@@ -136,7 +138,8 @@ class WalFenceRulesTest extends HaPolicySpace {
     var view = view(standby, new LeaseView.Theirs(OTHER, record(Optional.of(OURS))), HELD);
     view.orders = new ElectionOrders(Optional.empty(), Optional.empty(), Optional.of(42L));
     assertThat(HaPolicy.decide(view.build()))
-        .isEqualTo(new Decision.TakeIncarnation(42, "these data are not what they were before"));
+        .isEqualTo(
+            new Decision.TakeIncarnation(42, "the data directory is new or has been replaced"));
     view.busy = Optional.of(Operation.CLONE);
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Stay.class);
   }

@@ -32,14 +32,14 @@ class ScheduleRulesTest {
         .isEqualTo(new Verdict.Wait());
     assertThat(ScheduleRules.judge(FROM_A, A, false, DUE)).isEqualTo(new Verdict.CarryOut());
     assertThat(ScheduleRules.judge(FROM_A, A, false, LAST)).isEqualTo(new Verdict.CarryOut());
-    dropped(ScheduleRules.judge(FROM_A, A, false, LAST.plusNanos(1)), "30 s ago");
+    dropped(ScheduleRules.judge(FROM_A, A, false, LAST.plusNanos(1)), "30 s overdue");
   }
 
   @Test
   void whoLeadsAndWhetherTheClusterIsPausedCountsWhenItIsDueOnly() {
     assertThat(ScheduleRules.judge(FROM_A, B, true, DUE.minusSeconds(1)))
         .isEqualTo(new Verdict.Wait());
-    dropped(ScheduleRules.judge(FROM_A, B, false, DUE), "b leads, not a");
+    dropped(ScheduleRules.judge(FROM_A, B, false, DUE), "the leader is b, not a");
     dropped(ScheduleRules.judge(FROM_A, A, true, DUE), "paused");
   }
 
@@ -50,7 +50,7 @@ class ScheduleRulesTest {
     assertThat(ScheduleRules.judge(planned, false, DUE.minusSeconds(1)))
         .isEqualTo(new Verdict.Wait());
     assertThat(ScheduleRules.judge(planned, false, LAST)).isEqualTo(new Verdict.CarryOut());
-    dropped(ScheduleRules.judge(planned, false, LAST.plusSeconds(1)), "31 s ago");
+    dropped(ScheduleRules.judge(planned, false, LAST.plusSeconds(1)), "31 s overdue");
     dropped(ScheduleRules.judge(planned, true, DUE), "paused");
   }
 

@@ -68,7 +68,7 @@ class SwitchoverPolicyTest {
   @Test
   void thatAStandbyStreamsIsTakenFromTheSendersOfTheLeaderToo() {
     others.put(B, status(B, Optional.empty(), 0, Tags.NONE, ADDRESS));
-    assertThat(judge(Kind.SWITCHOVER, B)).satisfies(refusedWith("b does not stream"));
+    assertThat(judge(Kind.SWITCHOVER, B)).satisfies(refusedWith("b is not streaming"));
     confirmed.put(B, new Lsn(WRITTEN));
     assertThat(judge(Kind.SWITCHOVER, B)).isEqualTo(new Verdict.HandOver(B));
   }
@@ -76,7 +76,7 @@ class SwitchoverPolicyTest {
   @Test
   void whatTheLeaderSawOfAStandbyIsNewerThanItsOwnWord() {
     streaming(B, 1);
-    assertThat(judge(Kind.SWITCHOVER, B)).satisfies(refusedWith("lacks 9999 bytes"));
+    assertThat(judge(Kind.SWITCHOVER, B)).satisfies(refusedWith("lags by 9999 bytes"));
     confirmed.put(B, new Lsn(WRITTEN));
     assertThat(judge(Kind.SWITCHOVER, B)).isEqualTo(new Verdict.HandOver(B));
   }
@@ -132,9 +132,9 @@ class SwitchoverPolicyTest {
     assertThat(judge(Kind.SWITCHOVER, B))
         .satisfies(
             refused(
-                "switchover is not possible: no good candidates have been found (b must not lead,"
-                    + " by its tags)"));
-    assertThat(judge(Kind.SWITCHOVER)).satisfies(refusedWith("b must not lead"));
+                "switchover is not possible: no good candidates have been found (b must not be"
+                    + " promoted, according to its tags)"));
+    assertThat(judge(Kind.SWITCHOVER)).satisfies(refusedWith("b must not be promoted"));
     assertThat(judge(Kind.FAILOVER, B)).satisfies(refusedWith("failover is not possible"));
   }
 
@@ -144,8 +144,8 @@ class SwitchoverPolicyTest {
     assertThat(judge(Kind.SWITCHOVER, B)).isEqualTo(new Verdict.HandOver(B));
     streaming(B, WRITTEN - LAG_MAX - 1);
     assertThat(judge(Kind.SWITCHOVER, B))
-        .satisfies(refusedWith("b lacks 1001 bytes of WAL, maximum_lag_on_failover is 1000"));
-    assertThat(judge(Kind.SWITCHOVER)).satisfies(refusedWith("b lacks 1001 bytes"));
+        .satisfies(refusedWith("b lags by 1001 bytes, and maximum_lag_on_failover is 1000"));
+    assertThat(judge(Kind.SWITCHOVER)).satisfies(refusedWith("b lags by 1001 bytes"));
   }
 
   @Test
@@ -171,7 +171,7 @@ class SwitchoverPolicyTest {
             false,
             Optional.empty(),
             Optional.of(ability)));
-    assertThat(judge(Kind.SWITCHOVER, B)).satisfies(refusedWith("b could not lead: " + why));
+    assertThat(judge(Kind.SWITCHOVER, B)).satisfies(refusedWith("b cannot be promoted: " + why));
     streaming(C, 9_500);
     assertThat(judge(Kind.SWITCHOVER)).isEqualTo(new Verdict.HandOver(C));
   }

@@ -98,7 +98,7 @@ class SlotPlanTest {
     var temporary = new ReplicationSlot("b", true, true, true, SOME, false);
     var plan = plan(List.of("a", "b"), List.of(logical, temporary), Map.of(), Place.PRIMARY);
     assertThat(plan.isEmpty()).isTrue();
-    assertThat(plan.problems()).hasSize(2).allMatch(text -> text.contains("drop or rename"));
+    assertThat(plan.problems()).hasSize(2).allMatch(text -> text.contains("Drop or rename"));
   }
 
   @Test

@@ -195,7 +195,8 @@ class FailsafeTest {
     bench.passes(SECOND);
     assertThat(b.verdicts.get(refused))
         .isInstanceOfSatisfying(
-            Verdict.Refused.class, it -> assertThat(it.reason()).contains("leader's agent"));
+            Verdict.Refused.class,
+            it -> assertThat(it.reason()).contains("only the leader can shorten ttl"));
 
     var done = a.asks(shorter);
     bench.passes(SECOND);

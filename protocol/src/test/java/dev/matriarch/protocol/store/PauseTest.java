@@ -117,7 +117,7 @@ class PauseTest {
     pause(b, false);
     bench.passes(TTL.multipliedBy(5));
     assertThat(b.leads() || c.leads()).isFalse();
-    assertThat(b.state.because()).contains("a led last", "start its agent");
+    assertThat(b.state.because()).contains("a was the last leader", "Start its agent");
 
     a.cutOff = false;
     assertThat(bench.untilLeads(a)).isLessThan(SECOND.multipliedBy(2));

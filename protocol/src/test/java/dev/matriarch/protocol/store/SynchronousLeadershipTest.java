@@ -169,7 +169,7 @@ class SynchronousLeadershipTest {
     bench.passes(LONG);
 
     assertThat(node("c").leads()).isFalse();
-    assertThat(node("c").state.because()).contains("commits did not wait for this node");
+    assertThat(node("c").state.because()).contains("this member was not a synchronous standby");
   }
 
   /** Nobody asks for votes here, so none may count before it confirmed something to this leader. */
@@ -221,7 +221,7 @@ class SynchronousLeadershipTest {
     bench.passes(LONG);
 
     assertThat(node("c").leads()).isFalse();
-    assertThat(node("c").state.because()).contains("too few members of the synchronous set");
+    assertThat(node("c").state.because()).contains("too few synchronous standbys");
   }
 
   /** It could confirm commits to the old leader after it was asked. */

@@ -112,6 +112,6 @@ class SyncTargetTest extends SyncViews {
   void policyThatCannotBeMetIsRefused() {
     assertThatThrownBy(() -> policy(SyncMode.QUORUM, false, 0))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("use 1 or more");
+        .hasMessageContaining("must be at least 1");
   }
 }

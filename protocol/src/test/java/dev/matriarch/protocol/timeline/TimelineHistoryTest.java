@@ -56,6 +56,6 @@ class TimelineHistoryTest {
   void numbersThatDoNotRiseAreRefused() {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> TimelineHistory.parse("2\t0/1\ta\n2\t0/2\tb\n"))
-        .withMessageContaining("do not rise");
+        .withMessageContaining("are not increasing");
   }
 }

@@ -260,7 +260,7 @@ public final class AgentAccess {
   private Optional<String> obstacle(Credentials role) {
     if (requiresTls() && !canUseTls(role)) {
       return Optional.of(
-          "the lines require TLS; set the parameter ssl to on first, and do not use sslmode"
+          "the pg_hba lines require TLS; set the parameter ssl to on first, and do not use sslmode"
               + " disable");
     }
     var certificates = certificateRule();
@@ -268,7 +268,7 @@ public final class AgentAccess {
       return suits(certificates.get(), role)
           ? Optional.empty()
           : Optional.of(
-              "the lines require client certificates; set sslcert and sslkey in"
+              "the pg_hba lines require client certificates; set sslcert and sslkey in"
                   + " postgresql.authentication, or add a line for the role");
     }
     return role.password().isPresent()

@@ -69,7 +69,7 @@ public record Conninfo(
     for (var keyword : options.keySet()) {
       if (!keyword.matches("[a-z][a-z0-9_]*") || keyword.equals("password")) {
         throw new IllegalArgumentException(
-            "'%s' cannot be an option of a connection string".formatted(keyword));
+            "'%s' is not allowed as a connection string option".formatted(keyword));
       }
     }
   }

@@ -52,10 +52,11 @@ public final class HbaDefaults {
    * @param written by initdb
    */
   public static String extend(String written, List<String> lines) {
-    var text = new StringBuilder("# Who may come from where, as configured for a new cluster:\n");
+    var text =
+        new StringBuilder("# Client authentication rules from the bootstrap configuration:\n");
     lines.forEach(line -> text.append(line).append('\n'));
-    text.append("\n# What initdb has written:\n\n").append(written.stripTrailing());
-    text.append("\n\n# The same for the other addresses of this host:\n");
+    text.append("\n# Rules written by initdb:\n\n").append(written.stripTrailing());
+    text.append("\n\n# The same rules for the other addresses of this host:\n");
     written
         .lines()
         .filter(line -> line.startsWith("host") && line.contains(LOOPBACK))

@@ -57,7 +57,7 @@ record HbaFile(ConfPlace place, String header, Optional<PgConnection> server) {
       rejected.write(error.get(), lines);
       return amend(file, needs);
     } catch (IOException e) {
-      return new Result.NotWritten("cannot write %s: %s".formatted(ConfPlace.HBA, e));
+      return new Result.NotWritten("could not write %s: %s".formatted(ConfPlace.HBA, e));
     }
   }
 

@@ -143,7 +143,7 @@ public record PgConf(ConfPlace place, PgVersion version) {
       }
       return new Result.Written(changed);
     } catch (IOException | IllegalArgumentException e) {
-      return new Result.NotWritten("cannot write the configuration: " + e);
+      return new Result.NotWritten("could not write the PostgreSQL configuration: " + e);
     } finally {
       WRITING.unlock();
     }
@@ -177,7 +177,7 @@ public record PgConf(ConfPlace place, PgVersion version) {
       var changed = isFenced && cleanAutoConf(RECOVERY_IN_AUTO_CONF);
       // Without the file that it includes the server rejects the whole reload.
       if (place.custom().isEmpty() && Files.notExists(place.file(BASE))) {
-        LOG.warn("{} is missing, and is created again", place.file(BASE));
+        LOG.warn("{} is missing; creating it again", place.file(BASE));
         place.settle();
         keepBase();
         changed = true;
@@ -188,7 +188,7 @@ public record PgConf(ConfPlace place, PgVersion version) {
       }
       return new Result.Written(changed);
     } catch (IOException | IllegalArgumentException e) {
-      return new Result.NotWritten("cannot write the configuration: " + e);
+      return new Result.NotWritten("could not write the PostgreSQL configuration: " + e);
     } finally {
       WRITING.unlock();
     }
@@ -271,7 +271,7 @@ public record PgConf(ConfPlace place, PgVersion version) {
       }
       return new Result.Written(changed);
     } catch (IOException | IllegalArgumentException e) {
-      return new Result.NotWritten("cannot write %s: %s".formatted(name, e));
+      return new Result.NotWritten("could not write %s: %s".formatted(name, e));
     } finally {
       WRITING.unlock();
     }
@@ -338,7 +338,7 @@ public record PgConf(ConfPlace place, PgVersion version) {
       changed |= Files.deleteIfExists(place.dataDir().resolve(PgStart.RECOVERY_SIGNAL));
       return new Result.Written(changed);
     } catch (IOException | IllegalArgumentException e) {
-      return new Result.NotWritten("cannot write the configuration: " + e);
+      return new Result.NotWritten("could not write the PostgreSQL configuration: " + e);
     } finally {
       WRITING.unlock();
     }
@@ -377,7 +377,7 @@ public record PgConf(ConfPlace place, PgVersion version) {
       var text = HbaDefaults.extend(written, lines);
       return new Result.Written(OwnedFile.replace(file, utf8(text), place.dataDir()));
     } catch (IOException e) {
-      return new Result.NotWritten("cannot extend %s: %s".formatted(file, e));
+      return new Result.NotWritten("could not append to %s: %s".formatted(file, e));
     }
   }
 
@@ -392,7 +392,7 @@ public record PgConf(ConfPlace place, PgVersion version) {
       place.keepCopies();
       return new Result.Written(false);
     } catch (IOException e) {
-      return new Result.NotWritten("cannot copy the configuration: " + e);
+      return new Result.NotWritten("could not copy the PostgreSQL configuration: " + e);
     }
   }
 
@@ -443,7 +443,7 @@ public record PgConf(ConfPlace place, PgVersion version) {
       Files.move(main, base, StandardCopyOption.ATOMIC_MOVE);
       OwnedFile.syncDirectoryOf(base);
     } else if (!Files.exists(base)) {
-      OwnedFile.replace(base, utf8("# Settings of your own.\n"), place.dataDir());
+      OwnedFile.replace(base, utf8("# Add your own settings here.\n"), place.dataDir());
     }
   }
 
@@ -466,7 +466,7 @@ public record PgConf(ConfPlace place, PgVersion version) {
       var text = HEADER + String.join("\n", lines) + "\n";
       return new Result.Written(OwnedFile.replace(place.file(name), utf8(text), place.dataDir()));
     } catch (IOException e) {
-      return new Result.NotWritten("cannot write %s: %s".formatted(name, e));
+      return new Result.NotWritten("could not write %s: %s".formatted(name, e));
     }
   }
 

@@ -23,7 +23,7 @@ public final class KeptConnection implements AutoCloseable {
   /** The login goes on. */
   public static final class StillOpening extends SQLException {
     private StillOpening() {
-      super("no connection in time");
+      super("the connection attempt timed out");
     }
   }
 

@@ -86,7 +86,8 @@ final class LoginKeys extends Provider {
     @Override
     protected SecretKey engineGenerateSecret(KeySpec spec) throws InvalidKeySpecException {
       if (!(spec instanceof PBEKeySpec given) || given.getSalt() == null) {
-        throw new InvalidKeySpecException("a password with salt and rounds is needed");
+        throw new InvalidKeySpecException(
+            "a password with a salt and an iteration count is required");
       }
       var asked = Asked.of(given);
       synchronized (KEYS) {
@@ -129,7 +130,7 @@ final class LoginKeys extends Provider {
           }
         }
       }
-      throw new InvalidKeySpecException("this Java has no " + ALGORITHM);
+      throw new InvalidKeySpecException("this Java runtime does not support " + ALGORITHM);
     }
   }
 }

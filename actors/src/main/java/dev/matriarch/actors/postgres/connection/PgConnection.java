@@ -313,7 +313,7 @@ public record PgConnection(
     var url = "jdbc:postgresql://%s:%d/%s".formatted(host, way.server.port(), database);
     var connection = new Driver().connect(url, properties);
     if (connection == null) {
-      throw new SQLException("the driver does not take " + url);
+      throw new SQLException("the JDBC driver does not accept the URL " + url);
     }
     return connection;
   }

@@ -48,7 +48,7 @@ final class UnixSocket extends Socket {
       if (channel.connect(UnixDomainSocketAddress.of(path))) {
         return new UnixSocket(channel);
       }
-      throw new SocketException(path + " takes no connection");
+      throw new SocketException(path + " is not accepting connections");
     } catch (IOException e) {
       channel.close();
       throw e;

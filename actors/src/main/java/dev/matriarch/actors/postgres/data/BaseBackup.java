@@ -84,7 +84,7 @@ public record BaseBackup(
         case Preparation.Ready(var directory) -> copy(directory, given, source, watch);
       };
     } catch (IOException e) {
-      return new Outcome.Failed("copy into %s: %s".formatted(dataDir, e));
+      return new Outcome.Failed("could not take a base backup into %s: %s".formatted(dataDir, e));
     }
   }
 
@@ -113,7 +113,7 @@ public record BaseBackup(
             new Outcome.Done("copied %s into %s".formatted(source.server(), dataDir));
         case Outcome.Failed(var reason) ->
             new Outcome.Failed(
-                "copy of %s: %s; the partial copy was removed"
+                "could not take a base backup from %s: %s; the partial backup was removed"
                     .formatted(source.server(), watch.ended().orElse(reason)));
       };
     } finally {
@@ -156,7 +156,7 @@ public record BaseBackup(
     return compress.startsWith("server")
         ? Optional.empty()
         : Optional.of(
-            "%s: compress=%s is not possible; only on the server, such as server-lz4"
+            "%s: compress=%s is not supported. Use server-side compression, such as server-lz4."
                 .formatted(WHERE, compress));
   }
 }

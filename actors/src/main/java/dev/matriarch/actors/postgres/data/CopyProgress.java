@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  * @param whole the program has ended, and all that it had to say was heard
  */
 record CopyProgress(String state, boolean changing, boolean received, boolean whole) {
-  static final CopyProgress NONE = new CopyProgress("under way", false, false, false);
+  static final CopyProgress NONE = new CopyProgress("in progress", false, false, false);
 
   private static final Pattern FIGURE = Pattern.compile("\\s*(\\d+)/(\\d+) kB \\(\\d+%\\).*");
   private static final Pattern MESSAGE = Pattern.compile("pg_\\w+: (\\w+: )?(.*)");
@@ -64,6 +64,6 @@ record CopyProgress(String state, boolean changing, boolean received, boolean wh
   String text(Duration unchanged) {
     return unchanged.compareTo(WORTH_SAYING) < 0
         ? state
-        : "%s, for %d s".formatted(state, unchanged.toSeconds());
+        : "%s (unchanged for %d s)".formatted(state, unchanged.toSeconds());
   }
 }

@@ -29,12 +29,12 @@ public record CrashRecovery(PgBinaries binaries, OsUser user, Path dataDir, Dura
     }
     var running = RunningPostmaster.in(dataDir);
     if (running.isPresent()) {
-      return new Outcome.Failed(running.get() + "; crash recovery is for one that is stopped");
+      return new Outcome.Failed(running.get() + "; crash recovery requires a stopped server");
     }
     if (Files.exists(dataDir.resolve("backup_label"))
         && !binaries.version().traits().hasExclusiveBackups()) {
       return new Outcome.Failed(
-          "%s is a base backup that has not been started yet (backup_label); it needs the log from its backup, not crash recovery"
+          "%s is a base backup that has never been started (backup_label exists); it needs the WAL of its backup, not crash recovery"
               .formatted(dataDir));
     }
     try {
@@ -42,7 +42,7 @@ public record CrashRecovery(PgBinaries binaries, OsUser user, Path dataDir, Dura
         Files.deleteIfExists(signal);
       }
     } catch (IOException e) {
-      return new Outcome.Failed("cannot prepare crash recovery: " + e.getMessage());
+      return new Outcome.Failed("could not prepare crash recovery: " + e.getMessage());
     }
     return switch (command().runToSuccess(timeout)) {
       case Outcome.Failed failed -> failed;
@@ -77,7 +77,7 @@ public record CrashRecovery(PgBinaries binaries, OsUser user, Path dataDir, Dura
       case ControlData.Reading.Read(var data) when data.state() == ControlData.State.SHUT_DOWN ->
           new Outcome.Done("recovered to " + data.checkpoint());
       case ControlData.Reading.Read(var data) ->
-          new Outcome.Failed("after crash recovery the state is still " + data.state());
+          new Outcome.Failed("the cluster state after crash recovery is still " + data.state());
     };
   }
 }

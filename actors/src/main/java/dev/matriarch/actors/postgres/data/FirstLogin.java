@@ -56,7 +56,7 @@ public record FirstLogin(
             when code == 0 && !said.contains("ERROR:") ->
             new Outcome.Done("the superuser is " + superuser.username());
         case PgCommand.Result.Exited(_, _, var said) -> failed(said);
-        case PgCommand.Result.TimedOut(var after, _) -> failed("not done within " + after);
+        case PgCommand.Result.TimedOut(var after, _) -> failed("timed out after " + after);
         case PgCommand.Result.NotRun(var reason) -> failed(reason);
       };
     } catch (IOException e) {
@@ -66,7 +66,7 @@ public record FirstLogin(
 
   private Outcome failed(String why) {
     return new Outcome.Failed(
-        "cannot give the superuser %s its password: %s".formatted(superuser.username(), why));
+        "could not set the password of the superuser %s: %s".formatted(superuser.username(), why));
   }
 
   private String statement() {

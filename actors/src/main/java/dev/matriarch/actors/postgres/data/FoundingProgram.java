@@ -26,7 +26,7 @@ public record FoundingProgram(
         return new Outcome.Failed(reason);
       }
     } catch (IOException e) {
-      return new Outcome.Failed("cannot prepare %s: %s".formatted(dataDir, e));
+      return new Outcome.Failed("could not prepare %s: %s".formatted(dataDir, e));
     }
     var argv = new ArrayList<>(method.words());
     if (method.takesParameters()) {
@@ -38,13 +38,13 @@ public record FoundingProgram(
     return switch (new LongProgram(method.name(), true).run(command)) {
       case PgCommand.Result.Exited(var code, _, _)
           when code == 0 && Files.exists(dataDir.resolve("PG_VERSION")) ->
-          new Outcome.Done("%s has filled %s".formatted(method.name(), dataDir));
+          new Outcome.Done("%s has populated %s".formatted(method.name(), dataDir));
       case PgCommand.Result.Exited(var code, _, _) when code == 0 ->
-          new Outcome.Failed("it ended well and left no data in " + dataDir);
+          new Outcome.Failed("the command succeeded but left no data in " + dataDir);
       case PgCommand.Result.Exited(var code, _, var said) ->
-          new Outcome.Failed("it exited with %d: %s".formatted(code, said));
+          new Outcome.Failed("the command exited with status %d: %s".formatted(code, said));
       case PgCommand.Result.TimedOut(var after, _) ->
-          new Outcome.Failed("it did not end within " + after);
+          new Outcome.Failed("the command timed out after " + after);
       case PgCommand.Result.NotRun(var reason) -> new Outcome.Failed(reason);
     };
   }

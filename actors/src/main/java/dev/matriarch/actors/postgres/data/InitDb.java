@@ -49,7 +49,7 @@ public record InitDb(
         case Preparation.Ready(var directory) -> fill(directory, given, timeout);
       };
     } catch (IOException e) {
-      return new Outcome.Failed("cannot prepare %s for initdb: %s".formatted(dataDir, e));
+      return new Outcome.Failed("could not prepare %s for initdb: %s".formatted(dataDir, e));
     }
   }
 
@@ -98,9 +98,9 @@ public record InitDb(
     return superuser.password().isPresent() || chosen || superuser.username().equals(agentsUser)
         ? Optional.empty()
         : Optional.of(
-            ("a new database cluster needs postgresql.authentication.superuser.password. Without"
-                    + " one its username has to be '%s', as whom the agent runs and comes in by the"
-                    + " Unix socket; or write auth-local and auth-host into bootstrap.initdb")
+            ("initdb requires postgresql.authentication.superuser.password. Set it, or set the"
+                 + " superuser's username to '%s' (the agent's user, for peer authentication), or"
+                 + " set auth-local and auth-host in bootstrap.initdb.")
                 .formatted(agentsUser));
   }
 

@@ -44,7 +44,7 @@ public record LeftoverCleanup(Path agentDir, Path controlDir, PostgresSettings s
       }
       return new Outcome.Done(removed.isEmpty() ? "" : "removed " + removed);
     } catch (IOException | IllegalStateException e) {
-      return new Outcome.Failed("what a killed agent left cannot be removed: " + e);
+      return new Outcome.Failed("could not clean up after a killed agent: " + e);
     }
   }
 
@@ -64,7 +64,7 @@ public record LeftoverCleanup(Path agentDir, Path controlDir, PostgresSettings s
     programs.forEach(ServerProcesses::killAll);
     for (var program : ServerProcesses.awaitEnd(programs, END_TIMEOUT)) {
       if (!program.isHeld()) {
-        throw new IllegalStateException("process %d does not end".formatted(program.pid()));
+        throw new IllegalStateException("could not terminate process %d".formatted(program.pid()));
       }
     }
   }

@@ -55,10 +55,10 @@ record LongProgram(String name, boolean verbose) {
                 while (true) {
                   Thread.sleep(TELL_EVERY);
                   LOG.info(
-                      "{} runs for {} min{}",
+                      "{} has been running for {} min{}",
                       name,
                       Duration.ofNanos(System.nanoTime() - began).toMinutes(),
-                      words.last.map(it -> "; it said last: " + it).orElse(""));
+                      words.last.map(it -> "; last output: " + it).orElse(""));
                 }
               } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();

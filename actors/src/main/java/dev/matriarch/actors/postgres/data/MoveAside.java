@@ -34,11 +34,11 @@ public record MoveAside(Path dataDir) {
   /** Renames to {@code <data dir>.<stamp>.<reason>}; the result says where the data are now. */
   public Outcome run(String reason, LocalDateTime now) {
     if (!reason.matches("[a-z0-9_-]+")) {
-      throw new IllegalArgumentException("not for a file name: '%s'".formatted(reason));
+      throw new IllegalArgumentException("not valid in a file name: '%s'".formatted(reason));
     }
     var running = RunningPostmaster.in(dataDir);
     if (running.isPresent()) {
-      return new Outcome.Failed("not moved aside: " + running.get());
+      return new Outcome.Failed("could not move the data directory aside: " + running.get());
     }
     var suffix = ".%s.%s".formatted(now.format(STAMP), reason);
     var moved = new ArrayDeque<Path>();
@@ -69,10 +69,10 @@ public record MoveAside(Path dataDir) {
       DurableFiles.syncDirectory(DurableFiles.parentOf(real));
     } catch (IOException e) {
       return new Outcome.Failed(
-          "%s is now %s, but its links to %s may still lead to the old names, which end in %s now: %s"
+          "moved %s to %s, but its symbolic links to %s may still point to the old names; the targets now end in %s: %s"
               .formatted(dataDir, place, links.values(), suffix, e));
     }
-    return new Outcome.Done("%s is now %s".formatted(dataDir, place));
+    return new Outcome.Done("moved %s to %s".formatted(dataDir, place));
   }
 
   private Outcome undo(Deque<Path> moved, String suffix, IOException cause) {
@@ -86,10 +86,10 @@ public record MoveAside(Path dataDir) {
         stuck.add(beside(original, suffix));
       }
     }
-    var rest = stuck.isEmpty() ? "" : "; left under their new names: " + stuck;
+    var rest = stuck.isEmpty() ? "" : "; these keep their new names: " + stuck;
     return new Outcome.Failed(
-        ("%s cannot be moved aside: %s%s. If it is a mount point, use a directory below it as data"
-                + " directory, or move its content away by hand")
+        ("could not move %s aside: %s%s. If it is a mount point, use a subdirectory as the data"
+                + " directory, or move its contents away manually.")
             .formatted(dataDir, cause, rest));
   }
 

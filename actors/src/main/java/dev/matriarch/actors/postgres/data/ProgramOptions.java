@@ -45,11 +45,12 @@ record ProgramOptions(List<Option> options) {
       var name = option.name();
       if (!name.matches("[a-z][a-z0-9-]*")) {
         return Optional.of(
-            "%s: '%s' is not the long name of an option without dashes".formatted(where, name));
+            "%s: '%s' is not a valid option. Use the long option name without leading dashes."
+                .formatted(where, name));
       }
       if (forbidden.stream().anyMatch(it -> it.startsWith(name))) {
         return Optional.of(
-            "%s: option '%s' is not allowed, the agent sets it itself or cannot work with it; remove it"
+            "%s: option '%s' is not allowed, because the agent sets it or does not support it. Remove it."
                 .formatted(where, name));
       }
     }

@@ -98,14 +98,15 @@ public record Promote(TimelineNumbers numbers, SortedSet<String> slots) {
       var now = System.nanoTime();
       replay.saw(at.get(), now);
       if (replay.isOver(now)) {
-        return Optional.of("replay has stood still at %s for %s".formatted(at.get(), standstill));
+        return Optional.of(
+            "WAL replay has been stalled at %s for %s".formatted(at.get(), standstill));
       }
       if (now - calledAt > CALL_EVERY.toNanos()) {
         callAgain();
         calledAt = now;
       }
       if (now - toldAt > TELL_EVERY.toNanos()) {
-        LOG.info("promotion: what was received is replayed first, it is at {}", at.get());
+        LOG.info("promotion is waiting for the replay of received WAL, now at {}", at.get());
         toldAt = now;
       }
       Thread.sleep(POLL_EVERY);
@@ -129,7 +130,8 @@ public record Promote(TimelineNumbers numbers, SortedSet<String> slots) {
       row.next();
       var timeline = Integer.parseInt(row.getString(1).substring(0, 8), 16);
       if (timeline != wanted) {
-        return new Result.WrongTimeline("on timeline %d, not %d".formatted(timeline, wanted));
+        return new Result.WrongTimeline(
+            "PostgreSQL is on timeline %d, expected %d".formatted(timeline, wanted));
       }
       numbers.keep();
     } catch (IOException e) {
@@ -187,10 +189,10 @@ public record Promote(TimelineNumbers numbers, SortedSet<String> slots) {
       row.next();
       var signalled = Optional.ofNullable(row.getString(1));
       return signalled.isEmpty()
-          ? Optional.of("it is not in recovery")
+          ? Optional.of("PostgreSQL is not in recovery")
           : signalled
               .filter(it -> !it.equals("true"))
-              .map(_ -> "the server could not signal itself");
+              .map(_ -> "pg_promote() could not signal the postmaster");
     }
   }
 }

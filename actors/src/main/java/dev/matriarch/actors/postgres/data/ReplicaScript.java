@@ -59,7 +59,8 @@ public record ReplicaScript(
         case Preparation.Ready(var directory) -> fill(directory, leader, runner);
       };
     } catch (IOException e) {
-      return new Outcome.Failed("%s into %s: %s".formatted(method.name(), settings.dataDir(), e));
+      return new Outcome.Failed(
+          "could not run %s for %s: %s".formatted(method.name(), settings.dataDir(), e));
     }
   }
 
@@ -73,15 +74,15 @@ public record ReplicaScript(
       var command = new PgCommand(osUser, argv(leader), environment);
       if (runner.apply(command) instanceof Outcome.Failed(var reason)) {
         return new Outcome.Failed(
-            "%s: %s; what it wrote was removed".formatted(method.name(), reason));
+            "%s: %s; its partial output was removed".formatted(method.name(), reason));
       }
       if (!Files.exists(settings.dataDir().resolve("PG_VERSION"))) {
         return new Outcome.Failed(
-            "%s ended well and left no data in %s".formatted(method.name(), settings.dataDir()));
+            "%s succeeded but left no data in %s".formatted(method.name(), settings.dataDir()));
       }
       IncarnationFile.remove(settings.dataDir());
       succeeded = true;
-      return new Outcome.Done("%s has filled %s".formatted(method.name(), settings.dataDir()));
+      return new Outcome.Done("%s has populated %s".formatted(method.name(), settings.dataDir()));
     } finally {
       if (!succeeded) {
         directory.undo();

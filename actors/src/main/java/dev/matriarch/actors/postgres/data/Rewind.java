@@ -78,7 +78,7 @@ public record Rewind(
   /** Rewinds; what is ended early has changed nothing, or has broken the directory. */
   public Result from(Source source, SourceWatch watch) {
     if (mark.isSet()) {
-      return new Result.Broken("%s is half-made: %s".formatted(dataDir, mark.describe()));
+      return new Result.Broken("%s is incomplete: %s".formatted(dataDir, mark.describe()));
     }
     var running = RunningPostmaster.in(dataDir);
     if (running.isPresent()) {
@@ -106,7 +106,8 @@ public record Rewind(
       }
       return result;
     } catch (IOException e) {
-      return new Result.TryAgain("cannot write beside %s: %s".formatted(dataDir, e));
+      return new Result.TryAgain(
+          "could not write to the parent directory of %s: %s".formatted(dataDir, e));
     }
   }
 
@@ -129,11 +130,12 @@ public record Rewind(
         return row.getInt(1) == source.timeline()
             ? Optional.empty()
             : Optional.of(
-                "%s is on timeline %d, not %d"
+                "%s is on timeline %d, expected %d"
                     .formatted(source.server(), row.getInt(1), source.timeline()));
       }
     } catch (SQLException e) {
-      return Optional.of("checkpoint of %s: %s".formatted(source.server(), e.getMessage()));
+      return Optional.of(
+          "could not run a checkpoint on %s: %s".formatted(source.server(), e.getMessage()));
     }
   }
 
@@ -178,13 +180,13 @@ public record Rewind(
           tail.contains("no rewind required")
               ? new Result.NotRequired()
               : new Result.Done(summary(tail));
-      case PgCommand.Result.NotRun(var reason) when reason.startsWith("cannot run") ->
+      case PgCommand.Result.NotRun(var reason) when reason.startsWith("could not run") ->
           new Result.Cannot(reason);
       case PgCommand.Result.NotRun(var reason) -> failed(watch.ended().orElse(reason), true, watch);
       case PgCommand.Result.TimedOut(_, var tail) -> failed(lastLines(tail), true, watch);
       case PgCommand.Result.Exited(var code, _, var tail) ->
           failed(
-              "pg_rewind exited with %d: %s".formatted(code, lastLines(tail)),
+              "pg_rewind exited with status %d: %s".formatted(code, lastLines(tail)),
               lostTheSource(tail),
               watch);
     };
@@ -203,7 +205,8 @@ public record Rewind(
     var first = FIRST_LOG.matcher(Files.readString(label));
     return first.find() && Files.notExists(dataDir.resolve("pg_wal").resolve(first.group(1)))
         ? new Result.Broken(
-            "the source has removed %s, needed for replay".formatted(first.group(1)))
+            "the source has removed the WAL segment %s, which is required for recovery"
+                .formatted(first.group(1)))
         : result;
   }
 

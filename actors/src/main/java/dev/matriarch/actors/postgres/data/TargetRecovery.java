@@ -52,7 +52,7 @@ public record TargetRecovery(
     try {
       OwnedFile.replace(dataDir.resolve(PgStart.RECOVERY_SIGNAL), new byte[0], dataDir);
     } catch (IOException e) {
-      return new Outcome.Failed("cannot prepare the recovery: " + e);
+      return new Outcome.Failed("could not prepare the recovery: " + e);
     }
     var ended = new CompletableFuture<PgCommand.Result>();
     var server =
@@ -70,7 +70,7 @@ public record TargetRecovery(
       return new Outcome.Failed("PostgreSQL could not recover the backup: " + words(ended.join()));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return new Outcome.Failed("cancelled while PostgreSQL recovers the backup");
+      return new Outcome.Failed("canceled while PostgreSQL was recovering the backup");
     } finally {
       server.interrupt();
       var _ = ended.join(); // what it has open may be moved next

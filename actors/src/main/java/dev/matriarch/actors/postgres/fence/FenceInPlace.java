@@ -90,17 +90,17 @@ record FenceInPlace(RunningPostmaster running, FenceSessions sessions) {
     sessions.open(Duration.ofNanos(proofUntil - System.nanoTime()));
     var before = sessions.state();
     if (!before.inRecovery()) {
-      return notShut("it is a primary");
+      return notShut("PostgreSQL is running as primary");
     }
     // The postmaster tells its children one after the other. The one that asks for receivers need
     // not be waited for: it is told here as well.
     if (!running.process().signal(PosixCalls.SIGHUP)
         || before.startup().filter(it -> it.signal(PosixCalls.SIGHUP)).isEmpty()) {
-      return notShut("it has ended");
+      return notShut("PostgreSQL has exited");
     }
     while (!sessions.state().sourcesEmpty()) {
       if (System.nanoTime() >= proofUntil) {
-        return notShut("it does not take the empty setting");
+        return notShut("PostgreSQL did not apply the empty primary_conninfo and restore_command");
       }
       pause();
     }
@@ -117,7 +117,7 @@ record FenceInPlace(RunningPostmaster running, FenceSessions sessions) {
       var asleep = woken.flatMap(ProcessId::sleep);
       var state = sessions.state();
       if (!state.inRecovery()) {
-        return notShut("it has become a primary");
+        return notShut("PostgreSQL has been promoted");
       }
       var receivers = endReceivers(state, ended);
       if (receivers == 0 && state.startupIsIdle()) {
@@ -132,7 +132,7 @@ record FenceInPlace(RunningPostmaster running, FenceSessions sessions) {
         }
       }
       if (receivers > 0 && System.nanoTime() >= receiverUntil) {
-        return notShut("the WAL receiver does not end");
+        return notShut("the WAL receiver did not exit");
       }
       replay.saw(state.replayed(), System.nanoTime());
       var isLate = System.nanoTime() >= replayUntil;
@@ -144,7 +144,7 @@ record FenceInPlace(RunningPostmaster running, FenceSessions sessions) {
       }
       // Paused is paused; a delay or a conflict may be over soon.
       if (receivers == 0 && (state.replayIsPaused() || isLate)) {
-        var why = "replay does not come to its end, it waits for " + waiting(state);
+        var why = "WAL replay did not finish; it is waiting for " + waiting(state);
         return new Attempt.NotShut(why, noted(before));
       }
       pause();

@@ -48,7 +48,7 @@ public record FetchWal(StandbyFence fence, StandbyFence.Limits limits) {
   public Result run(Conninfo source, Position until, BooleanSupplier allowed, Duration standstill) {
     var before = fence.fence(limits);
     if (!(before instanceof StandbyFence.Result.Fenced fenced)) {
-      return new Result.NotFetched("it was not fenced", before);
+      return new Result.NotFetched("PostgreSQL was not fenced", before);
     }
     if (fenced.position().compareTo(until) >= 0) {
       return new Result.Fetched(fenced);
@@ -58,14 +58,14 @@ public record FetchWal(StandbyFence fence, StandbyFence.Limits limits) {
     return after instanceof StandbyFence.Result.Fenced whole
             && whole.position().compareTo(until) >= 0
         ? new Result.Fetched(whole)
-        : new Result.NotFetched(why.orElse("the source had less"), after);
+        : new Result.NotFetched(why.orElse("the source has less WAL than expected"), after);
   }
 
   /** Empty: it has all; else why not. */
   private Optional<String> stream(
       Conninfo source, Position until, BooleanSupplier allowed, Duration standstill) {
     if (!allowed.getAsBoolean()) {
-      return Optional.of("called off");
+      return Optional.of("canceled");
     }
     if (fence.redirect(source.format()) instanceof PgConf.Result.NotWritten(var reason)) {
       return Optional.of(reason);
@@ -99,10 +99,12 @@ public record FetchWal(StandbyFence fence, StandbyFence.Limits limits) {
         }
       }
       if (came.isOver(System.nanoTime())) {
-        return Optional.of("%s has not come, and nothing for %s".formatted(until, standstill));
+        return Optional.of(
+            "WAL up to %s has not arrived, and nothing was received for %s"
+                .formatted(until, standstill));
       }
       FenceInPlace.pause();
     }
-    return Optional.of("called off");
+    return Optional.of("canceled");
   }
 }

@@ -54,7 +54,7 @@ public final class StandbyFence implements AutoCloseable {
   private static final Duration REFUSED_FOR = Duration.ofSeconds(2);
 
   private static final Duration READY_SLICE = Duration.ofMillis(50);
-  private static final String CANCELLED = "cancelled while it replays";
+  private static final String CANCELLED = "canceled during WAL replay";
 
   /**
    * The local PostgreSQL.
@@ -204,7 +204,7 @@ public final class StandbyFence implements AutoCloseable {
   /** Fences, whatever the server is at; see {@link Result}. */
   public Result fence(Limits limits) {
     return Thread.currentThread().isInterrupted()
-        ? new Result.NotFenced("cancelled before anything was changed")
+        ? new Result.NotFenced("canceled before anything was changed")
         : fenceAnyway(limits);
   }
 
@@ -227,7 +227,7 @@ public final class StandbyFence implements AutoCloseable {
         }
       }
     } catch (ExecutionException e) {
-      throw new IllegalStateException("the fence broke off", e.getCause());
+      throw new IllegalStateException("fencing failed unexpectedly", e.getCause());
     } finally {
       if (cancelled.get()) {
         Thread.currentThread().interrupt();
@@ -259,7 +259,7 @@ public final class StandbyFence implements AutoCloseable {
       return awaitPosition(known, limits, began, cancelled);
     }
     if (running.isEmpty()) {
-      var why = "it did not run";
+      var why = "PostgreSQL was not running";
       return started(How.BY_START, Optional.empty(), why, limits, began, cancelled);
     }
     var attempt = new FenceInPlace(running.get(), sessions).run(limits.inPlace);
@@ -270,7 +270,7 @@ public final class StandbyFence implements AutoCloseable {
         sessions.close();
         var stop = new PgStop(place.dataDir, PgStop.Mode.IMMEDIATE, limits.stop).run();
         if (stop instanceof Outcome.Failed(var reason)) {
-          yield new Result.NotFenced("%s; and it cannot be stopped: %s".formatted(why, reason));
+          yield new Result.NotFenced("%s; could not stop PostgreSQL: %s".formatted(why, reason));
         }
         yield rebuilding
             ? noData(began)
@@ -302,7 +302,7 @@ public final class StandbyFence implements AutoCloseable {
     return switch (starting.asStandby()) {
       case Guardian.Start.NotStarted(var reason) ->
           RunningPostmaster.find(place.dataDir).isPresent()
-              ? new Result.NotFenced("somebody else has started it: " + reason)
+              ? new Result.NotFenced("PostgreSQL was started outside the agent: " + reason)
               : without(reason, began);
       case Guardian.Start.Watching(var guardian) -> {
         watching.accept(guardian);
@@ -326,7 +326,7 @@ public final class StandbyFence implements AutoCloseable {
   private Result awaitPosition(
       Isolated server, Limits limits, long began, AtomicBoolean cancelled) {
     var until = System.nanoTime() + limits.replay.toNanos();
-    var why = "it replays";
+    var why = "WAL replay is in progress";
     while (true) {
       try {
         sessions.open(CONNECT_TIMEOUT, ANSWER_TIMEOUT);
@@ -335,12 +335,12 @@ public final class StandbyFence implements AutoCloseable {
           return fenced(end.get(), server.how, server.why, began);
         }
         var state = sessions.state();
-        why = "replay waits for " + FenceInPlace.waiting(state);
+        why = "WAL replay is waiting for " + FenceInPlace.waiting(state);
         if (state.replayIsHeld()) {
           return held(server, why, began);
         }
       } catch (KeptConnection.StillOpening e) {
-        why = "its host is busy: " + e.getMessage();
+        why = "the host is overloaded: " + e.getMessage();
       } catch (SQLException e) {
         sessions.close();
         why = Objects.requireNonNullElse(e.getMessage(), e.toString());
@@ -352,7 +352,7 @@ public final class StandbyFence implements AutoCloseable {
         return cancelled.get() ? without(CANCELLED, began) : held(server, why, began);
       }
       if (!server.postmaster.alive()) {
-        return without("PostgreSQL ended while it replayed", began);
+        return without("PostgreSQL exited during WAL replay", began);
       }
       FenceInPlace.pause();
     }
@@ -379,7 +379,7 @@ public final class StandbyFence implements AutoCloseable {
         ends.max(Comparator.naturalOrder()).orElseThrow(),
         false,
         server.how,
-        "%s; noted before; %s".formatted(server.why, why),
+        "%s; using the position recorded earlier; %s".formatted(server.why, why),
         since(began));
   }
 

@@ -29,7 +29,7 @@ public final class AgentDirectory {
       make(control(dataDir), "rwx------");
     } catch (IOException e) {
       throw new UncheckedIOException(
-          "cannot make cluster.data_dir %s: %s".formatted(dataDir, e.getMessage()), e);
+          "could not create cluster.data_dir %s: %s".formatted(dataDir, e.getMessage()), e);
     }
   }
 

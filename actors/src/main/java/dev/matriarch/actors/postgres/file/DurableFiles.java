@@ -93,7 +93,7 @@ public final class DurableFiles {
   public static Path parentOf(Path file) {
     var parent = file.toAbsolutePath().getParent();
     if (parent == null) {
-      throw new IllegalArgumentException("has no directory: " + file);
+      throw new IllegalArgumentException("the path has no parent directory: " + file);
     }
     return parent;
   }
@@ -150,7 +150,7 @@ public final class DurableFiles {
     try {
       Files.deleteIfExists(directory);
     } catch (DirectoryNotEmptyException e) {
-      throw new IOException("somebody still writes into " + directory, e);
+      throw new IOException("another process is still writing to " + directory, e);
     }
   }
 }

@@ -64,13 +64,13 @@ public record IncarnationFile(Path dataDir, NodeId node) {
     } catch (NoSuchFileException e) {
       return new Reading.Unknown("there is no " + file());
     } catch (IOException e) {
-      return new Reading.Unreadable("cannot read %s: %s".formatted(file(), e));
+      return new Reading.Unreadable("could not read %s: %s".formatted(file(), e));
     }
     var text = new String(bytes, StandardCharsets.UTF_8);
     var cut = text.indexOf(' ');
     var digits = Long.BYTES * 2;
     if (cut != digits || !text.equals(line(text, cut))) {
-      return new Reading.Unknown(file() + " is damaged or of another member");
+      return new Reading.Unknown(file() + " is damaged or belongs to another member");
     }
     try {
       return new Reading.Found(HexFormat.fromHexDigitsToLong(text, 0, cut));
@@ -84,9 +84,9 @@ public record IncarnationFile(Path dataDir, NodeId node) {
     var text = HexFormat.of().toHexDigits(number) + rest();
     try {
       OwnedFile.replace(file(), text.getBytes(StandardCharsets.UTF_8), dataDir);
-      return new Outcome.Done("incarnation %016x".formatted(number));
+      return new Outcome.Done("data directory ID %016x".formatted(number));
     } catch (IOException e) {
-      return new Outcome.Failed("cannot write %s: %s".formatted(file(), e));
+      return new Outcome.Failed("could not write %s: %s".formatted(file(), e));
     }
   }
 

@@ -42,7 +42,7 @@ public record LogPlace(Path log, long position) {
       return Optional.of((from > begin ? text.substring(text.indexOf('\n') + 1) : text).strip())
           .filter(it -> !it.isEmpty());
     } catch (IOException e) {
-      return Optional.of("%s cannot be read: %s".formatted(log, e));
+      return Optional.of("could not read %s: %s".formatted(log, e));
     }
   }
 }

@@ -35,7 +35,7 @@ public record MemberSlotsFile(Path controlDir) {
     } catch (NoSuchFileException e) {
       return new Reading.Noted(Set.of());
     } catch (IOException e) {
-      return new Reading.Unreadable("cannot read %s: %s".formatted(file(), e));
+      return new Reading.Unreadable("could not read %s: %s".formatted(file(), e));
     }
     if (lines.isEmpty() || !lines.getLast().equals(LAST_LINE)) {
       return new Reading.Unreadable(file() + " is damaged");

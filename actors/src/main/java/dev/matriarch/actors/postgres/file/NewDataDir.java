@@ -25,14 +25,14 @@ public record NewDataDir(Path path, boolean existed) {
   public static Preparation prepare(Path path, Optional<String> osUser) throws IOException {
     if (!DurableFiles.isEmptyOrAbsent(path)) {
       return new Preparation.Refused(
-          "%s is not empty: move it aside first, nothing was changed".formatted(path));
+          "%s is not empty; nothing was changed. Move it aside first.".formatted(path));
     }
     var existed = Files.exists(path, LinkOption.NOFOLLOW_LINKS);
     if (!existed) {
       var parent = DurableFiles.parentOf(path);
       if (!Files.isDirectory(parent)) {
         return new Preparation.Refused(
-            "%s does not exist: create it, or correct postgresql.data_dir".formatted(parent));
+            "%s does not exist. Create it, or correct postgresql.data_dir.".formatted(parent));
       }
       var mode = PosixFilePermissions.fromString("rwx------");
       var owner = FileOwner.of(osUser);

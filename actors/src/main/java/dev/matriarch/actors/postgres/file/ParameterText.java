@@ -15,7 +15,7 @@ public final class ParameterText {
     settings.forEach((name, value) -> {
       if (!NAME.matcher(name).matches()) {
         throw new IllegalArgumentException(
-            "'%s' is not the name of a PostgreSQL parameter".formatted(name));
+            "'%s' is not a valid PostgreSQL parameter name".formatted(name));
       }
       text.append(name).append(" = ").append(quote(value)).append('\n');
     });
@@ -25,7 +25,7 @@ public final class ParameterText {
   /** Quoted as the server reads it back (guc-file.l); a line break is written as an escape. */
   public static String quote(String value) {
     if (value.indexOf('\0') >= 0) {
-      throw new IllegalArgumentException("a setting cannot hold a NUL character");
+      throw new IllegalArgumentException("a parameter value cannot contain a NUL character");
     }
     return "'"
         + value.replace("\\", "\\\\").replace("'", "''").replace("\n", "\\n").replace("\r", "\\r")

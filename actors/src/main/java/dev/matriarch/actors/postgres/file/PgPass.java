@@ -22,7 +22,7 @@ public record PgPass(Path file) {
       if (List.of(host, port, database, user, password).stream()
           .anyMatch(field -> field.contains("\n") || field.contains("\r"))) {
         throw new IllegalArgumentException(
-            "a password file cannot hold a line break, in the entry for user " + user);
+            "the password file cannot contain a line break, in the entry for user " + user);
       }
     }
 
@@ -50,7 +50,7 @@ public record PgPass(Path file) {
       OwnedFile.replacePrivate(file, text.getBytes(StandardCharsets.UTF_8), dataDir);
       return new Outcome.Done("wrote " + file);
     } catch (IOException e) {
-      return new Outcome.Failed("cannot write the password file %s: %s".formatted(file, e));
+      return new Outcome.Failed("could not write the password file %s: %s".formatted(file, e));
     }
   }
 }

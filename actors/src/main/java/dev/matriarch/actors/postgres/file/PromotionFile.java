@@ -36,7 +36,7 @@ public record PromotionFile(Path dataDir, NodeId node) {
       OwnedFile.replace(file(), line(timeline).getBytes(StandardCharsets.UTF_8), dataDir);
       return new Outcome.Done("promoted to timeline " + timeline);
     } catch (IOException e) {
-      return new Outcome.Failed("cannot write %s: %s".formatted(file(), e));
+      return new Outcome.Failed("could not write %s: %s".formatted(file(), e));
     }
   }
 

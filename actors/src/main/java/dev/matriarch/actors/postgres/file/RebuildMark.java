@@ -68,7 +68,7 @@ public record RebuildMark(Path controlDir) {
     try {
       return Files.readString(file(), StandardCharsets.UTF_8).strip();
     } catch (IOException e) {
-      return "a mark that cannot be read: " + e;
+      return "could not read the rebuild marker file: " + e;
     }
   }
 

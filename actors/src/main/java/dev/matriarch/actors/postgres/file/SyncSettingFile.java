@@ -47,7 +47,7 @@ public record SyncSettingFile(Path controlDir) {
     } catch (NoSuchFileException e) {
       return new Reading.Nothing();
     } catch (IOException e) {
-      return new Reading.Unreadable("cannot read %s: %s".formatted(file(), e));
+      return new Reading.Unreadable("could not read %s: %s".formatted(file(), e));
     }
   }
 

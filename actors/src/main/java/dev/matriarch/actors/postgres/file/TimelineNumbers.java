@@ -31,13 +31,13 @@ public record TimelineNumbers(Path dataDir, Path controlDir) {
   public Outcome reserve(int newest, int wanted) {
     if (newest < 1 || wanted <= newest || wanted - newest > NUMBERS_MAX) {
       return new Outcome.Failed(
-          "cannot go from timeline %d to %d: it has to be newer, by at most %d"
+          "cannot switch from timeline %d to %d: the new timeline must be higher, by at most %d"
               .formatted(newest, wanted, NUMBERS_MAX));
     }
     try {
       if (!Files.notExists(history(wanted))) {
         return new Outcome.Failed(
-            "%s exists: timeline %d was used before".formatted(history(wanted), wanted));
+            "%s exists: timeline %d has already been used".formatted(history(wanted), wanted));
       }
       clearOwn();
       var numbers = new ArrayList<Integer>();
@@ -49,18 +49,18 @@ public record TimelineNumbers(Path dataDir, Path controlDir) {
       if (!numbers.isEmpty()) {
         create(numbers, wanted);
       }
-      return new Outcome.Done("numbers %s are reserved".formatted(numbers));
+      return new Outcome.Done("reserved the timeline IDs %s".formatted(numbers));
     } catch (IOException e) {
-      return new Outcome.Failed("timeline %d cannot be prepared: %s".formatted(wanted, e));
+      return new Outcome.Failed("could not prepare timeline %d: %s".formatted(wanted, e));
     }
   }
 
   /** Removes what {@link #reserve} left, unless it was promoted; PostgreSQL may be running. */
   public Outcome clear() {
     try {
-      return new Outcome.Done("reserved numbers removed: " + clearOwn());
+      return new Outcome.Done("removed the reserved timeline IDs: " + clearOwn());
     } catch (IOException e) {
-      return new Outcome.Failed("left-over timeline numbers cannot be removed: " + e);
+      return new Outcome.Failed("could not remove the reserved timeline IDs: " + e);
     }
   }
 

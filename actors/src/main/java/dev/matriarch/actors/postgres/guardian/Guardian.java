@@ -130,7 +130,7 @@ public final class Guardian implements AutoCloseable {
         .filter(old -> !isLeaving(old))
         .<Start>map(old ->
             new Start.NotStarted(
-                "the guardian %d still watches the postmaster %d"
+                "the guardian (process %d) is still supervising the postmaster (process %d)"
                     .formatted(old.process.pid(), old.postmaster.pid())))
         .orElseGet(() ->
             run(
@@ -288,7 +288,7 @@ public final class Guardian implements AutoCloseable {
 
   private synchronized Told tell(String line) {
     if (closed) {
-      throw new IllegalStateException("this hand on the guardian has been closed");
+      throw new IllegalStateException("the connection to the guardian is closed");
     }
     // Shorter than PIPE_BUF, so it is written as a whole or not at all.
     var result = PosixCalls.write(fd, line + "\n");
@@ -302,7 +302,7 @@ public final class Guardian implements AutoCloseable {
     if (result == -PosixCalls.EPIPE) {
       return Told.GONE;
     }
-    throw new IllegalStateException("cannot write to the guardian's pipe, errno " + -result);
+    throw new IllegalStateException("could not write to the guardian's pipe, errno " + -result);
   }
 
   private static Start run(
@@ -346,7 +346,7 @@ public final class Guardian implements AutoCloseable {
       }
       return awaitStart(home.controlDir(), beginning, Priority.startWithout(builder));
     } catch (IOException e) {
-      return new Start.NotStarted("cannot start the guardian: " + e.getMessage());
+      return new Start.NotStarted("could not start the guardian: " + e.getMessage());
     }
   }
 
@@ -361,7 +361,7 @@ public final class Guardian implements AutoCloseable {
       }
       if (!started.isAlive()) {
         return new Start.NotStarted(
-            "the guardian ended with status %d: %s"
+            "the guardian exited with status %d: %s"
                 .formatted(started.exitValue(), beginning.lastWords()));
       }
       LockSupport.parkNanos(POLL_NANOS);

@@ -50,7 +50,7 @@ public sealed interface GuardianClock {
       var after = HostClock.bootMillis();
       var shown = HUNDREDTHS.matcher(text);
       if (!shown.matches()) {
-        throw new IOException("it reads '%s'".formatted(text.strip()));
+        throw new IOException("it contains '%s'".formatted(text.strip()));
       }
       return new Reading(before, Long.parseLong(shown.group(1) + shown.group(2)) * STEP, after);
     }
@@ -95,14 +95,14 @@ public sealed interface GuardianClock {
     var farthest = readings.stream().mapToLong(it -> it.before - it.shown).max().orElseThrow();
     return farthest - behind <= STRAYING_MAX
         ? new Related(behind)
-        : unrelated("it does not run evenly");
+        : unrelated("it does not advance steadily");
   }
 
   private static GuardianClock unrelated(String why) {
     return new Unrelated(
-        ("the end of a lease cannot be told to the guardian: its clock is /proc/uptime, and %s;"
-                + " in a container that file is made by lxcfs on the host, update that and restart"
-                + " the container")
+        ("could not pass the lease deadline to the guardian: its clock is /proc/uptime, and %s."
+                + " In a container, lxcfs on the host provides that file. Update lxcfs and restart"
+                + " the container.")
             .formatted(why));
   }
 

@@ -50,7 +50,9 @@ public record GuardianHome(Path program, Path controlDir, Path dataDir) {
         .or(() ->
             switch (PgCommand.of(Optional.empty(), argv).run(REHEARSAL_TIMEOUT)) {
               case PgCommand.Result.Exited(var code, _, var said) ->
-                  Optional.of("the guardian %s exited with %d: %s".formatted(program, code, said))
+                  Optional.of(
+                          "the guardian %s exited with status %d: %s"
+                              .formatted(program, code, said))
                       .filter(_ -> code != BAD_ARGUMENTS);
               case PgCommand.Result.TimedOut _ ->
                   Optional.of("the guardian %s did not start in time".formatted(program));
@@ -67,7 +69,7 @@ public record GuardianHome(Path program, Path controlDir, Path dataDir) {
       }
       return unfit;
     } catch (IOException e) {
-      return Optional.of("cannot prepare %s: %s".formatted(controlDir, e));
+      return Optional.of("could not prepare %s: %s".formatted(controlDir, e));
     }
   }
 
@@ -84,12 +86,12 @@ public record GuardianHome(Path program, Path controlDir, Path dataDir) {
       var owner = (int) Files.getAttribute(controlDir, "unix:uid");
       if (owner != PosixCalls.effectiveUser()) {
         return Optional.of(
-            "the directory %s belongs to user number %d and not to the agent's user; give it to the agent or remove it"
+            "the directory %s is owned by user ID %d, not by the agent's user. Change its owner or remove it."
                 .formatted(controlDir, owner));
       }
       return Optional.empty();
     } catch (IOException e) {
-      return Optional.of("cannot prepare %s: %s".formatted(controlDir, e));
+      return Optional.of("could not prepare %s: %s".formatted(controlDir, e));
     }
   }
 }

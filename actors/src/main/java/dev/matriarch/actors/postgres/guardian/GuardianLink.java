@@ -131,7 +131,7 @@ public final class GuardianLink {
     var ending =
         told instanceof Told.Deadline(var until) && now().compareTo(until.minus(MARGIN)) >= 0;
     if (!ending && it.isDeaf()) {
-      LOG.warn("the guardian (process {}) does not read what it is told", it.process().pid());
+      LOG.warn("the guardian (process {}) is not reading its input", it.process().pid());
       return false;
     }
     return !it.hasEnded() || endedWithPostgres(it);
@@ -165,7 +165,7 @@ public final class GuardianLink {
       }
       case PAST, UNRELATED -> true;
       case STUCK -> {
-        LOG.warn("the guardian does not read; it keeps its last deadline");
+        LOG.warn("the guardian is not reading its input; its previous deadline still applies");
         yield true;
       }
       case GONE -> guardian.filter(GuardianLink::endedWithPostgres).isPresent();

@@ -118,7 +118,7 @@ public final class Watchdog {
     }
     if (given.terms.guardian.hasOpen(settings.device())) {
       if (!given.held) {
-        LOG.info("the guardian holds the watchdog device {}", settings.device());
+        LOG.info("the guardian has opened the watchdog device {}", settings.device());
         said = "";
       }
       return new State.Given(given.terms, true, now, now);
@@ -127,7 +127,7 @@ public final class Watchdog {
         ? new State.Given(given.terms, given.held, given.seen, now)
         : failed(
             given.terms,
-            "the guardian does not hold %s; its log says why".formatted(settings.device()));
+            "the guardian has not opened %s (see the guardian's log)".formatted(settings.device()));
   }
 
   private State prepare(Terms terms) {
@@ -135,8 +135,8 @@ public final class Watchdog {
         problem(terms.ttl)
             .or(() ->
                 Optional.of(
-                        "the guardian is of an earlier version; it is replaced when PostgreSQL is"
-                            + " restarted")
+                        "the guardian is from an earlier version (restart PostgreSQL to replace"
+                            + " it)")
                     .filter(_ -> !terms.guardian.knowsWatchdog()));
     if (problem.isPresent()) {
       return failed(terms, problem.get());
@@ -152,7 +152,7 @@ public final class Watchdog {
             }
             prepared(terms, wanted, ready.prepare(wanted));
           } catch (RuntimeException | Error e) {
-            prepared(terms, wanted, new WatchdogDevice.Setting.Unusable("unexpected: " + e));
+            prepared(terms, wanted, new WatchdogDevice.Setting.Unusable("unexpected error: " + e));
           }
         });
     return new State.Preparing(terms);
@@ -164,12 +164,12 @@ public final class Watchdog {
           case WatchdogDevice.Setting.Set() -> given(terms, wanted);
           case WatchdogDevice.Setting.Otherwise(var how) -> {
             var reason =
-                "%s %s, and has to fire after %d s"
+                "%s %s, but a timeout of %d s is required"
                     .formatted(settings.device(), how, wanted.toSeconds());
             if (isRequired()) {
               yield failed(terms, reason);
             }
-            warn(reason + "; it may reset the host later than the lease ends");
+            warn(reason + "; it may reset the host only after the lease has expired");
             yield given(terms, wanted);
           }
           case WatchdogDevice.Setting.Unusable(var reason) -> failed(terms, reason);
@@ -184,7 +184,7 @@ public final class Watchdog {
   }
 
   private State failed(Terms terms, String reason) {
-    warn(reason + (isRequired() ? "" : "; going on without it"));
+    warn(reason + (isRequired() ? "" : "; continuing without a watchdog"));
     return new State.Failed(terms, now(), reason);
   }
 
@@ -200,19 +200,19 @@ public final class Watchdog {
   public Optional<String> problem(Duration ttl) {
     var device = settings.device();
     if (!Files.exists(device)) {
-      return Optional.of("there is no device %s; load its driver".formatted(device));
+      return Optional.of("the device %s does not exist (load its driver)".formatted(device));
     }
     if (!settings.testing() && !isCharacterDevice(device)) {
-      return Optional.of("%s is not a device".formatted(device));
+      return Optional.of("%s is not a character device".formatted(device));
     }
     if (!Files.isWritable(device)) {
-      return Optional.of("the agent's user may not write to %s".formatted(device));
+      return Optional.of("the agent's user has no write permission on %s".formatted(device));
     }
     var after = firesAfter(ttl);
     return after.isPositive() && after.plus(RENEWAL).compareTo(ttl) < 0
         ? Optional.empty()
         : Optional.of(
-            "with a ttl of %d s and a safety_margin of %d s it would have to fire after %d s; it needs 1 s at least, and less than the ttl"
+            "a ttl of %d s and a safety_margin of %d s give a timeout of %d s, which must be at least 1 s and less than ttl"
                 .formatted(
                     ttl.toSeconds(), settings.safetyMargin().toSeconds(), after.toSeconds()));
   }

@@ -40,8 +40,9 @@ record WatchdogDevice(Path path, boolean standIn) {
     if (fd < 0) {
       return new Setting.Unusable(
           fd == -PosixCalls.EBUSY
-              ? "another program holds %s; for systemd set RuntimeWatchdogSec=off".formatted(path)
-              : "%s cannot be opened, errno %d".formatted(path, -fd));
+              ? "another process has opened %s (for systemd, set RuntimeWatchdogSec=off)"
+                  .formatted(path)
+              : "could not open %s, errno %d".formatted(path, -fd));
     }
     try {
       return standIn ? new Setting.Set() : set(fd, (int) timeout.toSeconds());
@@ -57,11 +58,11 @@ record WatchdogDevice(Path path, boolean standIn) {
       has = PosixCalls.ioctl(fd, GET_TIMEOUT, 0);
     }
     if (has <= 0) {
-      return new Setting.Otherwise("does not say after which time it fires");
+      return new Setting.Otherwise("does not report its timeout");
     }
     return has <= seconds
         ? new Setting.Set()
-        : new Setting.Otherwise("fires after %d s".formatted(has));
+        : new Setting.Otherwise("has a timeout of %d s".formatted(has));
   }
 
   /** Whoever has just been told to let go of it needs a moment. */

@@ -32,7 +32,7 @@ public record OsUser(String name, Optional<String> switchTo, Optional<Path> home
     if (PosixCalls.effectiveUser() != 0) {
       if (Files.exists(dataDir) && !owner(dataDir).equals(self)) {
         throw new IllegalStateException(
-            "the data directory %s belongs to %s and the agent runs as %s; run the agent as %s"
+            "the data directory %s is owned by %s, but the agent is running as %s. Run the agent as %s."
                 .formatted(dataDir, owner(dataDir), self, owner(dataDir)));
       }
       return new OsUser(self, Optional.empty(), passwd(self).map(OsUser::homeOf));
@@ -43,7 +43,7 @@ public record OsUser(String name, Optional<String> switchTo, Optional<Path> home
         passwd(name)
             .orElseThrow(() ->
                 new IllegalStateException(
-                    "the host has no user '%s', and PostgreSQL cannot run as root; make the user, or give the data directory %s to another one"
+                    "user '%s' does not exist, and PostgreSQL cannot run as root. Create the user, or change the owner of the data directory %s."
                         .formatted(name, dataDir)));
     return new OsUser(name, Optional.of(name), Optional.of(homeOf(passwd)));
   }
@@ -64,7 +64,8 @@ public record OsUser(String name, Optional<String> switchTo, Optional<Path> home
     try {
       return Files.getOwner(path).getName();
     } catch (IOException e) {
-      throw new IllegalStateException("cannot see who owns " + path + ": " + e.getMessage(), e);
+      throw new IllegalStateException(
+          "could not determine the owner of " + path + ": " + e.getMessage(), e);
     }
   }
 

@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 public record PgCommand(
     Optional<String> osUser, List<String> argv, Map<String, String> environment) {
   /** In place of the last words of a program that had none. */
-  public static final String SILENT = "it printed nothing";
+  public static final String SILENT = "no output";
 
   private static final int TAIL_LINES_MAX = 20;
   private static final int OUTPUT_LINES_MAX = 100_000;
@@ -113,7 +113,7 @@ public record PgCommand(
       process = Priority.startWithout(builder);
       process.getOutputStream().close();
     } catch (IOException e) {
-      return new Result.NotRun("cannot run %s: %s".formatted(argv.getFirst(), e.getMessage()));
+      return new Result.NotRun("could not run %s: %s".formatted(argv.getFirst(), e.getMessage()));
     }
     var stdout = new Lines(OUTPUT_LINES_MAX);
     var stderr = new Lines(TAIL_LINES_MAX);
@@ -145,7 +145,7 @@ public record PgCommand(
       end(process);
       awaitAll(err);
       Thread.currentThread().interrupt();
-      return new Result.NotRun("cancelled: " + argv.getFirst());
+      return new Result.NotRun("canceled: " + argv.getFirst());
     }
   }
 
@@ -182,9 +182,9 @@ public record PgCommand(
       case Result.Exited(var code, var stdout, _) when code == 0 ->
           new Outcome.Done(stdout.strip());
       case Result.Exited(var code, _, var tail) ->
-          new Outcome.Failed("%s exited with %d: %s".formatted(program, code, tail));
+          new Outcome.Failed("%s exited with status %d: %s".formatted(program, code, tail));
       case Result.TimedOut(var after, var tail) ->
-          new Outcome.Failed("%s did not end within %s: %s".formatted(program, after, tail));
+          new Outcome.Failed("%s timed out after %s: %s".formatted(program, after, tail));
       case Result.NotRun(var reason) -> new Outcome.Failed(reason);
     };
   }
@@ -219,7 +219,7 @@ public record PgCommand(
       }
       return true;
     } catch (IOException e) {
-      lines.add("output lost: " + e.getMessage());
+      lines.add("could not read the output: " + e.getMessage());
       return false;
     }
   }

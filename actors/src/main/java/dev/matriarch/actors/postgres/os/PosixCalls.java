@@ -193,7 +193,7 @@ public final class PosixCalls {
       var result = call(state -> (int) CLOCK_GETTIME.invokeExact(state, CLOCK_BOOTTIME, timespec));
       if (result < 0) {
         throw new IllegalStateException(
-            "the host has no clock CLOCK_BOOTTIME, errno " + -result + "; Linux is needed");
+            "the clock CLOCK_BOOTTIME is not available, errno " + -result + "; Linux is required");
       }
       return timespec.get(JAVA_LONG, 0) * 1_000_000_000L + timespec.get(JAVA_LONG, 8);
     }
@@ -303,7 +303,7 @@ public final class PosixCalls {
         LINKER
             .defaultLookup()
             .find(name)
-            .orElseThrow(() -> new IllegalStateException("the C library has no " + name));
+            .orElseThrow(() -> new IllegalStateException("the C library has no function " + name));
     return LINKER.downcallHandle(address, descriptor, all);
   }
 }

@@ -113,9 +113,9 @@ public record ControlData(
     return switch (command.run(TIMEOUT)) {
       case PgCommand.Result.Exited(var code, var stdout, _) when code == 0 -> parse(stdout);
       case PgCommand.Result.Exited(var code, _, var tail) ->
-          new Reading.Unreadable("pg_controldata exited with %d: %s".formatted(code, tail));
+          new Reading.Unreadable("pg_controldata exited with status %d: %s".formatted(code, tail));
       case PgCommand.Result.TimedOut(var after, _) ->
-          new Reading.Unreadable("pg_controldata did not end within " + after);
+          new Reading.Unreadable("pg_controldata timed out after " + after);
       case PgCommand.Result.NotRun(var reason) -> new Reading.Unreadable(reason);
     };
   }
@@ -134,7 +134,8 @@ public record ControlData(
     try {
       return new Reading.Read(of(values));
     } catch (IllegalArgumentException e) {
-      return new Reading.Unreadable("pg_controldata printed something unknown: " + e.getMessage());
+      return new Reading.Unreadable(
+          "could not parse the output of pg_controldata: " + e.getMessage());
     }
   }
 
@@ -164,6 +165,6 @@ public record ControlData(
 
   private static String value(Map<String, String> values, String label) {
     return Optional.ofNullable(values.get(label))
-        .orElseThrow(() -> new IllegalArgumentException("there is no line '" + label + "'"));
+        .orElseThrow(() -> new IllegalArgumentException("missing line '" + label + "'"));
   }
 }

@@ -62,7 +62,7 @@ public record DrainingStop(
       return new Attempt(running.get().process()).run();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return new Outcome.Failed("cancelled while PostgreSQL shuts down");
+      return new Outcome.Failed("canceled while PostgreSQL was shutting down");
     }
   }
 
@@ -113,7 +113,7 @@ public record DrainingStop(
           PgStop.Mode.IMMEDIATE,
           checkpointed
               ? "stopped; " + LACKING
-              : "stopped at once; the shutdown checkpoint took too long");
+              : "stopped (immediate) because the shutdown checkpoint took too long");
     }
 
     /**

@@ -39,7 +39,7 @@ public record ParameterTrial(PgBinaries binaries) {
   public record Refusal(String name, String value, String reason) {
     /** For the operator. */
     public String sentence(PgVersion version) {
-      return "postgresql.parameters.%s is '%s' and is left out, because PostgreSQL %s would not start with it: %s"
+      return "ignoring postgresql.parameters.%s = '%s', because PostgreSQL %s would not start with it: %s"
           .formatted(name, value, version, reason);
     }
   }
@@ -50,7 +50,7 @@ public record ParameterTrial(PgBinaries binaries) {
     var rest = new TreeMap<String, String>(String.CASE_INSENSITIVE_ORDER);
     parameters.forEach((name, value) -> {
       if (value.indexOf('\0') >= 0) {
-        refused.put(name, new Refusal(name, "", "a value cannot hold a NUL character"));
+        refused.put(name, new Refusal(name, "", "a value cannot contain a NUL character"));
       } else {
         rest.put(name, value);
       }

@@ -41,7 +41,7 @@ public record PgBinaries(Path directory, PgVersion version) {
       Optional<Path> configured, Optional<Integer> major, Path root, Optional<String> path) {
     if (major.filter(it -> new ServerTraits(it).isTooOld()).isPresent()) {
       return new Search.Missing(
-          "the data directory is of PostgreSQL %d, and the oldest that can be used is %d: upgrade it with pg_upgrade"
+          "the data directory belongs to PostgreSQL %d, but the oldest supported version is %d. Upgrade it with pg_upgrade."
               .formatted(major.get(), ServerTraits.OLDEST));
     }
     var searched = configured.map(List::of).orElseGet(() -> usualPlaces(root, path));
@@ -64,8 +64,8 @@ public record PgBinaries(Path directory, PgVersion version) {
       } else if (configured.isPresent() || missing.size() < NEEDED.size()) {
         rejected.add(
             missing.isEmpty()
-                ? directory + "/postgres does not run"
-                : directory + " lacks " + String.join(", ", missing));
+                ? directory + "/postgres could not be run"
+                : directory + " does not contain " + String.join(", ", missing));
       }
     }
     return found.stream()
@@ -87,7 +87,7 @@ public record PgBinaries(Path directory, PgVersion version) {
             .map(directory -> "postgresql.bin_dir is " + directory)
             .orElse("searched PATH, /usr/lib/postgresql/*/bin and /usr/pgsql-*/bin");
     var seen = rejected.isEmpty() ? "" : "; " + String.join("; ", rejected);
-    return "no server programs of %s found (%s%s); install the package %s, or set postgresql.bin_dir to the directory of its programs"
+    return "could not find the server binaries of %s (%s%s). Install the package %s, or set postgresql.bin_dir to the directory that contains them."
         .formatted(
             wanted,
             where,

@@ -12,7 +12,7 @@ public record PgReload(Path dataDir) {
   public Outcome run() {
     return RunningPostmaster.find(dataDir)
         .filter(running -> running.process().signal(PosixCalls.SIGHUP))
-        .<Outcome>map(running -> new Outcome.Done("reload signalled"))
-        .orElseGet(() -> new Outcome.Failed("PostgreSQL does not run"));
+        .<Outcome>map(running -> new Outcome.Done("sent a reload signal"))
+        .orElseGet(() -> new Outcome.Failed("PostgreSQL is not running"));
   }
 }

@@ -112,7 +112,7 @@ public record PgStart(
     }
     if (major.get() != binaries.version().major()) {
       return Optional.of(
-          "%s belongs to PostgreSQL %d and the programs in %s are version %s; install PostgreSQL %d or set postgresql.bin_dir"
+          "%s belongs to PostgreSQL %d, but the binaries in %s are version %s. Install PostgreSQL %d or set postgresql.bin_dir."
               .formatted(
                   home.dataDir(),
                   major.get(),
@@ -121,7 +121,7 @@ public record PgStart(
                   major.get()));
     }
     return RunningPostmaster.find(home.dataDir())
-        .map(running -> "a postmaster runs already, process " + running.process().pid());
+        .map(running -> "a postmaster is already running, process " + running.process().pid());
   }
 
   private List<String> argv() {
@@ -149,7 +149,7 @@ public record PgStart(
         return new Readiness.Accepting();
       }
       if (System.nanoTime() >= until) {
-        return new Readiness.NotYet("PostgreSQL does not accept connections after " + timeout);
+        return new Readiness.NotYet("PostgreSQL is not accepting connections after " + timeout);
       }
       try {
         if (ProcessExit.await(guardian.postmasterExit(), POLL)) {
@@ -161,10 +161,10 @@ public record PgStart(
           guardian.postmaster().signal(PosixCalls.SIGKILL);
         }
         Thread.currentThread().interrupt();
-        return new Readiness.NotYet("cancelled while PostgreSQL starts");
+        return new Readiness.NotYet("canceled while PostgreSQL was starting");
       }
     }
-    return new Readiness.Ended("PostgreSQL ended while starting: " + guardian.lastWords());
+    return new Readiness.Ended("PostgreSQL exited during startup: " + guardian.lastWords());
   }
 
   private Optional<PidFile> ownLockFile(int pid) {

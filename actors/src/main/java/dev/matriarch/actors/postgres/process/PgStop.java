@@ -44,7 +44,7 @@ public record PgStop(Path dataDir, Mode mode, Duration timeout) {
   public Outcome run() {
     var running = RunningPostmaster.find(dataDir);
     if (running.isEmpty()) {
-      return withoutOrphans("PostgreSQL does not run");
+      return withoutOrphans("PostgreSQL is not running");
     }
     var postmaster = running.get().process();
     var began = System.nanoTime();
@@ -54,19 +54,19 @@ public record PgStop(Path dataDir, Mode mode, Duration timeout) {
       if (!hasEnded(postmaster)) {
         if (mode == Mode.FAST) {
           return new Outcome.Failed(
-              "PostgreSQL (process %d) still shuts down after %s"
+              "PostgreSQL (process %d) is still shutting down after %s"
                   .formatted(postmaster.pid(), timeout));
         }
         ServerProcesses.killAll(postmaster);
         if (!ServerProcesses.awaitEnd(List.of(postmaster), KILL_TIMEOUT).isEmpty()) {
           return held(
-              "process %d does not even end when killed; is its disk hanging?"
+              "process %d did not exit after SIGKILL. Check for hung disk I/O."
                   .formatted(postmaster.pid()));
         }
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return new Outcome.Failed("cancelled while PostgreSQL shuts down");
+      return new Outcome.Failed("canceled while PostgreSQL was shutting down");
     }
     var done =
         "stopped (%s) in %d ms"
@@ -103,7 +103,7 @@ public record PgStop(Path dataDir, Mode mode, Duration timeout) {
     try {
       var orphans = ServerProcesses.killOrphans(dataDir);
       return new Outcome.Done(
-          orphans == 0 ? done : "%s; killed %d left-over processes".formatted(done, orphans));
+          orphans == 0 ? done : "%s; killed %d leftover processes".formatted(done, orphans));
     } catch (IllegalStateException e) {
       return held(String.valueOf(e.getMessage()));
     }
@@ -115,7 +115,7 @@ public record PgStop(Path dataDir, Mode mode, Duration timeout) {
     return held.isEmpty()
         ? new Outcome.Failed(otherwise)
         : new Outcome.Done(
-            "killed; the kernel does not let %d of its processes end, process %d among them; does its disk hang?"
+            "killed, but %d processes are stuck in the kernel, including process %d. Check for hung disk I/O."
                 .formatted(held.size(), held.getFirst().pid()));
   }
 }

@@ -68,7 +68,7 @@ public record RunningPostmaster(ProcessId process, PidFile file) {
         .map(it -> it.attached().orElse(0))
         .filter(it -> it > 0)
         .map(count ->
-            "%d processes use the shared memory of the server in %s (ipcs -m -p): stop PostgreSQL there first"
+            "%d processes are attached to the shared memory of the server in %s (ipcs -m -p). Stop that PostgreSQL server first."
                 .formatted(count, dataDir));
   }
 
@@ -77,7 +77,7 @@ public record RunningPostmaster(ProcessId process, PidFile file) {
     var lockFile = PidFile.read(dataDir);
     if (lockFile.isEmpty() && Files.exists(dataDir.resolve(PidFile.NAME))) {
       return Optional.of(
-          "%s cannot be understood; remove it if no PostgreSQL runs there"
+          "could not parse %s. Remove it if PostgreSQL is not running in that directory."
               .formatted(dataDir.resolve(PidFile.NAME)));
     }
     return lockFile
@@ -87,7 +87,7 @@ public record RunningPostmaster(ProcessId process, PidFile file) {
   }
 
   private static String runs(ProcessId process, Path dataDir) {
-    return "PostgreSQL runs in %s as process %d".formatted(dataDir, process.pid());
+    return "PostgreSQL is running in %s as process %d".formatted(dataDir, process.pid());
   }
 
   /**

@@ -208,7 +208,7 @@ public final class ServerProcesses {
       return orphans.size();
     }
     throw new IllegalStateException(
-        "process %d of a server that has ended cannot be killed; is its disk hanging?"
+        "could not kill process %d of a server that has exited. Check for hung disk I/O."
             .formatted(left.getFirst().pid()));
   }
 
@@ -276,7 +276,8 @@ public final class ServerProcesses {
           .flatMap(pid -> ProcessId.of(pid).stream())
           .toList();
     } catch (IOException | UncheckedIOException e) {
-      throw new IllegalStateException("cannot list the processes in /proc: " + e.getMessage(), e);
+      throw new IllegalStateException(
+          "could not list the processes in /proc: " + e.getMessage(), e);
     }
   }
 }

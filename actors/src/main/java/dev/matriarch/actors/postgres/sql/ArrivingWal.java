@@ -66,7 +66,8 @@ public final class ArrivingWal {
         PgConnection.closeLater(connection);
       }
     } catch (SQLException e) {
-      LOG.debug("whole looks have to do: {}", e.toString());
+      LOG.debug(
+          "could not watch the arriving WAL; using the regular status query: {}", e.toString());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {

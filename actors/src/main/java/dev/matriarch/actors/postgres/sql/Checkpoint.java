@@ -28,9 +28,9 @@ public final class Checkpoint {
       statement.setQueryTimeout(Math.toIntExact(Math.max(1, timeout.toSeconds())));
       statement.execute("CHECKPOINT");
       var took = Duration.ofNanos(System.nanoTime() - startedAt);
-      return new Outcome.Done("checkpoint in %d ms".formatted(took.toMillis()));
+      return new Outcome.Done("checkpoint completed in %d ms".formatted(took.toMillis()));
     } catch (SQLException e) {
-      return new Outcome.Failed("checkpoint: " + e.getMessage());
+      return new Outcome.Failed("could not run a checkpoint: " + e.getMessage());
     }
   }
 }

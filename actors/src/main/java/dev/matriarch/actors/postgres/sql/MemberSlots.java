@@ -42,11 +42,11 @@ public final class MemberSlots {
     var done = new ArrayList<String>();
     var failed = new ArrayList<String>();
     for (var name : plan.drop()) {
-      attempt("drop " + name, () -> run(connection, DROP, name), done, failed);
+      attempt("drop slot " + name, () -> run(connection, DROP, name), done, failed);
     }
     for (var name : plan.recreate()) {
       attempt(
-          "recreate " + name,
+          "recreate slot " + name,
           () -> {
             run(connection, DROP, name);
             run(connection, CREATE, name, name);
@@ -64,14 +64,15 @@ public final class MemberSlots {
       run(connection, CREATE_ALL, String.join(" ", names));
       return new Outcome.Done("slots: " + names);
     } catch (SQLException e) {
-      return new Outcome.Failed("slots %s: %s".formatted(names, e.getMessage()));
+      return new Outcome.Failed(
+          "could not create the replication slots %s: %s".formatted(names, e.getMessage()));
     }
   }
 
   private static void create(
       Connection connection, SortedSet<String> names, List<String> done, List<String> failed) {
     for (var name : names) {
-      attempt("create " + name, () -> run(connection, CREATE, name, name), done, failed);
+      attempt("create slot " + name, () -> run(connection, CREATE, name, name), done, failed);
     }
   }
 
@@ -90,7 +91,7 @@ public final class MemberSlots {
       step.run();
       done.add(what);
     } catch (SQLException e) {
-      failed.add("slot: %s: %s".formatted(what, e.getMessage()));
+      failed.add("could not %s: %s".formatted(what, e.getMessage()));
     }
   }
 

@@ -63,7 +63,7 @@ public final class ProgressQuery {
     try {
       progress = Optional.of(look());
     } catch (SQLException | RuntimeException e) {
-      LOG.debug("PostgreSQL does not say how far it is: {}", e.toString());
+      LOG.debug("could not query the replication progress: {}", e.toString());
     } finally {
       over();
       asked.complete(progress);

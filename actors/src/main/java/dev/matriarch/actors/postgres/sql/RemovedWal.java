@@ -50,7 +50,8 @@ public record RemovedWal(PgConnection standby, PgConnection leader) {
       var to = oldest();
       return end().flatMap(from -> WalGap.between(from, to));
     } catch (SQLException e) {
-      LOG.debug("whether {} has removed WAL is not known: {}", leader.server(), e.toString());
+      LOG.debug(
+          "could not determine whether {} has removed WAL: {}", leader.server(), e.toString());
       return Optional.empty();
     }
   }

@@ -57,7 +57,7 @@ public record ReplicationProtocol(PgConnection server) {
       row.next();
       return Optional.of(TimelineHistory.parse(row.getString("content")));
     } catch (IllegalArgumentException e) {
-      throw new SQLException("history of timeline %d is damaged".formatted(timeline), e);
+      throw new SQLException("the history of timeline %d is damaged".formatted(timeline), e);
     } catch (SQLException e) {
       if (UNDEFINED_FILE.equals(e.getSQLState())) {
         return Optional.empty();

@@ -53,7 +53,7 @@ public final class Roles {
         ensureReplication(connection, settings);
         ensureRewind(connection, settings);
         connection.commit();
-        return new Outcome.Done("roles for replication and rewind are there");
+        return new Outcome.Done("the replication and rewind roles exist");
       } catch (SQLException e) {
         connection.rollback();
         throw e;
@@ -61,7 +61,8 @@ public final class Roles {
         connection.setAutoCommit(true);
       }
     } catch (SQLException e) {
-      return new Outcome.Failed("roles for replication and rewind: " + e.getMessage());
+      return new Outcome.Failed(
+          "could not create the replication and rewind roles: " + e.getMessage());
     }
   }
 

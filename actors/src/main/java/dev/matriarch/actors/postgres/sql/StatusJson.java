@@ -55,7 +55,7 @@ final class StatusJson {
     try {
       return json.isPresent() ? JSON.readTree(json.get()) : JSON.createArrayNode();
     } catch (JsonProcessingException e) {
-      throw new SQLException("not JSON: " + json.orElse(""), e);
+      throw new SQLException("not valid JSON: " + json.orElse(""), e);
     }
   }
 

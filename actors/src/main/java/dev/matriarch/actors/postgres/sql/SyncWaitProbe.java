@@ -158,7 +158,7 @@ public final class SyncWaitProbe implements AutoCloseable {
     } catch (ExecutionException e) {
       // Its connection was ended: that was the purpose.
     } catch (TimeoutException e) {
-      throw new SQLException("the probe commit cannot be ended, process " + open.pid(), e);
+      throw new SQLException("could not terminate the probe commit, process " + open.pid(), e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -63,7 +63,7 @@ public record WriteProbe(PgConnection server, Duration patience) {
 
   /** What an attempt is at. */
   public enum Stage {
-    CONNECTING("a new connection gets no answer", Fault.SILENT),
+    CONNECTING("a new connection gets no response", Fault.SILENT),
     COMMITTING("a commit does not return", Fault.HANGING);
 
     private final String text;
@@ -142,7 +142,7 @@ public record WriteProbe(PgConnection server, Duration patience) {
         var row = statement.executeQuery(POSITIONS)) {
       row.next();
       if (row.getBoolean(1)) {
-        return new Answer.NotServing("it is a standby");
+        return new Answer.NotServing("PostgreSQL is running as a standby");
       }
       flushed = Lsn.parse(row.getString(2));
       waiting = row.getBoolean(3);
@@ -174,7 +174,7 @@ public record WriteProbe(PgConnection server, Duration patience) {
     var shown = why.orElse("").substring(0, Math.min(REASON_MAX, why.orElse("").length()));
     for (Throwable cause = e; cause != null; cause = cause.getCause()) {
       if (cause instanceof SocketTimeoutException) {
-        return new Answer.Failed(Fault.SILENT, "there is no answer");
+        return new Answer.Failed(Fault.SILENT, "PostgreSQL does not respond");
       }
     }
     var state = Objects.requireNonNullElse(e.getSQLState(), "");
@@ -182,7 +182,7 @@ public record WriteProbe(PgConnection server, Duration patience) {
       return new Answer.Failed(Fault.FULL, shown);
     }
     if (state.equals("57014")) {
-      return new Answer.Failed(Fault.SILENT, "there is no answer");
+      return new Answer.Failed(Fault.SILENT, "PostgreSQL does not respond");
     }
     return switch (state.length() < 2 ? "" : state.substring(0, 2)) {
       case "58", "XX" -> new Answer.Failed(Fault.BROKEN, shown);

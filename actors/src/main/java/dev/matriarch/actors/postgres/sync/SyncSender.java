@@ -83,11 +83,12 @@ record SyncSender(
     if (!value.names(name)) {
       return priority == 0
           ? Optional.empty()
-          : Optional.of("%s still counts %s by an older value".formatted(this, name));
+          : Optional.of(
+              "%s still treats %s as synchronous under an older setting".formatted(this, name));
     }
     if (!throughSlot) {
       return Optional.of(
-          "%s streams as %s without a physical slot, so that it may count twice"
+          "%s streams as %s without a physical slot, so it could be counted twice"
               .formatted(this, name));
     }
     if (has(mark) || (priority > 0 && isNew(before))) {

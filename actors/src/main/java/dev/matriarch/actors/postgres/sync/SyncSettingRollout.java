@@ -247,7 +247,7 @@ public final class SyncSettingRollout {
       note(ActiveStandbyNames.only(goal, goal));
       return new Outcome.Done("%s = '%s'".formatted(SyncSettingFile.PARAMETER, goal.format()));
     } catch (IOException e) {
-      return new Outcome.Failed("cannot note the synchronous setting: " + e);
+      return new Outcome.Failed("could not save the synchronous replication setting: " + e);
     }
   }
 
@@ -351,7 +351,7 @@ public final class SyncSettingRollout {
   static Lsn mark(Connection control) throws SQLException {
     return text(control, "SELECT pg_logical_emit_message(true, 'matriarch', '')::text")
         .map(Lsn::parse)
-        .orElseThrow(() -> new SQLException("no position of the mark"));
+        .orElseThrow(() -> new SQLException("could not get the WAL position of the marker"));
   }
 
   /** Unlike in any earlier run of PostgreSQL. */

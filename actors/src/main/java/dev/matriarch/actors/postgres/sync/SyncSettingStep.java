@@ -138,7 +138,8 @@ final class SyncSettingStep {
       probe.commit();
       return probe.waits()
           ? Optional.empty()
-          : Optional.of("commits do not wait yet: the checkpointer has not read the setting");
+          : Optional.of(
+              "commits are not synchronous yet: the checkpointer has not read the setting");
     });
   }
 
@@ -149,7 +150,8 @@ final class SyncSettingStep {
       if (probe.hasReturned()) {
         return Optional.empty();
       }
-      return Optional.of("commits still wait: the checkpointer has not read the setting");
+      return Optional.of(
+          "commits are still synchronous: the checkpointer has not read the setting");
     });
   }
 
@@ -204,7 +206,7 @@ final class SyncSettingStep {
         some(
             SyncSender.all(control).stream()
                 .filter(it -> old.contains(it.life()))
-                .map(it -> it + " does not end")
+                .map(it -> it + " did not exit")
                 .toList()));
   }
 

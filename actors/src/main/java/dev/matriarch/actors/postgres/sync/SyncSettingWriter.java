@@ -134,11 +134,11 @@ public final class SyncSettingWriter {
   public Outcome beforeStart(StandbyNames goal) {
     return inForce()
         .map(it -> it.beforeStart(goal))
-        .orElseGet(() -> new Outcome.Failed("PostgreSQL's programs are not found"));
+        .orElseGet(() -> new Outcome.Failed("could not find the PostgreSQL binaries"));
   }
 
   private static SyncSettingRollout.Result noTools() {
-    return new SyncSettingRollout.Result.NotYet("PostgreSQL's programs are not found");
+    return new SyncSettingRollout.Result.NotYet("could not find the PostgreSQL binaries");
   }
 
   private synchronized Optional<SyncSettingRollout> inForce() {

@@ -19,7 +19,7 @@ public final class SyncVersions {
     return first.filter(it -> version.minor() >= it).isPresent()
         ? Optional.empty()
         : Optional.of(
-            "synchronous mode needs PostgreSQL %s, this is %s: %s, or set synchronous_mode to off"
+            "synchronous mode requires PostgreSQL %s, but this is %s: %s, or set synchronous_mode to off"
                 .formatted(
                     ServerTraits.allThatWait(),
                     version,

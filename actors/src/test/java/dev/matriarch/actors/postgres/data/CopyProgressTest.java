@@ -19,7 +19,8 @@ class CopyProgressTest {
     var waiting =
         after("pg_basebackup: initiating base backup, waiting for checkpoint to complete");
     assertThat(waiting.text(Duration.ofSeconds(12)))
-        .isEqualTo("initiating base backup, waiting for checkpoint to complete, for 12 s");
+        .isEqualTo(
+            "initiating base backup, waiting for checkpoint to complete (unchanged for 12 s)");
     var line = " 1253376/5013504 kB (25%), 0/1 tablespace (/data/base/5/16384           )";
     assertThat(CopyProgress.amount(line))
         .contains(new Rebuilding.Amount(1_253_376 * 1024L, 5_013_504 * 1024L));

@@ -34,7 +34,7 @@ class MoveAsideTest {
   void dataAndLogGetOtherNamesAndStayTogether() throws IOException {
     var place = root.resolve("data" + SUFFIX);
     assertThat(new MoveAside(data).run("diverged", NOW))
-        .isEqualTo(new Outcome.Done("%s is now %s".formatted(data, place)));
+        .isEqualTo(new Outcome.Done("moved %s to %s".formatted(data, place)));
     assertThat(data).doesNotExist();
     assertThat(place.resolve("PG_VERSION")).hasContent("15");
     assertThat(place.resolve("pg_wal/000000010000000000000001")).hasContent("log");
@@ -56,7 +56,7 @@ class MoveAsideTest {
     assertThat(new MoveAside(data).run("diverged", NOW))
         .isInstanceOfSatisfying(
             Outcome.Failed.class,
-            failed -> assertThat(failed.reason()).contains("cannot be moved aside"));
+            failed -> assertThat(failed.reason()).contains("could not move", " aside: "));
     assertThat(data.resolve("PG_VERSION")).hasContent("15");
     assertThat(data.resolve("pg_wal/000000010000000000000001")).hasContent("log");
     assertThat(root.resolve("wal" + SUFFIX)).doesNotExist();
@@ -69,7 +69,7 @@ class MoveAsideTest {
       assertThat(new MoveAside(node.dataDir()).run("diverged", NOW))
           .isInstanceOfSatisfying(
               Outcome.Failed.class,
-              failed -> assertThat(failed.reason()).contains("PostgreSQL runs"));
+              failed -> assertThat(failed.reason()).contains("PostgreSQL is running"));
       node.kill();
       assertThat(node.dataDir().resolve("postmaster.pid")).exists();
       assertThat(new MoveAside(node.dataDir()).run("diverged", NOW))

@@ -176,7 +176,8 @@ class PromoteTest {
     var archived = b.home().resolve("00000002.history");
     Files.writeString(archived, "");
     PgFixture.own(archived);
-    assertThat(b.promote(1, 2)).isEqualTo(new Promote.Result.WrongTimeline("on timeline 3, not 2"));
+    assertThat(b.promote(1, 2))
+        .isEqualTo(new Promote.Result.WrongTimeline("PostgreSQL is on timeline 3, expected 2"));
   }
 
   @Test
@@ -187,7 +188,8 @@ class PromoteTest {
     Files.writeString(b.dataDir().resolve("pg_wal/00000003.history"), "1\t0/1\tr\n");
     assertThat(b.promote(1, 3))
         .isInstanceOfSatisfying(
-            Promote.Result.NotPromoted.class, it -> assertThat(it.why()).contains("used before"));
+            Promote.Result.NotPromoted.class,
+            it -> assertThat(it.why()).contains("has already been used"));
   }
 
   private static void restart(Node node) {

@@ -107,7 +107,7 @@ class RewindTest {
     promote(3);
     assertThat(rewind(a, BIN, false, b, 4))
         .isInstanceOfSatisfying(
-            Result.TryAgain.class, it -> assertThat(it.why()).contains("timeline 3, not 4"));
+            Result.TryAgain.class, it -> assertThat(it.why()).contains("timeline 3, expected 4"));
     b.kill();
     assertThat(rewind(a, BIN, false, b, 3)).isInstanceOf(Result.TryAgain.class);
     assertThat(a.mark().isSet()).isFalse();
@@ -135,7 +135,7 @@ class RewindTest {
     promote(2);
     assertThat(rewind(a, BIN, false, b, 2))
         .isInstanceOfSatisfying(
-            Result.TryAgain.class, it -> assertThat(it.why()).contains("PostgreSQL runs"));
+            Result.TryAgain.class, it -> assertThat(it.why()).contains("PostgreSQL is running"));
   }
 
   @Test
@@ -191,7 +191,8 @@ class RewindTest {
                 .formatted(a.dataDir(), BIN));
     assertThat(rewind(a, bin, false, b, 2))
         .isInstanceOfSatisfying(
-            Result.Broken.class, it -> assertThat(it.why()).contains("has removed 0000000"));
+            Result.Broken.class,
+            it -> assertThat(it.why()).contains("has removed the WAL segment 0000000"));
     assertThat(a.mark().isSet()).isTrue();
   }
 

@@ -27,6 +27,6 @@ class RebuildMarkTest {
     Files.write(controlDir.resolve("rebuild"), new byte[] {(byte) 0xff});
     var mark = new RebuildMark(controlDir);
     assertThat(mark.isSet()).isTrue();
-    assertThat(mark.describe()).contains("cannot be read");
+    assertThat(mark.describe()).contains("could not read");
   }
 }

@@ -107,7 +107,8 @@ class GuardianClockTest {
         TestInstance.reasonOf(
             container.inside(() -> launch(TestInstance.GUARDIAN, TestInstance.in(LEASE))));
 
-    assertThat(reason).contains("/proc/uptime, and it reads '100.0 0.0'", "restart the container");
+    assertThat(reason)
+        .contains("/proc/uptime, and it contains '100.0 0.0'", "restart the container");
   }
 
   private Guardian start(Path program, long deadline) throws Exception {

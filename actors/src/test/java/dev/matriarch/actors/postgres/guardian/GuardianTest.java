@@ -335,7 +335,7 @@ class GuardianTest {
                 Map.of(),
                 Optional.empty()));
 
-    assertThat(TestInstance.reasonOf(second)).contains("still watches");
+    assertThat(TestInstance.reasonOf(second)).contains("is still supervising");
     assertThat(first.alive()).isTrue();
   }
 }

@@ -174,7 +174,7 @@ class WatchdogTest {
     assertThat(automatic.allowsPrimary()).isTrue();
     assertThat(off.obstacle(TTL)).isEmpty();
     assertThat(off.allowsPrimary()).isTrue();
-    assertThat(required.obstacle(TTL).orElseThrow()).contains("there is no device " + device);
+    assertThat(required.obstacle(TTL).orElseThrow()).contains(device + " does not exist");
     assertThat(required.allowsPrimary()).isFalse();
     assertThat(device).doesNotExist();
   }
@@ -183,7 +183,7 @@ class WatchdogTest {
   void aFileIsNoDevice() {
     var required = new Watchdog(new WatchdogSettings(Mode.REQUIRED, device, HALF, false));
 
-    assertThat(required.obstacle(TTL).orElseThrow()).contains("is not a device");
+    assertThat(required.obstacle(TTL).orElseThrow()).contains("is not a character device");
   }
 
   @Test
@@ -196,7 +196,7 @@ class WatchdogTest {
 
     renewUntil(required, guardian, () -> required.obstacle(TTL).isPresent());
 
-    assertThat(required.obstacle(TTL).orElseThrow()).contains("does not say after which time");
+    assertThat(required.obstacle(TTL).orElseThrow()).contains("does not report its timeout");
     assertThat(required.allowsPrimary()).isFalse();
     assertThat(guardian.hasOpen(NO_WATCHDOG)).isFalse();
     renewUntil(automatic, guardian, () -> guardian.hasOpen(NO_WATCHDOG));
@@ -207,8 +207,8 @@ class WatchdogTest {
     var all = new Watchdog(new WatchdogSettings(Mode.REQUIRED, device, TTL, true));
     var none = new Watchdog(new WatchdogSettings(Mode.REQUIRED, device, Duration.ZERO, true));
 
-    assertThat(all.obstacle(TTL).orElseThrow()).contains("fire after 0 s");
-    assertThat(none.obstacle(TTL).orElseThrow()).contains("fire after 4 s");
+    assertThat(all.obstacle(TTL).orElseThrow()).contains("a timeout of 0 s");
+    assertThat(none.obstacle(TTL).orElseThrow()).contains("a timeout of 4 s");
     assertThat(none.obstacle(TTL.plusMillis(700))).isEmpty();
   }
 }

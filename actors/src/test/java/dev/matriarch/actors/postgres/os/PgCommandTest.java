@@ -30,9 +30,9 @@ class PgCommandTest {
   @Test
   void aFailureSaysWhatTheProgramPrintedWhereverThatWas() {
     assertThat(failure("echo result; echo reason >&2; exit 3"))
-        .isEqualTo("bash exited with 3: reason");
-    assertThat(failure("echo result; exit 4")).isEqualTo("bash exited with 4: result");
-    assertThat(failure("exit 5")).isEqualTo("bash exited with 5: it printed nothing");
+        .isEqualTo("bash exited with status 3: reason");
+    assertThat(failure("echo result; exit 4")).isEqualTo("bash exited with status 4: result");
+    assertThat(failure("exit 5")).isEqualTo("bash exited with status 5: no output");
   }
 
   private static String failure(String script) {

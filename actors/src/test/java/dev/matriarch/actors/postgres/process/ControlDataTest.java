@@ -77,7 +77,7 @@ class ControlDataTest {
     assertThat(reason(ControlData.parse(warning + STANDBY))).contains("damaged");
     assertThat(reason(ControlData.parse(STANDBY.replace("in archive recovery", "what?"))))
         .contains("unknown cluster state");
-    assertThat(reason(ControlData.parse(""))).contains("there is no line");
+    assertThat(reason(ControlData.parse(""))).contains("missing line");
   }
 
   @Test
@@ -85,7 +85,7 @@ class ControlDataTest {
     var nowhere = Path.of("/nonexistent");
 
     assertThat(reason(ControlData.read(TestInstance.BINARIES, OsUser.of(nowhere), nowhere)))
-        .contains("pg_controldata exited with 1");
+        .contains("pg_controldata exited with status 1");
   }
 
   /** The samples are real ones up to their last byte, with what their version's program says. */

@@ -112,8 +112,7 @@ class HeldProcessTest {
       assertThat(Duration.ofNanos(System.nanoTime() - began)).isLessThan(Duration.ofSeconds(3));
       assertThat(stopped)
           .isInstanceOfSatisfying(
-              Outcome.Done.class,
-              it -> assertThat(it.detail()).contains("the kernel does not let"));
+              Outcome.Done.class, it -> assertThat(it.detail()).contains("stuck in the kernel"));
       assertThat(RunningPostmaster.isHeld(instance.dataDir)).isTrue();
       assertThat(commit).as("the client of a killed server").isNotDone();
       assertThat(RunningPostmaster.in(instance.dataDir)).isPresent();

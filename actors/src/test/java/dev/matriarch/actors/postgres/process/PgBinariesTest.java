@@ -62,7 +62,7 @@ class PgBinariesTest {
     assertThat(found(find(Optional.empty(), Optional.of(15))))
         .isEqualTo(new PgBinaries(fifteen, new PgVersion(15, 13)));
     assertThat(missing(find(Optional.empty(), Optional.of(16))))
-        .contains("PostgreSQL 16", "has version 15.13", "install the package postgresql-16");
+        .contains("PostgreSQL 16", "has version 15.13", "Install the package postgresql-16");
   }
 
   @Test
@@ -72,15 +72,15 @@ class PgBinariesTest {
     Files.delete(partial.resolve("pg_rewind"));
 
     assertThat(missing(find(Optional.of(partial), Optional.empty())))
-        .contains("postgresql.bin_dir is " + partial, "lacks pg_rewind");
+        .contains("postgresql.bin_dir is " + partial, "does not contain pg_rewind");
     assertThat(missing(find(Optional.of(root.resolve("none")), Optional.empty())))
-        .contains("lacks postgres, initdb");
+        .contains("does not contain postgres, initdb");
   }
 
   @Test
   void nothingInstalledSaysWhatToInstall() {
     assertThat(missing(find(Optional.empty(), Optional.empty())))
-        .contains("install the package postgresql ", "postgresql.bin_dir");
+        .contains("Install the package postgresql ", "postgresql.bin_dir");
   }
 
   @Test
@@ -94,8 +94,8 @@ class PgBinariesTest {
     install("usr/lib/postgresql/12/bin", "12.22");
 
     assertThat(missing(find(Optional.empty(), Optional.empty())))
-        .contains("has version 12.22, older than 13", "install the package postgresql ");
+        .contains("has version 12.22, older than 13", "Install the package postgresql ");
     assertThat(missing(find(Optional.empty(), Optional.of(12))))
-        .contains("the data directory is of PostgreSQL 12", "upgrade it with pg_upgrade");
+        .contains("the data directory belongs to PostgreSQL 12", "Upgrade it with pg_upgrade");
   }
 }

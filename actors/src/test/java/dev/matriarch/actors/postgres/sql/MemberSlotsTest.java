@@ -107,7 +107,7 @@ class MemberSlotsTest {
       assertThat(MemberSlots.apply(connection, plan))
           .isInstanceOfSatisfying(
               Outcome.Failed.class,
-              it -> assertThat(it.reason()).contains("create m").contains("in use"));
+              it -> assertThat(it.reason()).contains("create slot m").contains("in use"));
     }
     for (var name : names()) {
       if (name.startsWith("m")) {

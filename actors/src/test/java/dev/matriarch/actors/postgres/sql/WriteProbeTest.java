@@ -118,7 +118,7 @@ class WriteProbeTest {
         assertThat(WriteProbe.waitsForCpu(guardian.postmaster(), backend, Duration.ZERO)).isFalse();
         statement.execute("SELECT pg_logical_emit_message(true, 'test', '')");
         assertThat(probe(instance, Duration.ofSeconds(1)).attempt(Optional.empty(), true, _ -> {}))
-            .isEqualTo(new Answer.Failed(Fault.SILENT, "there is no answer"));
+            .isEqualTo(new Answer.Failed(Fault.SILENT, "PostgreSQL does not respond"));
         guardian.postmaster().signal(PosixCalls.SIGCONT);
         assertThat(attempt.get(10, TimeUnit.SECONDS)).isInstanceOf(Answer.Written.class);
       }

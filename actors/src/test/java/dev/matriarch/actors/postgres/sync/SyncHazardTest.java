@@ -96,7 +96,7 @@ class SyncHazardTest {
       }
       assertThat(commit).as("b does not have it").isNotDone();
       assertThat(flushedOf(B)).isEqualTo(old);
-      assertThat(notYet(result.get())).contains("still counts");
+      assertThat(notYet(result.get())).contains("still treats");
       assertThat(commit).isNotDone();
     }
     cluster.thaw();

@@ -169,7 +169,7 @@ class SyncSettingRolloutTest {
     var agent = cluster.agent(HASTY);
     inForce(agent.bring(any(1, B, C)));
     cluster.freeze(cluster.sender(B));
-    assertThat(notYet(agent.bring(any(1, C)))).contains("still counts");
+    assertThat(notYet(agent.bring(any(1, C)))).contains("still treats");
     assertThat(agent.look().settings(LEADER))
         .containsExactlyInAnyOrder(
             Optional.of(new SyncSet(Set.of(LEADER, B, C), 2)),

@@ -146,7 +146,7 @@ class SyncSettingWriterTest {
     var control = Files.createDirectory(empty.resolve("control"));
     var without =
         new SyncSettingWriter(() -> settings, new PostgresInstallation(settings), control);
-    var reason = "PostgreSQL's programs are not found";
+    var reason = "could not find the PostgreSQL binaries";
     assertThat(without.bring(FOR_B)).isEqualTo(new SyncSettingRollout.Result.NotYet(reason));
     assertThat(without.prepareStandby(FOR_B))
         .isEqualTo(new SyncSettingRollout.Result.NotYet(reason));

@@ -61,36 +61,36 @@ final class AnswerReader {
         .orElseGet(() ->
             switch (code) {
               case NOT_AUTHENTICATED, NO_PERMISSION -> new Answer.LoginNeeded(text);
-              case EXHAUSTED -> new Answer.Unable("it says '%s'".formatted(text), true);
+              case EXHAUSTED -> new Answer.Unable("it returned '%s'".formatted(text), true);
               // Without a leader, too slow, being stopped.
-              default -> new Answer.Unable("it says '%s'".formatted(text), false);
+              default -> new Answer.Unable("it returned '%s'".formatted(text), false);
             });
   }
 
   private static Optional<String> advice(String text) {
     if (text.contains("commonname of client")) {
       return Optional.of(
-          "the certificate in etcd3.cert has a common name (CN), which etcd does not take where it"
-              + " has users: use one without, and etcd3.username with etcd3.password");
+          "the certificate in etcd3.cert has a common name (CN), which etcd rejects when"
+              + " authentication is enabled. Use a certificate without a CN, and set etcd3.username"
+              + " and etcd3.password.");
     }
     if (text.contains("authentication failed")) {
-      return Optional.of(
-          "it has no user with this name and password: correct etcd3.username and etcd3.password");
+      return Optional.of("authentication failed. Correct etcd3.username and etcd3.password.");
     }
     if (text.contains("space exceeded")) {
       return Optional.of(
-          "its database is full: compact and defragment it, then run `etcdctl alarm disarm`");
+          "its database is full. Compact and defragment it, then run `etcdctl alarm disarm`.");
     }
     return Optional.empty();
   }
 
   private static String foreign(int status, String text) {
     if (text.contains("HTTP request to an HTTPS server")) {
-      return "it speaks TLS: write 'protocol: https' below etcd3";
+      return "it requires TLS. Set etcd3.protocol to https.";
     }
     if (status == 404) {
-      return "it has no JSON gateway (404): use the client port of etcd 3.4 or later; if etcd 3.4"
-          + " is started with --config-file, set 'enable-grpc-gateway: true' in that file";
+      return "it has no JSON gateway (404). Use the client port of etcd 3.4 or later. If etcd 3.4"
+          + " is started with --config-file, set 'enable-grpc-gateway: true' in that file.";
     }
     var line = text.strip().lines().findFirst().orElse("nothing");
     return "status %d, '%s'"

@@ -41,19 +41,19 @@ final class Epochs {
     }
     if (cluster.isPresent() && !cluster.get().equals(from)) {
       return Optional.of(
-          ("it belongs to another etcd than the one that this agent has used so far: correct etcd3"
-              + " in the file, or restart the agent if etcd was made anew or restored"));
+          ("it belongs to a different etcd cluster than the one this agent has been using. Correct"
+              + " the etcd3 section, or restart the agent if etcd was recreated or restored."));
     }
     var epoch = header.path("raft_term").asLong();
     if (epoch < newest && restored) {
       return Optional.of(
-          ("it was restored from a backup or created again (its term is %d, and was %d): restart"
-                  + " all agents of this cluster")
+          ("it was restored from a backup or recreated (its term is %d, and was %d). Restart"
+                  + " all agents of this cluster.")
               .formatted(epoch, newest));
     }
     if (epoch < newest) {
       return Optional.of(
-          "it is cut off from the other members of etcd: it knows leader %d of %d"
+          "it is partitioned from the other etcd members: its term is %d, and the newest is %d"
               .formatted(epoch, newest));
     }
     cluster = Optional.of(from);

@@ -98,10 +98,10 @@ public final class EtcdClient implements AutoCloseable {
           untouched = nothingDone;
         }
         case Answer.LeaseGone _ ->
-            throw new EtcdException(Kind.LEASE_GONE, "etcd has no such lease any more");
+            throw new EtcdException(Kind.LEASE_GONE, "the lease no longer exists in etcd");
         case Answer.Refused(var sentence) -> throw refused(member, sentence);
         case Answer.LoginNeeded(var text) -> throw refused(member, text);
-        case Answer.NoUsers _ -> throw refused(member, "it has no users");
+        case Answer.NoUsers _ -> throw refused(member, "authentication is not enabled");
       }
       members.postpone(member);
       if (!repeatable && !untouched) {
@@ -113,23 +113,24 @@ public final class EtcdClient implements AutoCloseable {
   }
 
   private static EtcdException refused(URI member, String sentence) {
-    return new EtcdException(Kind.REFUSED, "etcd at %s refuses: %s".formatted(member, sentence));
+    return new EtcdException(
+        Kind.REFUSED, "etcd at %s refused the request: %s".formatted(member, sentence));
   }
 
   private String sentence(Map<URI, String> silent) {
     if (silent.isEmpty()) {
-      return "no member of etcd is known: the DNS has no records of one for %s, see etcd3.srv"
+      return "could not find an etcd member: DNS has no SRV records for %s. Check etcd3.srv."
           .formatted(settings.domain().map(EtcdSettings.Domain::name).orElse("any domain"));
     }
     return silent.entrySet().stream()
         .map(it -> "%s: %s".formatted(it.getKey(), it.getValue()))
-        .collect(Collectors.joining("; ", "etcd does not answer: ", ""));
+        .collect(Collectors.joining("; ", "etcd is unavailable: ", ""));
   }
 
   private void answered(URI member, Map<URI, String> silent) {
     met = true;
     if (!silent.isEmpty()) {
-      LOG.info("etcd is asked at {} now; {}", member, sentence(silent));
+      LOG.info("switched to the etcd member {}; {}", member, sentence(silent));
     }
     watches.forEach(it -> it.follow(member));
     lookAround(LOOK_EVERY);
@@ -155,7 +156,7 @@ public final class EtcdClient implements AutoCloseable {
             }
           } catch (EtcdException e) {
             // Newer versions tell it to administrators only: those that are known have to do.
-            LOG.debug("the members of etcd are not told: {}", e.getMessage());
+            LOG.debug("could not list the etcd members: {}", e.getMessage());
           } finally {
             looking.set(false);
           }

@@ -96,7 +96,7 @@ final class Gateway implements AutoCloseable {
       return NetworkTrouble.of(e, "https".equals(request.uri().getScheme()));
     } catch (TimeoutException e) {
       return new Answer.Unable(
-          "no answer within %.0f s".formatted(patience.toMillis() / 1000.0), false);
+          "no response within %.0f s".formatted(patience.toMillis() / 1000.0), false);
     }
   }
 
@@ -121,7 +121,7 @@ final class Gateway implements AutoCloseable {
     } catch (UnusableFiles e) {
       throw new IOException(e.sentence, e);
     } catch (ExecutionException | TimeoutException e) {
-      throw new IOException("no answer, %s".formatted(e), e);
+      throw new IOException("no response, %s".formatted(e), e);
     }
   }
 
@@ -145,7 +145,7 @@ final class Gateway implements AutoCloseable {
     } catch (InterruptedException e) {
       answer.cancel(true);
       Thread.currentThread().interrupt();
-      throw new ExecutionException(new IOException("the agent is ending", e));
+      throw new ExecutionException(new IOException("the agent is shutting down", e));
     }
   }
 
@@ -168,9 +168,10 @@ final class Gateway implements AutoCloseable {
       var former = client.get().http();
       client = Optional.of(newClient());
       former.shutdown();
-      LOG.info("new files of etcd3 are in force");
+      LOG.info("reloaded the TLS files for etcd");
     } catch (UnusableFiles e) {
-      LOG.warn("new files of etcd3 cannot be used, the former stay in force: {}", e.sentence);
+      LOG.warn(
+          "could not load the new TLS files for etcd; keeping the previous ones: {}", e.sentence);
     }
   }
 

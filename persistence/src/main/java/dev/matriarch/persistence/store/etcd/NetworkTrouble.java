@@ -12,7 +12,7 @@ import javax.net.ssl.SSLHandshakeException;
 /** Says in an operator's words why a request got no answer. */
 final class NetworkTrouble {
   private static final String CERTIFICATE =
-      "; perhaps it does not take the certificate in etcd3.cert, or wants one and there is none";
+      "; etcd may have rejected the client certificate in etcd3.cert, or may require one";
 
   private NetworkTrouble() {}
 
@@ -21,16 +21,16 @@ final class NetworkTrouble {
    */
   static Answer.Unable of(ExecutionException failure, boolean isTls) {
     if (causes(failure).anyMatch(UnresolvedAddressException.class::isInstance)) {
-      return new Answer.Unable("no address is known for this name", true);
+      return new Answer.Unable("could not resolve the host name", true);
     }
     return switch (causes(failure).skip(1).findFirst().orElse(failure)) {
-      case HttpConnectTimeoutException _ -> new Answer.Unable("the host does not answer", true);
-      case ConnectException _ -> new Answer.Unable("nothing listens there", true);
+      case HttpConnectTimeoutException _ -> new Answer.Unable("connection timed out", true);
+      case ConnectException _ -> new Answer.Unable("connection refused", true);
       case SSLHandshakeException _ -> new Answer.Unable(tls(text(failure)), true);
       case SSLException _ -> new Answer.Unable(tls(text(failure)), false);
       default ->
           new Answer.Unable(
-              "the connection has ended, %s%s".formatted(text(failure), isTls ? CERTIFICATE : ""),
+              "the connection was closed, %s%s".formatted(text(failure), isTls ? CERTIFICATE : ""),
               false);
     };
   }
@@ -38,20 +38,19 @@ final class NetworkTrouble {
   private static String tls(String text) {
     if (text.contains("unable to find valid certification path")
         || text.contains("PKIX path validation failed")) {
-      return "none of the authorities in etcd3.cacert has signed its certificate (%s)"
-          .formatted(text);
+      return "its certificate is not signed by a CA in etcd3.cacert (%s)".formatted(text);
     }
     if (text.contains("No subject alternative") || text.contains("No name matching")) {
-      return "its certificate is not made for this address (%s)".formatted(text);
+      return "its certificate is not valid for this address (%s)".formatted(text);
     }
     if (text.contains("Unsupported or unrecognized SSL message")) {
-      return "it does not speak TLS: write 'protocol: http' below etcd3";
+      return "it does not use TLS. Set etcd3.protocol to http.";
     }
     if (text.contains("certificate_required") || text.contains("bad_certificate")) {
-      return "it does not take the certificate in etcd3.cert, or wants one and there is none (%s)"
+      return "it rejected the client certificate in etcd3.cert, or requires one (%s)"
           .formatted(text);
     }
-    return "TLS fails, %s".formatted(text);
+    return "TLS handshake failed: %s".formatted(text);
   }
 
   /** The one that says most is the innermost with a message. */

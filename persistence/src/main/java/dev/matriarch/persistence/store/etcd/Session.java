@@ -34,13 +34,14 @@ final class Session {
     }
     if (settings.login().isEmpty()) {
       return new Answer.Refused(
-          "it wants a user (%s): write etcd3.username and etcd3.password".formatted(refusal));
+          "it requires authentication (%s). Set etcd3.username and etcd3.password."
+              .formatted(refusal));
     }
     // It may have forgotten the token, or have users only since.
     var second = askOnce(member, path, body, patience);
     return second instanceof Answer.LoginNeeded(var still)
         ? new Answer.Refused(
-            "%s: give the user '%s' a role that reads and writes all keys below %s"
+            "%s. Grant the user '%s' a role with read and write access to all keys under %s"
                 .formatted(still, settings.login().get().username(), settings.prefix()))
         : second;
   }

@@ -78,7 +78,7 @@ final class Watch implements AutoCloseable {
       try {
         listen();
       } catch (IOException | RuntimeException e) {
-        LOG.debug("the watch of etcd has ended", e);
+        LOG.debug("the etcd watch has ended", e);
       }
       forget();
       bell.run();
@@ -147,7 +147,7 @@ final class Watch implements AutoCloseable {
       untold =
           told < revision ? Optional.of(new Untold(revision, System.nanoTime())) : Optional.empty();
     } else if (System.nanoTime() - untold.get().since() > LATE.toNanos()) {
-      LOG.info("etcd does not tell of changes any more, and is asked to do so anew");
+      LOG.info("the etcd watch has stopped reporting changes; restarting it");
       renew();
     }
   }
@@ -157,7 +157,7 @@ final class Watch implements AutoCloseable {
       try {
         it.lines().close();
       } catch (IOException e) {
-        LOG.debug("the watch of etcd was not closed", e);
+        LOG.debug("could not close the etcd watch", e);
       }
     });
     open = Optional.empty();

@@ -52,7 +52,7 @@ final class Form {
     try {
       return JSON.writeValueAsString(value);
     } catch (JsonProcessingException e) {
-      throw new IllegalArgumentException("it cannot be written as JSON", e);
+      throw new IllegalArgumentException("could not write the value as JSON", e);
     }
   }
 

@@ -42,7 +42,7 @@ class AnswerReaderTest {
   @Test
   void aMemberWithoutALeaderDoesNotHelp() {
     assertThat(read(503, "{\"code\":14,\"message\":\"etcdserver: request timed out\"}"))
-        .isEqualTo(new Answer.Unable("it says 'etcdserver: request timed out'", false));
+        .isEqualTo(new Answer.Unable("it returned 'etcdserver: request timed out'", false));
   }
 
   @Test
@@ -55,7 +55,7 @@ class AnswerReaderTest {
   @Test
   void aPortThatSpeaksTlsSaysSo() {
     assertThat(read(400, "Client sent an HTTP request to an HTTPS server.\n"))
-        .isEqualTo(new Answer.Unable("it speaks TLS: write 'protocol: https' below etcd3", false));
+        .isEqualTo(new Answer.Unable("it requires TLS. Set etcd3.protocol to https.", false));
   }
 
   @Test

@@ -19,6 +19,7 @@ import java.util.Set;
  *     leader
  * @param lost while nobody leads, the last position that was heard of a leader
  * @param overdueSince when the leader's last heartbeat arrived, if the next one is overdue
+ * @param departure while there is no leader, how another member ceased to be it, if that is known
  */
 public record ElectionView(
     LeaseView lease,
@@ -28,12 +29,26 @@ public record ElectionView(
     boolean quiet,
     boolean heir,
     Optional<Position> lost,
-    Optional<Duration> overdueSince) {
+    Optional<Duration> overdueSince,
+    Optional<Departure> departure) {
   public ElectionView {
     present = OrderedCopy.set(present);
   }
 
-  /** No heartbeat is overdue. */
+  /** No leader has departed. */
+  public ElectionView(
+      LeaseView lease,
+      ElectionOrders orders,
+      Optional<Long> incarnation,
+      Set<NodeId> present,
+      boolean quiet,
+      boolean heir,
+      Optional<Position> lost,
+      Optional<Duration> overdueSince) {
+    this(lease, orders, incarnation, present, quiet, heir, lost, overdueSince, Optional.empty());
+  }
+
+  /** No heartbeat is overdue either. */
   public ElectionView(
       LeaseView lease,
       ElectionOrders orders,

@@ -6,14 +6,11 @@ import dev.matriarch.protocol.record.RecordChange;
 import java.util.Optional;
 
 /**
- * What to do next, and why: for the log, the history and the REST API. A decision is a wish: the
- * supervisor carries it out, looks at the world again and asks again.
+ * What to do next, and why: for the log and the history. A decision is a wish: the supervisor
+ * carries it out, looks at the world again and asks again.
  */
 public sealed interface Decision {
   String because();
-
-  /** What it is called in the log and in the REST API; alert rules match it. */
-  String name();
 
   /** The work that carries it out; empty: there is none on PostgreSQL. */
   default Optional<Operation> operation() {
@@ -25,28 +22,65 @@ public sealed interface Decision {
     return Optional.empty();
   }
 
+  /** The action and its reason as a sentence. */
   default String text() {
-    return "%s: %s".formatted(name(), because());
+    return text("PostgreSQL");
+  }
+
+  /** As {@link #text()}, with the name of the member that acts. */
+  default String text(String self) {
+    var action =
+        switch (this) {
+          case Stay stay -> stay.isSteady() ? "no action. " : "";
+          case Initialise _ -> "bootstrapping a new cluster: ";
+          case Restore _ -> "running the custom bootstrap method: ";
+          case Identify _ -> "recording the system identifier: ";
+          case StartPrimary _ -> "starting PostgreSQL as primary: ";
+          case StartStandby(var upstream, _) ->
+              "starting PostgreSQL as a standby %s: "
+                  .formatted(upstream.map(it -> "of " + it).orElse("without an upstream"));
+          case Promote _ -> "promoting %s to primary: ".formatted(self);
+          case Follow(var leader, _) -> "changing the upstream to %s: ".formatted(leader);
+          case Stop(var immediate, _) ->
+              immediate ? "stopping PostgreSQL immediately: " : "stopping PostgreSQL: ";
+          case RecoverCrash _ -> "running crash recovery in single-user mode: ";
+          case Judge(var leader, _) ->
+              "comparing the local WAL with that of %s: ".formatted(leader);
+          case Rewind(var leader, _) -> "running pg_rewind against %s: ".formatted(leader);
+          case Clone(var leader, _, _) -> "creating a replica of %s: ".formatted(leader);
+          case CloneFromBackup _ -> "creating a replica from a backup: ";
+          case Fence _ -> "fencing the standby: ";
+          case Fetch(var from, _) -> "fetching missing WAL from %s: ".formatted(from.from());
+          case TakeIncarnation _ -> "assigning an ID to the data directory: ";
+          case Configure _ -> "reloading PostgreSQL: ";
+          case Resign _ -> "letting the leader lease expire: ";
+          case GiveUp _ -> "releasing the leader lease: ";
+        };
+    return action + because();
   }
 
   record Stay(String because) implements Decision {
-    @Override
-    public String name() {
-      return "Stay";
+    private static final String STEADY = "I am (";
+
+    /** In Patroni's words, which alert rules match. */
+    public static Stay asLeader(NodeId self) {
+      return new Stay(STEADY + "%s), the leader with the lock".formatted(self));
     }
 
-    @Override
-    public String text() {
-      return "no action. " + because;
+    /** In Patroni's words, which alert rules match. */
+    public static Stay asStandby(NodeId self, NodeId leader) {
+      return new Stay(
+          STEADY + "%s), a secondary, and following a leader (%s)".formatted(self, leader));
+    }
+
+    /** Whether the member has its role; otherwise it is waiting for something. */
+    public boolean isSteady() {
+      return because.startsWith(STEADY);
     }
   }
 
   /** Make a new database cluster and start it as primary. */
   record Initialise(String because) implements Decision {
-    @Override
-    public String name() {
-      return "Initialise";
-    }
 
     @Override
     public Optional<Operation> operation() {
@@ -61,10 +95,6 @@ public sealed interface Decision {
 
   /** Fill the directory of a new cluster from elsewhere; {@link Initialise} starts it. */
   record Restore(String because) implements Decision {
-    @Override
-    public String name() {
-      return "Restore";
-    }
 
     @Override
     public Optional<Operation> operation() {
@@ -81,19 +111,10 @@ public sealed interface Decision {
     public RecordChange change() {
       return new RecordChange.Identify(systemIdentifier, timeline);
     }
-
-    @Override
-    public String name() {
-      return "Identify";
-    }
   }
 
   /** Start as primary on the timeline it was on, after a crash in place. */
   record StartPrimary(int timeline, String because) implements Decision {
-    @Override
-    public String name() {
-      return "StartPrimary";
-    }
 
     @Override
     public Optional<Operation> operation() {
@@ -108,10 +129,6 @@ public sealed interface Decision {
 
   /** Start as standby; without an upstream it only replays what it has. */
   record StartStandby(Optional<NodeId> upstream, String because) implements Decision {
-    @Override
-    public String name() {
-      return "StartStandby";
-    }
 
     @Override
     public Optional<Operation> operation() {
@@ -125,10 +142,6 @@ public sealed interface Decision {
    * @param from the timeline that it is on
    */
   record Promote(int from, int timeline, String because) implements Decision {
-    @Override
-    public String name() {
-      return "Promote";
-    }
 
     @Override
     public Optional<Operation> operation() {
@@ -143,10 +156,6 @@ public sealed interface Decision {
 
   /** Point the running standby to another upstream. */
   record Follow(NodeId leader, String because) implements Decision {
-    @Override
-    public String name() {
-      return "Follow";
-    }
 
     @Override
     public Optional<Operation> operation() {
@@ -160,10 +169,6 @@ public sealed interface Decision {
    * @param immediate without a checkpoint and without waiting for clients and standbys
    */
   record Stop(boolean immediate, String because) implements Decision {
-    @Override
-    public String name() {
-      return "Stop";
-    }
 
     @Override
     public Optional<Operation> operation() {
@@ -173,10 +178,6 @@ public sealed interface Decision {
 
   /** Replay the WAL of an unclean shutdown in single-user mode, so that it can be rewound. */
   record RecoverCrash(String because) implements Decision {
-    @Override
-    public String name() {
-      return "RecoverCrash";
-    }
 
     @Override
     public Optional<Operation> operation() {
@@ -186,10 +187,6 @@ public sealed interface Decision {
 
   /** Compare the local WAL with the leader's. */
   record Judge(NodeId leader, String because) implements Decision {
-    @Override
-    public String name() {
-      return "Judge";
-    }
 
     @Override
     public Optional<Operation> operation() {
@@ -198,10 +195,6 @@ public sealed interface Decision {
   }
 
   record Rewind(NodeId leader, String because) implements Decision {
-    @Override
-    public String name() {
-      return "Rewind";
-    }
 
     @Override
     public Optional<Operation> operation() {
@@ -220,11 +213,6 @@ public sealed interface Decision {
     }
 
     @Override
-    public String name() {
-      return "Clone";
-    }
-
-    @Override
     public Optional<Operation> operation() {
       return Optional.of(Operation.CLONE);
     }
@@ -232,10 +220,6 @@ public sealed interface Decision {
 
   /** Create a standby with a replica method that needs no leader. */
   record CloneFromBackup(String because) implements Decision {
-    @Override
-    public String name() {
-      return "CloneFromBackup";
-    }
 
     @Override
     public Optional<Operation> operation() {
@@ -245,10 +229,6 @@ public sealed interface Decision {
 
   /** Cut the running standby off from all WAL, and learn how much it has. */
   record Fence(String because) implements Decision {
-    @Override
-    public String name() {
-      return "Fence";
-    }
 
     @Override
     public Optional<Operation> operation() {
@@ -258,10 +238,6 @@ public sealed interface Decision {
 
   /** Let the fenced standby receive what it lacks from another fenced one. */
   record Fetch(ElectionOrders.Fetch from, String because) implements Decision {
-    @Override
-    public String name() {
-      return "Fetch";
-    }
 
     @Override
     public Optional<Operation> operation() {
@@ -271,10 +247,6 @@ public sealed interface Decision {
 
   /** Give the data the number of their incarnation. */
   record TakeIncarnation(long number, String because) implements Decision {
-    @Override
-    public String name() {
-      return "TakeIncarnation";
-    }
 
     @Override
     public Optional<Operation> operation() {
@@ -284,10 +256,6 @@ public sealed interface Decision {
 
   /** Write the settings into PostgreSQL's files, and have it read them again. */
   record Configure(String because) implements Decision {
-    @Override
-    public String name() {
-      return "Configure";
-    }
 
     @Override
     public Optional<Operation> operation() {
@@ -296,18 +264,8 @@ public sealed interface Decision {
   }
 
   /** Let the lease run out: PostgreSQL can neither serve nor be ended. */
-  record Resign(String because) implements Decision {
-    @Override
-    public String name() {
-      return "Resign";
-    }
-  }
+  record Resign(String because) implements Decision {}
 
   /** Give the lease up; PostgreSQL does not run as primary. */
-  record GiveUp(Optional<NodeId> successor, String because) implements Decision {
-    @Override
-    public String name() {
-      return "GiveUp";
-    }
-  }
+  record GiveUp(Optional<NodeId> successor, String because) implements Decision {}
 }

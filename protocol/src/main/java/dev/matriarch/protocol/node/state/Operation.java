@@ -76,6 +76,27 @@ public enum Operation {
     this.state = Optional.of(state);
   }
 
+  /** What it is called in the log and in messages. */
+  public String noun() {
+    return switch (this) {
+      case INITIALISE -> "bootstrap";
+      case RESTORE -> "custom bootstrap";
+      case CLONE -> "replica creation";
+      case START_PRIMARY -> "startup as primary";
+      case START_STANDBY -> "startup as standby";
+      case STOP -> "shutdown";
+      case PROMOTE -> "promotion";
+      case FOLLOW -> "upstream change";
+      case CRASH_RECOVERY -> "crash recovery";
+      case JUDGE -> "WAL comparison";
+      case REWIND -> "pg_rewind";
+      case FENCE -> "fencing";
+      case FETCH -> "WAL transfer";
+      case TAKE_INCARNATION -> "data directory ID assignment";
+      case CONFIGURE -> "configuration reload";
+    };
+  }
+
   public Wal wal() {
     return wal;
   }

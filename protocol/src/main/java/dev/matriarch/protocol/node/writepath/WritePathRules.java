@@ -143,7 +143,7 @@ public final class WritePathRules {
       return full(view, "PostgreSQL crashes, and the disk of its WAL is full");
     }
     if (watched && view.down().isPresent() && view.room() == WalDiskState.UNKNOWN) {
-      return new WritePathVerdict.Look("PostgreSQL has ended: is there room for its WAL?");
+      return new WritePathVerdict.Look("PostgreSQL has exited; checking the free space for WAL");
     }
     var tooLong = view.down().filter(it -> it.compareTo(view.startTimeout()) >= 0);
     if (tooLong.isPresent()) {
@@ -192,13 +192,14 @@ public final class WritePathRules {
     }
     return switch (fault) {
       case FULL -> full(view, sick);
-      case ENDING -> ending(view, "nobody was let in for %s: %s".formatted(lasting, because));
+      case ENDING ->
+          ending(view, "no connection was accepted for %s: %s".formatted(lasting, because));
       case SILENT, BROKEN, HANGING ->
           view.successor()
               .<WritePathVerdict>map(
                   it -> new WritePathVerdict.Leave(it, sick, fault == Fault.HANGING))
-              .orElseGet(() ->
-                  new WritePathVerdict.Endure(sick + "; there is nobody who could take over"));
+              .orElseGet(
+                  () -> new WritePathVerdict.Endure(sick + "; no failover candidate is available"));
     };
   }
 
@@ -209,7 +210,8 @@ public final class WritePathRules {
             ? "PostgreSQL is down"
             : "PostgreSQL has not come up again within " + shown(view.startTimeout());
     if (view.paused()) {
-      return new WritePathVerdict.Endure(sick + "; the cluster is paused, and it is left to start");
+      return new WritePathVerdict.Endure(
+          sick + "; the cluster is paused, so the agent does not intervene");
     }
     if (view.isFull() && view.timeout().isPositive()) {
       return full(view, sick + ", and the disk of its WAL is full");
@@ -217,33 +219,35 @@ public final class WritePathRules {
     return view.successor()
         .<WritePathVerdict>map(it -> new WritePathVerdict.Leave(it, sick, true))
         .orElseGet(
-            () -> new WritePathVerdict.Endure(sick + "; there is nobody who could take over"));
+            () -> new WritePathVerdict.Endure(sick + "; no failover candidate is available"));
   }
 
   /** Its clients keep it from ending, and nobody else is served meanwhile. */
   private static WritePathVerdict ending(View view, String sick) {
     if (view.paused()) {
-      return new WritePathVerdict.Endure(sick + "; the cluster is paused, and it is left to end");
+      return new WritePathVerdict.Endure(
+          sick + "; the cluster is paused, so the agent does not intervene");
     }
     return view.successor()
         .<WritePathVerdict>map(it -> new WritePathVerdict.Leave(it, sick, false))
         .orElseGet(() ->
             new WritePathVerdict.Restart(
-                sick + "; there is nobody who could take over: it starts again"));
+                sick + "; no failover candidate is available, so PostgreSQL is restarted"));
   }
 
   private static WritePathVerdict full(View view, String sick) {
     if (view.onDiskFull() == OnDiskFull.STAY) {
-      return new WritePathVerdict.Endure(sick + "; it stays, as on_disk_full says: make room");
+      return new WritePathVerdict.Endure(
+          sick + "; on_disk_full keeps this member as the leader. Free some disk space.");
     }
     if (view.roomy().isEmpty()) {
       return new WritePathVerdict.Endure(
-          sick + "; nobody with more room could take over: make room");
+          sick + "; no failover candidate has more free space. Free some disk space.");
     }
     return view.ledFor().compareTo(view.leadsAtLeast()) < 0
         ? new WritePathVerdict.Endure(
             sick
-                + "; it has led for less than %s (disk_full_leads_at_least), and another full disk is not tried so soon: make room"
+                + "; this member has been the leader for less than %s (disk_full_leads_at_least), so it does not step down yet. Free some disk space."
                     .formatted(shown(view.leadsAtLeast())))
         : new WritePathVerdict.Leave(view.roomy().get(), sick, false);
   }
@@ -298,7 +302,7 @@ public final class WritePathRules {
   }
 
   private static String leavingText(WritePathVerdict.Leave leave) {
-    return "%s; handing over to %s".formatted(leave.because(), leave.successor());
+    return "%s; stepping down in favor of %s".formatted(leave.because(), leave.successor());
   }
 
   /** Giving up after some crashes would only make the next full disk the primary's. */

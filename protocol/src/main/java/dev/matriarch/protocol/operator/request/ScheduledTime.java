@@ -69,13 +69,14 @@ public sealed interface ScheduledTime {
         default ->
             new Wrong(
                 true,
-                "'%s' has no time zone: add yours, %s+02:00 for example, or Z for UTC"
+                "'%s' has no time zone. Add an offset, as in %s+02:00, or Z for UTC."
                     .formatted(written, written));
       };
     } catch (DateTimeException e) {
       return new Wrong(
           false,
-          "'%s' is no time: write one like 2027-03-14T02:00+01:00, or now".formatted(written));
+          "'%s' is not a valid time. Use a format like 2027-03-14T02:00+01:00, or now."
+              .formatted(written));
     }
   }
 
@@ -92,12 +93,13 @@ public sealed interface ScheduledTime {
     var shown = SHOWN.format(at);
     var present = SHOWN.format(now.atOffset(at.getOffset()).withNano(0));
     if (at.toInstant().isBefore(now)) {
-      return new Wrong(false, "%s is in the past: here it is %s".formatted(shown, present));
+      return new Wrong(
+          false, "%s is in the past; the current time is %s".formatted(shown, present));
     }
     return at.toInstant().isAfter(now.plus(FARTHEST))
         ? new Wrong(
             false,
-            "%s is more than %d days away: here it is %s"
+            "%s is more than %d days ahead; the current time is %s"
                 .formatted(shown, FARTHEST.toDays(), present))
         : new Later(shown);
   }

@@ -45,31 +45,33 @@ final class InvitationRules {
   static Optional<String> obstacle(StoreKeys keys) {
     var foreign = names(keys, it -> !it.ours());
     if (!foreign.isEmpty()) {
-      return Optional.of("%s: an agent of Patroni. Replace it first".formatted(foreign));
+      return Optional.of("Patroni is still running on %s. Replace it first.".formatted(foreign));
     }
     var stranger = stranger(keys, keys.members().keySet());
     if (stranger.isPresent()) {
       return Optional.of(
-          "commits wait for %s, whose agent is not there: start it".formatted(stranger.get()));
+          "the agent of the synchronous standby %s is not running. Start it."
+              .formatted(stranger.get()));
     }
     // The members would take its data for others than those that commits wait for.
     var copied = names(keys, it -> it.status().rebuilding().isPresent());
     if (!copied.isEmpty()) {
       return Optional.of(
-          "%s: the data are being copied or rewound. Wait until it streams".formatted(copied));
+          "a base backup or pg_rewind is in progress on %s. Wait until replication has started."
+              .formatted(copied));
     }
     if (ClusterRecord.isPause(keys.config().value().orElse(Map.of()))
         || keys.members().values().stream().anyMatch(it -> it.status().paused())) {
-      return Optional.of("the cluster is paused: resume it first");
+      return Optional.of("the cluster is paused. Resume it first.");
     }
     if (keys.failover()
         .value()
         .filter(it -> it.leader().isPresent() || it.member().isPresent())
         .isPresent()) {
-      return Optional.of("a switchover is under way, or waits for its time");
+      return Optional.of("a switchover is in progress or scheduled");
     }
     return keys.initialize().value().filter(it -> !it.isEmpty()).isEmpty()
-        ? Optional.of("the cluster is being made")
+        ? Optional.of("the cluster is being bootstrapped")
         : Optional.empty();
   }
 

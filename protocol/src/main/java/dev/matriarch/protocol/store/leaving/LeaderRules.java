@@ -62,7 +62,7 @@ final class LeaderRules {
     }
     return now.compareTo(state.since().plus(PATIENCE)) < 0
         ? new Move.Wait(awaited.get())
-        : new Move.CallOff("it took too long: " + awaited.get());
+        : new Move.CallOff("timed out: " + awaited.get());
   }
 
   private static Optional<String> awaited(
@@ -82,7 +82,7 @@ final class LeaderRules {
     if (!silent.isEmpty()) {
       return Optional.of(
           silent.stream()
-              .map(it -> "%s does not answer on %s".formatted(it, address(note, it)))
+              .map(it -> "%s is unreachable at %s".formatted(it, address(note, it)))
               .collect(Collectors.joining(", ")));
     }
     if (record.outgoing().isPresent()
@@ -98,29 +98,31 @@ final class LeaderRules {
             .flatMap(it -> it.lease().known())
             .filter(it -> isSame(it, record))
             .isEmpty()) {
-      return Optional.of("the members do not know the newest settings and timelines");
+      return Optional.of(
+          "the members do not have the latest configuration and timeline history yet");
     }
     // Without it nobody could tell later how much WAL a member lacks.
     if (record.timeline() > 1 && !forks(record).containsKey(record.timeline())) {
       return Optional.of(
-          "the history does not tell yet where timeline %d begins".formatted(record.timeline()));
+          "the history does not show yet where timeline %d begins".formatted(record.timeline()));
     }
     var stranger = InvitationRules.stranger(keys, note.members().keySet());
     if (stranger.isPresent()) {
       return Optional.of(
-          "commits wait for %s, which was not there when the members were invited"
+          "the synchronous standby %s was absent when the migration began"
               .formatted(stranger.get()));
     }
     // It goes over as it is: whom the members elect then has every acknowledged commit.
     if (!record.sync().equals(keys.sync().value().flatMap(SyncKey::set))) {
-      return Optional.of("commits wait for other standbys than the members know");
+      return Optional.of(
+          "the synchronous standbys in etcd differ from those in the cluster record");
     }
     if (until.compareTo(state.told()) < 0) {
-      return Optional.of("PostgreSQL runs within a longer lease, which has to run down first");
+      return Optional.of("PostgreSQL is running under a longer lease, which must run down first");
     }
     var half = Duration.ofMillis(record.ttlMs() / 2);
     return until.minus(now).compareTo(half) < 0 || leading.until().minus(now).compareTo(half) < 0
-        ? Optional.of("a lease is about to end")
+        ? Optional.of("a lease is about to expire")
         : Optional.empty();
   }
 

@@ -58,21 +58,20 @@ public record LeavingMachine(NodeId self) {
   public Optional<String> obstacle(LeavingState state, Duration now) {
     var turn = new LeavingTurn(state, now);
     if (state.hasLeft()) {
-      return Optional.of(
-          "no store keeps the lease of this cluster: the members elect their leader");
+      return Optional.of("this cluster does not use etcd: the members elect their leader");
     }
     if (turn.keys().isEmpty() || turn.leading().isEmpty()) {
-      return Optional.of("this member does not lead: ask the agent of the leader");
+      return Optional.of("this member is not the leader. Send the request to the leader.");
     }
     if (turn.keys().get().leaving().modified() > 0) {
-      return Optional.of("the cluster is about to leave the store already");
+      return Optional.of("the cluster is already leaving etcd");
     }
     return InvitationRules.obstacle(turn.keys().get())
         .or(() ->
             InvitationRules.everybody(turn.keys().get()).isEmpty()
                 ? Optional.of(
-                    "the agents need an address each, where they hear each other: see"
-                        + " cluster.connect_address")
+                    "each agent needs its own address for the connections between agents. Set"
+                        + " cluster.connect_address.")
                 : Optional.empty());
   }
 
@@ -86,7 +85,9 @@ public record LeavingMachine(NodeId self) {
     return state.note().isEmpty() && isInvited.isEmpty()
         ? Optional.empty()
         : Optional.of(
-            state.because().isEmpty() ? "the members prepare for their election" : state.because());
+            state.because().isEmpty()
+                ? "the members are preparing the built-in election"
+                : state.because());
   }
 
   private void invite(LeavingTurn turn) {
@@ -112,31 +113,30 @@ public record LeavingMachine(NodeId self) {
     var invitation = everybody.filter(it -> it.members().containsKey(self));
     if (InvitationRules.isMarked(keys) && invitation.isEmpty()) {
       turn.say(
-          "the cluster has left the store without this member: write below 'cluster' '%s' into its"
+          "the cluster has left etcd without this member. In the configuration file, add '%s' to the"
                   .formatted(everybody.map(LeavingNote::section).orElse("members"))
-              + " file, with this member as well, and take the store out");
+              + " 'cluster' section, include this member in it, and remove the 'etcd3' section.");
     } else if (InvitationRules.isMarked(keys)) {
       leave(turn, invitation.get());
     } else if (turn.note.isEmpty() && invitation.isPresent()) {
-      turn.beginAnew(
-          invitation, "the members are to elect their leader, beside the store at first");
+      turn.beginAnew(invitation, "starting the built-in election alongside etcd");
     } else if (turn.note.isPresent() && keys.leaving().modified() != turn.note.get().attempt()) {
-      turn.beginAnew(Optional.empty(), "the cluster does not leave the store");
+      turn.beginAnew(Optional.empty(), "leaving etcd was canceled");
     } else if (keys.leaving().modified() > 0) {
       turn.leading()
           .filter(_ -> turn.mayWrite())
           .ifPresent(leading -> {
             if (turn.note.isEmpty() || invitation.isEmpty()) {
-              turn.say("the cluster does not leave the store: another member leads now");
+              turn.say("leaving etcd was canceled: the leader has changed");
               turn.write(LeaderRules.callOff(self, leading.reign(), keys.leaving().modified()));
               return;
             }
             switch (LeaderRules.next(
                 turn.end().state(), keys, leading, invitation.get(), turn.now)) {
               case LeaderRules.Move.Wait(var because) ->
-                  turn.say("the cluster is about to leave the store: " + because);
+                  turn.say("preparing to leave etcd: " + because);
               case LeaderRules.Move.CallOff(var because) -> {
-                turn.say("the cluster does not leave the store: " + because);
+                turn.say("leaving etcd was canceled: " + because);
                 turn.write(LeaderRules.callOff(self, leading.reign(), keys.leaving().modified()));
               }
               case LeaderRules.Move.Mark() -> {
@@ -159,8 +159,7 @@ public record LeavingMachine(NodeId self) {
         .filter(_ -> invitation.filter(it -> it > 0).isPresent())
         .ifPresentOrElse(
             leading -> {
-              turn.say(
-                  "the cluster does not leave the store: this agent cannot note it on its disk");
+              turn.say("leaving etcd was canceled: this agent could not save the progress on disk");
               turn.write(LeaderRules.callOff(self, leading.reign(), invitation.orElseThrow()));
             },
             () -> turn.over = false);
@@ -170,7 +169,7 @@ public record LeavingMachine(NodeId self) {
     if (turn.note.isEmpty()) {
       turn.beginAnew(Optional.of(invitation), "the members elect their leader");
     } else if (turn.note.get().attempt() != invitation.attempt()) {
-      turn.beginAnew(Optional.empty(), "its vote is of an earlier attempt to leave the store");
+      turn.beginAnew(Optional.empty(), "the voter state is from an earlier attempt to leave etcd");
     } else {
       turn.note = Optional.of(invitation);
       turn.effects.add(new LeavingEffect.Leave(invitation));
@@ -183,10 +182,10 @@ public record LeavingMachine(NodeId self) {
         .filter(_ -> turn.now.compareTo(turn.since.plus(SILENT_AT_START)) >= 0)
         .ifPresent(it ->
             turn.say(
-                "the store does not answer, and the cluster was about to leave it: if it has, write"
-                    + " below 'cluster' '%s' into this agent's file, take the store out, and restart"
+                "etcd is unavailable, and the cluster was about to leave it. If it has left, add"
+                    + " '%s' to the 'cluster' section of the configuration file, remove the 'etcd3' section,"
                         .formatted(it.section())
-                    + " the agent"));
+                    + " and restart the agent."));
   }
 
   // --- both leases

@@ -63,7 +63,7 @@ public record StoreState(
         Map.of(),
         0,
         false,
-        "the store has not answered yet",
+        "etcd has not responded yet",
         List.of(),
         true,
         FailsafeState.NONE,

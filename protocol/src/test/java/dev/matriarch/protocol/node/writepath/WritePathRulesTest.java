@@ -34,7 +34,8 @@ class WritePathRulesTest extends HaPolicySpace {
       new WritePathVerdict.Leave(OTHER, "no commit", false);
   private static final WritePathVerdict LEAVE_AT_ONCE =
       new WritePathVerdict.Leave(OTHER, "no commit", true);
-  private static final WritePathVerdict RESTART = new WritePathVerdict.Restart("nobody was let in");
+  private static final WritePathVerdict RESTART =
+      new WritePathVerdict.Restart("no connection was accepted");
   private static final WritePathVerdict ENDURE = new WritePathVerdict.Endure("no commit");
 
   // --- the verdict ------------------------------------------------------------------------------
@@ -68,11 +69,12 @@ class WritePathRulesTest extends HaPolicySpace {
   void aServerThatWaitsForItsClientsToGoIsLeftToThemForTheTimeoutOnly() {
     assertThat(failing(Fault.ENDING, TIMEOUT).judge())
         .isEqualTo(
-            new WritePathVerdict.Leave(OTHER, "nobody was let in for 10 s: it hangs", false));
+            new WritePathVerdict.Leave(
+                OTHER, "no connection was accepted for 10 s: it hangs", false));
     assertThat(ending().alone().judge())
         .isInstanceOfSatisfying(
             WritePathVerdict.Restart.class,
-            it -> assertThat(it.because()).contains("it starts again"));
+            it -> assertThat(it.because()).contains("so PostgreSQL is restarted"));
   }
 
   @Test
@@ -89,7 +91,8 @@ class WritePathRulesTest extends HaPolicySpace {
   void theLeaderStaysWhereNobodyCanTakeOver() {
     assertThat(failing(Fault.SILENT, LONG).alone().judge())
         .isInstanceOfSatisfying(
-            WritePathVerdict.Endure.class, it -> assertThat(it.because()).contains("nobody"));
+            WritePathVerdict.Endure.class,
+            it -> assertThat(it.because()).contains("no failover candidate"));
   }
 
   @Test
@@ -165,7 +168,7 @@ class WritePathRulesTest extends HaPolicySpace {
     assertThat(full(OnDiskFull.HAND_OVER, young, Optional.of(THIRD)))
         .isInstanceOfSatisfying(
             WritePathVerdict.Endure.class,
-            it -> assertThat(it.because()).contains("it has led for less than 90 s"));
+            it -> assertThat(it.because()).contains("has been the leader for less than 90 s"));
     assertThat(full(OnDiskFull.HAND_OVER, LEADS_AT_LEAST, Optional.of(THIRD)))
         .isInstanceOf(WritePathVerdict.Leave.class);
   }
@@ -212,9 +215,9 @@ class WritePathRulesTest extends HaPolicySpace {
             new Instance.Starting(Optional.of(OURS), true),
             new Instance.Silent(Optional.of(OURS), true, Duration.ZERO))) {
       assertThat(HaPolicy.decide(view(sick, lease, HELD).writing(LEAVE).build()))
-          .isEqualTo(new Decision.Stop(false, "no commit; handing over to b"));
+          .isEqualTo(new Decision.Stop(false, "no commit; stepping down in favor of b"));
       assertThat(HaPolicy.decide(view(sick, lease, HELD).writing(LEAVE_AT_ONCE).build()))
-          .isEqualTo(new Decision.Stop(true, "no commit; handing over to b"));
+          .isEqualTo(new Decision.Stop(true, "no commit; stepping down in favor of b"));
     }
     assertThat(
             HaPolicy.decide(
@@ -234,7 +237,7 @@ class WritePathRulesTest extends HaPolicySpace {
     starting.busy = Optional.of(Operation.START_PRIMARY);
     assertThat(HaPolicy.decide(starting.build())).isInstanceOf(Decision.Stay.class);
     assertThat(HaPolicy.decide(starting.writing(LEAVE_AT_ONCE).build()))
-        .isEqualTo(new Decision.Stop(true, "no commit; handing over to b"));
+        .isEqualTo(new Decision.Stop(true, "no commit; stepping down in favor of b"));
   }
 
   @Test
@@ -257,7 +260,7 @@ class WritePathRulesTest extends HaPolicySpace {
     for (var ending :
         List.of(new Instance.Primary(OURS, HERE), new Instance.Starting(Optional.of(OURS), true))) {
       assertThat(HaPolicy.decide(view(ending, lease, HELD).writing(RESTART).build()))
-          .isEqualTo(new Decision.Stop(false, "nobody was let in"));
+          .isEqualTo(new Decision.Stop(false, "no connection was accepted"));
     }
     var stopped = new Instance.Stopped(OURS, TIMELINE, Shutdown.PRIMARY_CLEAN);
     assertThat(HaPolicy.decide(view(stopped, lease, HELD).writing(RESTART).build()))
@@ -271,7 +274,7 @@ class WritePathRulesTest extends HaPolicySpace {
             .handingOverTo(THIRD)
             .writing(LEAVE);
     assertThat(HaPolicy.decide(view.build()))
-        .isEqualTo(new Decision.Stop(false, "handing over to c"));
+        .isEqualTo(new Decision.Stop(false, "switchover to c"));
   }
 
   @Test

@@ -27,11 +27,11 @@ class ScheduledTimeTest {
   @ParameterizedTest
   @CsvSource({
     "2027-03-14T02:00, true, has no time zone",
-    "2027-03-13T12:00Z, false, is in the past: here it is 2027-03-13T12:00:00+00:00",
-    "2072-03-14T02:00Z, false, is more than 366 days away",
-    "tomorrow, false, is no time",
-    "2027-02-30T02:00Z, false, is no time",
-    "'', false, is no time",
+    "2027-03-13T12:00Z, false, is in the past; the current time is 2027-03-13T12:00:00+00:00",
+    "2072-03-14T02:00Z, false, is more than 366 days ahead",
+    "tomorrow, false, is not a valid time",
+    "2027-02-30T02:00Z, false, is not a valid time",
+    "'', false, is not a valid time",
   })
   void whatIsWrongIsSaid(String written, boolean lacksZone, String why) {
     assertThat(ScheduledTime.parse(written, NOW))

@@ -263,7 +263,10 @@ class LeavingMachineTest {
     var copy = new Rebuilding(false, A, "no data", Rebuilding.Amount.UNKNOWN);
     write(new StoreChange.Announce(status(B, Optional.of(copy)), lease));
     looks(true);
-    assertThat(machine.obstacle(state, now)).get().asString().startsWith("b: the data are being");
+    assertThat(machine.obstacle(state, now))
+        .get()
+        .asString()
+        .startsWith("a base backup or pg_rewind is in progress on b");
     write(new StoreChange.Announce(status(B), lease));
     looks(true);
     assertThat(machine.obstacle(state, now)).isEmpty();
@@ -280,7 +283,7 @@ class LeavingMachineTest {
 
     takes(new LeavingInput.MembersSay(now, byMembers(now.plus(TTL), Set.of(A, B))));
     assertThat(effect(LeavingEffect.Write.class)).isEmpty();
-    assertThat(state.because()).contains("other standbys");
+    assertThat(state.because()).contains("standbys in etcd differ");
 
     takes(new LeavingInput.MembersSay(now, byMembers(now.plus(TTL), Set.of(A, B), both)));
     write(new StoreChange.Synchronise(new SyncKey(Optional.of(A), Set.of(), 0)));
@@ -329,7 +332,7 @@ class LeavingMachineTest {
     now = now.plusSeconds(1);
     takes(new LeavingInput.MembersSay(now, byMembers(now.plus(TTL), Set.of(A))));
     assertThat(effect(LeavingEffect.Write.class)).isEmpty();
-    assertThat(state.because()).contains("b does not answer");
+    assertThat(state.because()).contains("b is unreachable");
     takes(new LeavingInput.MembersSay(now, byMembers(now.plusSeconds(3), Set.of(A, B))));
     assertThat(effect(LeavingEffect.Write.class)).isEmpty();
     takes(new LeavingInput.MembersSay(now, byMembers(now.plus(TTL), Set.of(A, B))));
@@ -408,7 +411,7 @@ class LeavingMachineTest {
     now = now.plusSeconds(10);
     takes(new LeavingInput.LocalChanged(now, LocalPostgres.NOTHING));
     assertThat(effect(LeavingEffect.Say.class).orElseThrow().text())
-        .contains("does not answer", "'members: {a: a:7400}'");
+        .contains("etcd is unavailable", "'members: {a: a:7400}'");
   }
 
   @Test

@@ -1,0 +1,24 @@
+package dev.matriarch.protocol.election.state;
+
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * How the last leader went away. For the log only: nothing is decided by it.
+ *
+ * @param released it gave its lease up; otherwise it counts as lost
+ * @param because the reason that it gave, or the evidence of its loss
+ */
+public record Departure(boolean released, Optional<String> because) {
+  /** The reason of a switchover; stored in the history. */
+  public static final String REQUESTED = "an operator asked for it";
+
+  /** The reason of a leader whose agent shuts down; stored in the history. */
+  public static final String STOPPING = "the agent is stopping";
+
+  /** Whether nothing has failed. With etcd a leader gives no reason. */
+  public boolean isPlanned() {
+    return released
+        && because.stream().allMatch(it -> Stream.of(REQUESTED, STOPPING).anyMatch(it::startsWith));
+  }
+}

@@ -5,6 +5,7 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.store.key.StatusKey;
 import dev.matriarch.protocol.store.key.StoreKeys;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -24,7 +25,18 @@ public final class ResumePolicy {
     return keys.status()
         .value()
         .flatMap(StatusKey::unbound)
+        .or(() -> leadingAgent(keys))
         .filter(it -> resumes && !it.equals(self));
+  }
+
+  /** Its primary may run without a lease already, because {@code keys} can be a second old. */
+  private static Optional<NodeId> leadingAgent(StoreKeys keys) {
+    return keys.leader()
+        .flatMap(leader ->
+            keys.members().entrySet().stream()
+                .filter(it -> it.getValue().ours() && it.getKey().value().equals(leader.name()))
+                .map(Map.Entry::getKey)
+                .findAny());
   }
 
   /** For the operator, if that agent does not answer. */

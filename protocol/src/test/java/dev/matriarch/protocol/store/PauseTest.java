@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.operator.ResumePolicy;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.StandbyStatus;
 import dev.matriarch.protocol.store.key.StoreWrite;
@@ -94,6 +95,18 @@ class PauseTest {
   }
 
   /** A word that was lost before, and comes in late, would take it back. */
+  @Test
+  void aResumeNeedsTheLeadersAgentEvenBeforeTheKeysShowThatItHasNoLease() {
+    var resume = new RecordChange.Configure(Map.of("pause", false), TTL.toMillis());
+    assertThat(ResumePolicy.needs(b.id, bench.store.keys(), resume)).isEmpty();
+
+    pause(a, true);
+
+    assertThat(unbound()).isEmpty();
+    assertThat(ResumePolicy.needs(b.id, bench.store.keys(), resume)).contains(a.id);
+    assertThat(ResumePolicy.needs(a.id, bench.store.keys(), resume)).isEmpty();
+  }
+
   @Test
   void itBeginsUnderANewLease() {
     pause(a, true);

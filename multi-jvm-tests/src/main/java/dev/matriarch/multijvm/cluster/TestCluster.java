@@ -32,6 +32,8 @@ public final class TestCluster implements AutoCloseable {
 
   private static final ClusterSettings SMALL = ClusterSettings.small(Duration.ofSeconds(5));
 
+  private static final String CLUSTER = "\ncluster:\n";
+
   private final Path folder;
   private final Path logs;
   private final Optional<Network> network;
@@ -189,11 +191,14 @@ public final class TestCluster implements AutoCloseable {
    */
   public void leaveLeaseTo(String hosts) {
     byEtcd = true;
-    nodes.forEach(it -> it.edit(members(), byEtcd(hosts)));
+    for (var node : nodes) {
+      node.edit(members(), "");
+      node.edit(CLUSTER, byEtcd(hosts) + CLUSTER);
+    }
   }
 
   private static String byEtcd(String hosts) {
-    return "etcd3:\n  hosts: '%s'\n".formatted(hosts);
+    return "\netcd3:\n  hosts: '%s'".formatted(hosts);
   }
 
   private String members() {
@@ -209,7 +214,7 @@ public final class TestCluster implements AutoCloseable {
 
   /** The files say so, too, from the agents' next start on. */
   public void nameMembers(String hosts) {
-    nodes.forEach(it -> it.edit(byEtcd(hosts), members()));
+    nodes.forEach(it -> it.edit(byEtcd(hosts) + CLUSTER, CLUSTER + members()));
   }
 
   /** Holds all that the nodes write; processes that work in it end with the cluster. */

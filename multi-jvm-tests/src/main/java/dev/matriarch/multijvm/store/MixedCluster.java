@@ -1,5 +1,7 @@
 package dev.matriarch.multijvm.store;
 
+import static java.util.stream.Collectors.joining;
+
 import dev.matriarch.multijvm.cluster.ClusterSettings;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
@@ -120,7 +122,12 @@ final class MixedCluster implements AutoCloseable {
   }
 
   void await(String what, BooleanSupplier condition) {
-    cluster.await(what, PATIENCE, condition);
+    try {
+      cluster.await(what, PATIENCE, condition);
+    } catch (AssertionError e) {
+      var logs = patroni.values().stream().map(PatroniMember::log).collect(joining("\n"));
+      throw new AssertionError(e.getMessage() + "\n" + logs, e);
+    }
   }
 
   @Override

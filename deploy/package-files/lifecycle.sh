@@ -96,7 +96,7 @@ check_journals() {
   for node in "${nodes[@]}"; do journal "$node" -u matriarch -p warning; done >"$logs/warnings"
   expect 'journalctl -p warning shows warnings' grep ' WARNING: ' "$logs/warnings"
   expect 'journalctl -p warning shows no INFO lines' not grep ' INFO: ' "$logs/warnings"
-  for node in "${nodes[@]}"; do expect "$node calls no orderly stop unexpected" not logged "$node" 'ended, unexpectedly'; done
+  for node in "${nodes[@]}"; do expect "$node calls no orderly stop unexpected" not logged "$node" 'has exited unexpectedly'; done
 }
 
 remove() {

@@ -177,7 +177,7 @@ final class ConfigurationCheckTest {
         .contains("warning: " + copy)
         .contains("synchronous_mode is 'on', but in bootstrap.dcs it is not set")
         .contains("authentication.superuser has no password")
-        .contains("wal_max_senders is '10' and is left out, because PostgreSQL ");
+        .contains("ignoring postgresql.parameters.wal_max_senders = '10', because PostgreSQL ");
 
     Files.writeString(copy, "{");
     assertThat(validate(file)).isEqualTo(1);

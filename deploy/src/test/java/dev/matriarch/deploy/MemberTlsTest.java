@@ -141,7 +141,7 @@ final class MemberTlsTest {
       assertThat(file.readAgain()).isTrue();
 
       assertThat(isAnswered(calls)).isTrue();
-      assertThat(logged("succeeds again")).hasSize(1);
+      assertThat(logged("is working again")).hasSize(1);
     }
   }
 

@@ -96,7 +96,9 @@ class AdoptionTest {
     cluster.await(
         "a refusal in the log",
         Duration.ofSeconds(20),
-        () -> stranger.logSince(mark).stream().anyMatch(it -> it.contains("of another cluster")));
+        () ->
+            stranger.logSince(mark).stream()
+                .anyMatch(it -> it.contains("belongs to another cluster")));
     Await.holdsFor(
         Duration.ofSeconds(3),
         () ->

@@ -88,7 +88,7 @@ class AgentRestartTest {
     CLUSTER.await(
         "the first line of the agent",
         Duration.ofSeconds(20),
-        () -> standby.logSince(mark).stream().anyMatch(it -> it.contains(": node ")));
+        () -> standby.logSince(mark).stream().anyMatch(it -> it.contains("starting matriarch ")));
     assertThat(standby.stop(Duration.ofSeconds(30))).isZero();
     assertThat(standby.isPostgresRunning()).isFalse();
     CLUSTER.startAll();
@@ -115,7 +115,7 @@ class AgentRestartTest {
       assertThat(CLUSTER.leader()).isEqualTo(leader);
       assertThat(CLUSTER.timeline()).isEqualTo(timeline);
       assertThat(guarded()).as("guardians and postmasters").isEqualTo(guarded);
-      assertThat(leader.logSince(mark)).anyMatch(it -> it.contains("took over the guardian"));
+      assertThat(leader.logSince(mark)).anyMatch(it -> it.contains("reconnected to the guardian"));
       assertThat(trial.writes().firstOfLaterSession(session)).as("new connections").isEmpty();
       assertThat(trial.writes().longestGapSince(killed)).isLessThan(Duration.ofSeconds(2));
     }

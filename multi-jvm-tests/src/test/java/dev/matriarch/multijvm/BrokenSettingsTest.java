@@ -170,7 +170,7 @@ class BrokenSettingsTest {
     CLUSTER.nodes().forEach(it -> it.execute("ALTER SYSTEM SET shared_preload_libraries = gone"));
     try {
       assertThatThrownBy(() -> CLUSTER.leader().operate("restart", "--force"))
-          .hasMessageContainingAll("left running", "could not access file \"gone\"");
+          .hasMessageContainingAll("was not restarted", "could not access file \"gone\"");
       assertThat(CLUSTER.nodes().stream().map(JvmNode::guarded)).isEqualTo(before);
     } finally {
       CLUSTER.nodes().forEach(it -> it.execute("ALTER SYSTEM RESET shared_preload_libraries"));
@@ -187,7 +187,8 @@ class BrokenSettingsTest {
     CLUSTER.nodes().forEach(it -> it.execute("ALTER SYSTEM SET unix_socket_directories = '/gone'"));
     try {
       assertThatThrownBy(() -> leader.operate("restart", "--force"))
-          .hasMessageContainingAll("did not start again", "could not create lock file \"/gone/");
+          .hasMessageContainingAll(
+              "could not start PostgreSQL again", "could not create lock file \"/gone/");
       assertThat(rest.stream().map(JvmNode::guarded)).isEqualTo(before);
     } finally {
       for (var node : CLUSTER.nodes()) {

@@ -57,7 +57,7 @@ class DoctorAndTlsTest {
       assertThatThrownBy(() -> leader.operate("doctor", "-f", "tsv"))
           .hasMessageContainingAll(
               standby.name() + "\tlogins\terror\tthe replication role could not log in",
-              standby.name() + "\tconfiguration\twarning\tthe file has changed",
+              standby.name() + "\tconfiguration\twarning\tthe configuration file has changed",
               leader.name() + "\tarchive\terror\tcould not archive",
               leader.name() + "\tlogins\tok\tthe replication role can log in to " + standby.name(),
               standby.name() + "\tports\tok\tthe agent port of " + leader.name(),
@@ -139,7 +139,9 @@ class DoctorAndTlsTest {
       CLUSTER.await(
           "the new files on " + node,
           TestCluster.PATIENCE,
-          () -> node.logSince(mark).stream().anyMatch(it -> it.contains("files of cluster.tls")));
+          () ->
+              node.logSince(mark).stream()
+                  .anyMatch(it -> it.contains("loaded the new cluster.tls files")));
     }
   }
 

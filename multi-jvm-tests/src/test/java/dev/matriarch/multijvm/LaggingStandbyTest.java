@@ -64,7 +64,7 @@ class LaggingStandbyTest {
         .lines()
         .anyMatch(it ->
             it.matches(
-                "%s candidate: no, it lacks [0-9]+ bytes that %s has; maximum_lag_on_failover is %d"
+                "%s candidate: no, it is [0-9]+ bytes behind %s; maximum_lag_on_failover is %d"
                     .formatted(lagging, leader, NodeFile.LAG_MAX)));
   }
 }

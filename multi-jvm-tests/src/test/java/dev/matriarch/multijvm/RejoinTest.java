@@ -89,7 +89,7 @@ class RejoinTest {
       assertThat(CLUSTER.timeline()).isEqualTo(timeline + 1);
       assertThat(historyOf(next)).contains(timeline);
       assertThat(first.timeline()).isEqualTo(timeline + 1);
-      assertThat(old.logSince(mark)).anyMatch(it -> it.contains("REWIND done"));
+      assertThat(old.logSince(mark)).anyMatch(it -> it.contains("pg_rewind completed"));
       assertThat(asideOf(old)).isEqualTo(before);
       assertThat(old.query("SHOW hba_file")).containsExactly(old.folder() + "/etc/pg_hba.conf");
       CLUSTER.await(
@@ -112,7 +112,7 @@ class RejoinTest {
       removeWal(old.dataDir().resolve("pg_wal"));
       old.start();
       trial.judge();
-      assertThat(old.logSince(mark)).anyMatch(it -> it.contains("CLONE done"));
+      assertThat(old.logSince(mark)).anyMatch(it -> it.contains("replica creation completed"));
       var aside = asideOf(old);
       assertThat(aside).hasSize(before.size() + 1);
       assertThat(aside).allSatisfy(it -> assertThat(it.resolve("PG_VERSION")).exists());
@@ -135,8 +135,10 @@ class RejoinTest {
     CLUSTER.await(
         "a copy in the log",
         Duration.ofSeconds(30),
-        () -> standby.logSince(mark).stream().anyMatch(it -> it.contains("CLONE done")));
-    assertThat(standby.logSince(mark)).anyMatch(it -> it.contains("promoted by hand"));
+        () ->
+            standby.logSince(mark).stream()
+                .anyMatch(it -> it.contains("replica creation completed")));
+    assertThat(standby.logSince(mark)).anyMatch(it -> it.contains("promoted manually"));
     assertThat(CLUSTER.awaitWhole()).isEqualTo(leader);
     assertThat(asideOf(standby)).hasSize(before.size() + 1);
   }
@@ -167,7 +169,9 @@ class RejoinTest {
     CLUSTER.await(
         "a refusal in the log",
         Duration.ofSeconds(20),
-        () -> standby.logSince(mark).stream().anyMatch(it -> it.contains("of another cluster")));
+        () ->
+            standby.logSince(mark).stream()
+                .anyMatch(it -> it.contains("belongs to another cluster")));
     Await.holdsFor(
         Duration.ofSeconds(3),
         () -> !standby.isPostgresRunning() && !standby.rest().isPrimary(),
@@ -182,7 +186,7 @@ class RejoinTest {
     standby.start();
     assertThat(CLUSTER.awaitWhole()).isEqualTo(leader);
     assertThat(standby.logSince(mark))
-        .anyMatch(it -> it.contains("the leader has removed what was before"));
+        .anyMatch(it -> it.contains("the leader has removed the WAL before"));
     assertThat(asideOf(standby)).hasSize(before.size() + 1);
   }
 

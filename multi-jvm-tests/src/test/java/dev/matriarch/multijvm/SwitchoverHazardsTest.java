@@ -62,7 +62,7 @@ class SwitchoverHazardsTest {
       var candidate = CLUSTER.others(old).getFirst();
       var mark = old.logMark();
       var answer = switchover(old, candidate);
-      awaitLog(old, mark, "PostgreSQL is stopped, and");
+      awaitLog(old, mark, "switchover: stepping down in favor of");
       if (withPostgres) {
         candidate.crash();
       } else {
@@ -103,9 +103,7 @@ class SwitchoverHazardsTest {
         var outcome =
             old.rest().post("/failover", "{\"candidate\": \"%s\"}".formatted(candidate), ANSWER);
         assertThat(outcome.body())
-            .isEqualTo(
-                "Failover failed: %s does not answer any more; %s stays the leader",
-                candidate, old);
+            .isEqualTo("Failover failed: %s is unreachable; %s remains the leader", candidate, old);
         assertThat(outcome.status()).isEqualTo(503);
       } finally {
         candidate.thawAgent();
@@ -153,10 +151,10 @@ class SwitchoverHazardsTest {
       OsProcess.signal("STOP", receiver);
       try {
         var first = switchover(old, candidate);
-        awaitLog(old, mark, "PostgreSQL is stopped, and");
+        awaitLog(old, mark, "switchover: stepping down in favor of");
         var second = ask(old, candidate);
         assertThat(second.status()).as(second.body()).isEqualTo(409);
-        assertThat(second.body()).startsWith("another switchover is under way");
+        assertThat(second.body()).startsWith("another switchover is in progress");
         succeeds(trial, first, old, candidate, mark);
       } finally {
         if (OsProcess.lives(receiver)) {

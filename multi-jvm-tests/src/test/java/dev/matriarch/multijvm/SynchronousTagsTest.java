@@ -63,7 +63,7 @@ class SynchronousTagsTest {
         var mark = never.logMark();
         never.stop(TestCluster.PATIENCE);
         assertThat(never.logSince(mark))
-            .anyMatch(it -> it.contains("commits do not wait for this standby any more"));
+            .anyMatch(it -> it.contains("this member is no longer a synchronous standby"));
         never.setTags(Map.of("nosync", "true"));
         never.start();
         assertThat(cluster.awaitWhole()).isEqualTo(leader);

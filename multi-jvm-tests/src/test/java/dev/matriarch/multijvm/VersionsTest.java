@@ -38,7 +38,7 @@ class VersionsTest {
         var second = cluster.awaitPrimary(cluster.others(first), Duration.ofSeconds(30));
         first.start();
         cluster.awaitQuorum(cluster.awaitWhole(), 2);
-        assertThat(first.logSince(mark)).anyMatch(it -> it.contains("REWIND done"));
+        assertThat(first.logSince(mark)).anyMatch(it -> it.contains("pg_rewind completed"));
         assertThat(first.query("SELECT to_regclass('left_behind')")).containsOnlyNulls();
 
         var answer =

@@ -68,13 +68,14 @@ class ControlApiTest {
             + " 2016-01-01T00:00:00+00:00 is in the past",
         "/switchover | {'leader': 'db1', 'scheduled_at': '2016-01-01T00:00'} | 400 |"
             + " '2016-01-01T00:00' has no time zone",
-        "/switchover | {'leader': 'db1', 'scheduled_at': 'x'} | 422 | 'x' is no time",
-        "/restart    | {'schedule': 'x'}                   | 422 | 'x' is no time",
+        "/switchover | {'leader': 'db1', 'scheduled_at': 'x'} | 422 | 'x' is not a valid time",
+        "/restart    | {'schedule': 'x'}                   | 422 | 'x' is not a valid time",
         "/restart    | {'schedule': '2016-01-01T00:00'}    | 400 | '2016-01-01T00:00' has no time",
         "/switchover | {'leader': 'db1', 'candidate': 'db1'} | 400 | Switchover target and source"
             + " are the same",
-        "/switchover | {'leader':                          | 400 | the body is not valid JSON",
-        "/switchover | ['db1']                             | 400 | the body has to be a JSON"
+        "/switchover | {'leader':                          | 400 | the request body is not valid"
+            + " JSON",
+        "/switchover | ['db1']                             | 400 | the request body must be a JSON"
             + " object",
       })
   void aCallThatCannotBeMeantIsRefused(String path, String body, int status, String text) {

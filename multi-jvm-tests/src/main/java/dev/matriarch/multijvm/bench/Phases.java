@@ -30,9 +30,7 @@ final class Phases {
   static Map<String, Double> toldBy(JvmNode primary, int mark, Fault.Moment fault) {
     var phases =
         logged(
-            primary.logSince(mark),
-            primary.name(),
-            fault.wall().atZone(ZoneId.systemDefault()).toLocalDateTime());
+            primary.logSince(mark), fault.wall().atZone(ZoneId.systemDefault()).toLocalDateTime());
     primary.rest().json("/failovers").map(Phases::recorded).ifPresent(phases::putAll);
     return phases;
   }
@@ -55,25 +53,26 @@ final class Phases {
    *
    * @param fault in the time zone of the log
    */
-  static Map<String, Double> logged(List<String> log, String name, LocalDateTime fault) {
+  static Map<String, Double> logged(List<String> log, LocalDateTime fault) {
     var phases = new LinkedHashMap<String, Double>();
     for (var line : log) {
       var parts = LINE.matcher(line);
       if (parts.matches()) {
         var ms = Duration.between(fault, LocalDateTime.parse(parts.group(1), TIME)).toMillis();
-        phase(parts.group(2), name).ifPresent(it -> phases.putIfAbsent(it, (double) ms));
+        phase(parts.group(2)).ifPresent(it -> phases.putIfAbsent(it, (double) ms));
       }
     }
     return phases;
   }
 
-  private static Optional<String> phase(String message, String name) {
-    if (message.startsWith("leader: none (was ")) {
+  private static Optional<String> phase(String message) {
+    if (message.matches(
+        "(lost the leader|the leader \\S+ stepped down|an election has started).*")) {
       return Optional.of("leader_lost");
     }
-    if (message.startsWith("leader: %s (was ".formatted(name))) {
+    if (message.matches("this member is the (new )?leader.*")) {
       return Optional.of("elected");
     }
-    return message.startsWith("PROMOTE done") ? Optional.of("promoted") : Optional.empty();
+    return message.startsWith("promotion completed") ? Optional.of("promoted") : Optional.empty();
   }
 }

@@ -14,13 +14,13 @@ class PhasesTest {
   void theLogTellsWhenTheLeaderWasLostAndTheNewOneElectedAndPromoted() {
     var log =
         List.of(
-            "2026-11-21 22:50:55,548 INFO: leader: none (was node2), term 5",
+            "2026-11-21 22:50:55,548 WARNING: lost the leader node2: host unreachable",
             "something without a time",
-            "2026-11-21 22:51:00,380 INFO: leader: node1 (was none), term 6",
-            "2026-11-21 22:51:00,382 INFO: Promote: elected in term 6",
-            "2026-11-21 22:51:00,811 INFO: PROMOTE done: on timeline 5 in 171 ms",
-            "2026-11-21 22:52:00,811 INFO: leader: none (was node1), term 7");
-    assertThat(Phases.logged(log, "node1", LocalDateTime.parse("2026-11-21T22:50:55.048")))
+            "2026-11-21 22:51:00,380 INFO: this member is the new leader (term 6, timeline 5)",
+            "2026-11-21 22:51:00,382 INFO: promoting node1 to primary: elected in term 6",
+            "2026-11-21 22:51:00,811 INFO: promotion completed: now on timeline 5, took 171 ms",
+            "2026-11-21 22:52:00,811 WARNING: lost the leader node1: host unreachable");
+    assertThat(Phases.logged(log, LocalDateTime.parse("2026-11-21T22:50:55.048")))
         .containsExactly(
             Map.entry("leader_lost", 500.0),
             Map.entry("elected", 5332.0),

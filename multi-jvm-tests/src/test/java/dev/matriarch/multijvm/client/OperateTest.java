@@ -146,11 +146,12 @@ class OperateTest {
     var said = leader.operate("switchover", "--candidate", successor.name(), "--force");
     assertThat(cluster.awaitPrimary(cluster.nodes(), PATIENCE)).as(said).isEqualTo(successor);
     assertThat(ended.isPostgresRunning()).as("what was ended by hand stays so").isFalse();
-    assertThat(leader.operate("resume", "--wait")).contains("goes on");
+    assertThat(leader.operate("resume", "--wait")).contains("the cluster is resumed");
     assertThat(cluster.awaitWhole()).isEqualTo(successor);
 
     // One member alone, and only as long as it takes.
-    assertThat(successor.operate("maintenance", ended.name(), "on")).contains("neither leads");
+    assertThat(successor.operate("maintenance", ended.name(), "on"))
+        .contains("is in maintenance mode");
     assertThat(ended.rest().get("/replica").ok()).isFalse();
     assertThat(cluster.withRole(successor, "quorum_standby")).containsExactly(leader);
     successor.operate("maintenance", ended.name(), "off");

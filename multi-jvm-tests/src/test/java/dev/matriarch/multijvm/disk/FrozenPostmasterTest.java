@@ -59,7 +59,7 @@ class FrozenPostmasterTest {
       assertThat(CLUSTER.leader()).isEqualTo(next);
       assertThat(old.query("SELECT pg_is_in_recovery()")).containsExactly("t");
       assertThat(next.rest().get("/history").body())
-          .contains("no commit has succeeded for 2 s: a new connection gets no answer");
+          .contains("no commit has succeeded for 2 s: a new connection gets no response");
       assertThat(next.rest().get("/failovers").body()).contains("no commit has succeeded for 2 s");
       assertThat(next.rest().metric("matriarch_commits_failing_seconds")).contains(0.0);
     }
@@ -97,7 +97,9 @@ class FrozenPostmasterTest {
       assertThat(CLUSTER.leader()).isEqualTo(next);
       assertThat(last.acknowledged()).as("it served who was there").isGreaterThan(told);
       assertThat(next.rest().get("/history").body())
-          .contains("nobody was let in for 2 s: somebody told PostgreSQL to shut down");
+          .contains(
+              "no connection was accepted for 2 s: PostgreSQL received a shutdown request from"
+                  + " outside the agent");
     }
   }
 

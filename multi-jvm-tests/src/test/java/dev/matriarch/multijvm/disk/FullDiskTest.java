@@ -49,7 +49,11 @@ class FullDiskTest {
         var timeline = cluster.timeline();
         cluster.awaitQuorum(old, 2);
         var full = System.nanoTime();
-        fill(cluster, old, disks.get(cluster.number(old) - 1), "it has led for less than 10 s");
+        fill(
+            cluster,
+            old,
+            disks.get(cluster.number(old) - 1),
+            "has been the leader for less than 10 s");
         var others = cluster.others(old);
         cluster.await(
             "a row written to another node",
@@ -86,7 +90,7 @@ class FullDiskTest {
         var disk = disks.get(cluster.number(leader) - 1);
         cluster.awaitQuorum(leader, 2);
         var full = System.nanoTime();
-        fill(cluster, leader, disk, "it stays, as on_disk_full says: make room");
+        fill(cluster, leader, disk, "on_disk_full keeps this member as the leader");
         Await.holdsFor(
             LEADS_AT_LEAST.plus(HAND_OVER).minusNanos(System.nanoTime() - full),
             () -> cluster.others(leader).stream().noneMatch(it -> it.rest().isPrimary()),

@@ -41,23 +41,23 @@ class PageTest {
     try (var browser = Browser.start(Files.createDirectory(cluster.folder().resolve("browser")))) {
       browser.resize(1200, 1100);
       browser.open("http://%s/ui".formatted(leader.place().rest()));
-      browser.awaitText(HEADLINE, "All is well");
+      browser.awaitText(HEADLINE, "Healthy");
       assertThat(browser.text("#wellbeing"))
-          .contains("If %s were lost now, ".formatted(leader.name()), "no acknowledged commit");
+          .contains("If %s failed now, ".formatted(leader.name()), "no acknowledged commit");
 
       leader.crash();
       var next = cluster.awaitPrimary(cluster.others(leader), TestCluster.PATIENCE);
       browser.awaitText("#source", "live from");
       browser.awaitText(".leads h3", next.name());
       browser.awaitText("#wellbeing", "%s took over from %s".formatted(next.name(), leader.name()));
-      browser.awaitText("#failovers", "promoted");
-      browser.awaitText("#wellbeing", leader.name() + " is not heard");
+      browser.awaitText("#failovers", "promotion");
+      browser.awaitText("#wellbeing", leader.name() + " is unreachable");
       browser.awaitText("#orders", "Switch over");
       keep(browser, "lost");
 
       leader.start();
       assertThat(cluster.awaitWhole()).isEqualTo(next);
-      browser.awaitText(HEADLINE, "All is well");
+      browser.awaitText(HEADLINE, "Healthy");
       keep(browser, "well");
       switchBack(browser, leader, next);
       changeASetting(browser);
@@ -71,12 +71,12 @@ class PageTest {
   /** From a page that another member serves, or served. */
   private void switchBack(Browser browser, JvmNode to, JvmNode from) {
     browser.click("#member-%s button[data-order=switchover]".formatted(to.name()));
-    browser.awaitText("#dialog-title", "Let %s lead?".formatted(to.name()));
+    browser.awaitText("#dialog-title", "Switch over to %s?".formatted(to.name()));
     browser.value("document.querySelector('dialog input[name=reason]').focus()");
     browser.type("a <b>new</b> kernel");
     assertThat(from.rest().isPrimary()).as("nothing happens before it is confirmed").isTrue();
     browser.click("dialog .go");
-    browser.awaitText("dialog .trouble", "The agents want to know who you are");
+    browser.awaitText("dialog .trouble", "Authentication is required");
     browser.type("admin");
     browser.value("document.querySelector('dialog input[name=password]').focus()");
     browser.type("wörd");
@@ -86,7 +86,7 @@ class PageTest {
     assertThat(cluster.awaitWhole()).isEqualTo(to);
     assertThat(cluster.nodes().stream().flatMap(it -> it.log().stream()))
         .anyMatch(it ->
-            it.contains("POST /switchover, ordered by admin from 127.0.0.1")
+            it.contains("POST /switchover requested from 127.0.0.1 (authenticated as admin)")
                 && it.endsWith("reason: a <b>new</b> kernel"));
   }
 
@@ -99,11 +99,11 @@ class PageTest {
     browser.click("dialog .go");
     browser.awaitText("dialog .diff .new", "\"ttl\": 7");
     assertThat(browser.text("dialog .diff .gone")).contains("\"ttl\": 5");
-    assertThat(browser.text("dialog .go")).isEqualTo("Change the settings");
+    assertThat(browser.text("dialog .go")).isEqualTo("Apply changes");
     browser.click("dialog .go");
-    browser.awaitText("#said", "The settings have been changed");
-    browser.awaitText("#happened", "The settings of the cluster have changed");
-    browser.awaitText("#facts", "which lasts 7 s");
+    browser.awaitText("#said", "The configuration was changed");
+    browser.awaitText("#happened", "The dynamic configuration was changed");
+    browser.awaitText("#facts", "(ttl 7 s)");
   }
 
   /** For people who work on the page. */

@@ -40,7 +40,7 @@ class PasswordsTest {
               TestCluster.PATIENCE,
               () ->
                   node.logSince(mark).stream()
-                      .anyMatch(it -> it.contains("its settings are in force")));
+                      .anyMatch(it -> it.contains("the changes are in effect")));
         }
         var since = value(statement, "SELECT clock_timestamp()");
         value(statement, END_SESSIONS);

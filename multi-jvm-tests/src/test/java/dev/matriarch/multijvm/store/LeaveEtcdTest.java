@@ -52,7 +52,7 @@ class LeaveEtcdTest {
     var leader = cluster.leader();
     var timeline = cluster.timeline();
     var began = System.nanoTime();
-    System.out.println(leader.operate("leave-store", "--force"));
+    System.out.println(leader.operate("leave-etcd", "--force"));
     System.out.printf(
         "left after %d ms, longest pause of writes %d ms%n",
         Duration.ofNanos(System.nanoTime() - began).toMillis(),
@@ -87,7 +87,7 @@ class LeaveEtcdTest {
     try (var trial = Trial.on(cluster)) {
       var leader = cluster.leader();
       leaves(leader);
-      awaitLine(leader, "the cluster has left the store");
+      awaitLine(leader, "the cluster has left etcd");
       var died = System.nanoTime();
       leader.crash();
       cluster.awaitPrimary(cluster.others(leader), PATIENCE);
@@ -108,7 +108,7 @@ class LeaveEtcdTest {
       var leader = cluster.leader();
       var hangs = cluster.others(leader).getLast();
       hangs.freezeAgent();
-      leavesUntil(trial, leader, "does not answer on");
+      leavesUntil(trial, leader, "is unreachable at");
       hangs.thawAgent();
       isReplaced(leader);
       assertThat(progress(leader)).isEqualTo(BY_ETCD);
@@ -116,7 +116,7 @@ class LeaveEtcdTest {
     }
     try (var trial = Trial.on(cluster)) {
       var leader = cluster.leader();
-      leavesUntil(trial, leader, "the cluster has left the store");
+      leavesUntil(trial, leader, "the cluster has left etcd");
       isReplaced(leader);
       assertThat(progress(leader)).isEqualTo(LEFT);
       cluster.hasLeftEtcd();
@@ -134,10 +134,10 @@ class LeaveEtcdTest {
       var hangs = cluster.others(leader).getLast();
       hangs.freezeAgent();
       leaves(leader);
-      awaitLine(leader, "about to leave the store: %s does not answer on".formatted(hangs));
+      awaitLine(leader, "preparing to leave etcd: %s is unreachable at".formatted(hangs));
       HOSTS.forEach(it -> cluster.network().cutWay(it, cluster.number(misses)));
       hangs.thawAgent();
-      awaitLine(leader, "the cluster has left the store");
+      awaitLine(leader, "the cluster has left etcd");
       assertThat(progress(misses)).isNotEqualTo(LEFT);
       misses.crash();
       HOSTS.forEach(it -> cluster.network().openWay(it, cluster.number(misses)));
@@ -158,9 +158,9 @@ class LeaveEtcdTest {
         "etcd has forgotten " + down,
         PATIENCE,
         () -> TestCluster.view(leader).filter(it -> it.member(down.name()).isEmpty()).isPresent());
-    System.out.println(leader.operate("leave-store", "--force"));
+    System.out.println(leader.operate("leave-etcd", "--force"));
     down.start();
-    awaitLine(down, "without this member: write below 'cluster' 'members: {");
+    awaitLine(down, "without this member. In the configuration file, add 'members: {");
 
     cluster.hasLeftEtcd();
     cluster.nameMembers(etcd.hosts());

@@ -43,14 +43,14 @@ class SingleMemberEtcdTest {
   @Test
   void afterACleanStopItDoesNotWaitForItsOldLease() {
     var node = cluster.awaitWhole();
-    awaitLine(node, 0, "commits wait for");
+    awaitLine(node, 0, "no synchronous standby is available");
     assertThat(node.stop(TestCluster.PATIENCE)).isZero();
     var mark = node.logMark();
 
     node.start();
     cluster.awaitWhole();
 
-    assertThat(node.logSince(mark)).noneMatch(it -> it.contains("lease may not have ended"));
+    assertThat(node.logSince(mark)).noneMatch(it -> it.contains("lease may not have expired"));
   }
 
   @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.protocol.status.DisplayText;
 import java.util.Map;
 import java.util.stream.Collectors;
 
@@ -55,16 +56,15 @@ public final class ToldFailover {
   private static String line(JsonNode told) {
     var phases =
         told.path("phases_ms").properties().stream()
-            .map(it -> "%s %s ms".formatted(it.getKey(), it.getValue()))
-            .collect(Collectors.joining(", "))
-            .replace("attached", "first replica");
-    return "%s to %s in term %s: %s; cause: %s; was %s"
+            .map(it -> "%s %s ms".formatted(DisplayText.phase(it.getKey()), it.getValue()))
+            .collect(Collectors.joining(", "));
+    return "%s to %s in term %s: %s; cause: %s; previous leader: %s"
         .formatted(
-            told.path("kind").asText(),
+            DisplayText.kind(told.path("kind").asText()),
             told.path("to").asText(),
             told.path("term"),
             phases,
-            told.path("cause").asText(),
+            DisplayText.cause(told.path("cause").asText()),
             told.path("from").asText());
   }
 

@@ -9,91 +9,91 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.scope }}: no primary is accepting writes"
-          manual: trouble.md#there-is-no-leader
+          manual: operation/troubleshooting.md#no-leader
       - alert: MatriarchCommitsFail
         expr: max by (scope) (matriarch_commits_failing_seconds) > 2
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.scope }}: commits are failing on the primary"
-          manual: trouble.md#a-leader-does-not-commit
+          manual: operation/troubleshooting.md#commits-hang
       - alert: MatriarchNobodyCouldTakeOver
         expr: max by (scope) (matriarch_successor) < 1 and max by (scope) (patroni_is_paused) < 1
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.scope }}: no standby could be promoted if the leader failed now"
-          manual: trouble.md#nobody-to-spare
+          manual: operation/troubleshooting.md#no-failover-candidate-or-quorum-at-risk
       - alert: MatriarchRehearsalFailed
         expr: matriarch_rehearsal_failed > 0
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.scope }}: {{ $labels.name }} failed its failover rehearsal; run matriarch list for the reason"
-          manual: trouble.md#the-failover-rehearsal-fails
+          manual: operation/troubleshooting.md#failover-rehearsal-fails
       - alert: MatriarchMemberNotHeard
         expr: max by (scope) (matriarch_members_heard) < max by (scope) (max_over_time(matriarch_members_heard[1d]))
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.scope }}: a member has become unreachable within the last day"
-          manual: trouble.md#not-heard
+          manual: operation/troubleshooting.md#member-unreachable
       - alert: MatriarchLeaderNotKnown
         expr: patroni_cluster_unlocked > 0
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.scope }}: no leader is known to {{ $labels.name }}"
-          manual: trouble.md#there-is-no-leader
+          manual: operation/troubleshooting.md#no-leader
       - alert: MatriarchReplicaDoesNotStream
         expr: patroni_replica == 1 and patroni_postgres_streaming == 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.scope }}: {{ $labels.name }} is not streaming"
-          manual: trouble.md#a-state-in-list
+          manual: operation/troubleshooting.md#replica-is-not-streaming
       - alert: MatriarchReplicaBehind
         expr: max by (scope) (patroni_xlog_location) - on (scope) group_right () (patroni_xlog_received_location > 0) > 268435456
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.scope }}: the replication lag of {{ $labels.name }} is {{ $value | humanize1024 }}B"
-          manual: trouble.md#a-standby-was-left-behind
+          manual: operation/troubleshooting.md#replication-lag
       - alert: MatriarchCommitsAtRisk
         expr: max by (scope) (matriarch_wal_at_risk_bytes) > 16777216
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.scope }}: {{ $value | humanize1024 }}B of WAL would be lost if the leader failed now"
-          manual: synchronous.md#how-much-may-fail
+          manual: production/replication-modes.md#failure-tolerance
       - alert: MatriarchPaused
         expr: max by (scope) (patroni_is_paused) > 0
         for: 1h
         labels: {severity: info}
         annotations:
           summary: "{{ $labels.scope }}: the cluster has been paused for an hour; automatic failover is disabled"
-          manual: maintain.md#pause-the-cluster
+          manual: operation/maintenance-mode.md#resuming
       - alert: MatriarchRestartPending
         expr: patroni_pending_restart > 0
         for: 1d
         labels: {severity: info}
         annotations:
           summary: "{{ $labels.scope }}: {{ $labels.name }} needs a restart to apply changed parameters"
-          manual: maintain.md#restart-postgresql
+          manual: operation/restarts.md#restarting-postgresql
       - alert: MatriarchLeaderChanged
         expr: max by (scope) (changes(matriarch_term[10m])) > 0
         labels: {severity: info}
         annotations:
           summary: "{{ $labels.scope }}: a leader election took place"
-          manual: metrics.md#how-long-a-fail-over-took
+          manual: operation/troubleshooting.md#why-did-it-fail-over
       - alert: MatriarchCertificateExpiresSoon
         expr: matriarch_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.scope }}: a certificate in {{ $labels.file }} on {{ $labels.name }} expires within 14 days"
-          manual: tls.md#renew-a-certificate
+          manual: production/tls.md#renewing-a-certificate
       - alert: MatriarchCertificateExpiring
         expr: matriarch_certificate_expiry_timestamp_seconds - time() < 86400
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.scope }}: a certificate in {{ $labels.file }} on {{ $labels.name }} expires within a day, or has expired"
-          manual: tls.md#renew-a-certificate
+          manual: production/tls.md#renewing-a-certificate

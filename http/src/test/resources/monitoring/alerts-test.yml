@@ -28,35 +28,35 @@ tests:
         alertname: MatriarchNoPrimary
         exp_alerts:
           - exp_labels: {scope: lost, severity: critical}
-            exp_annotations: {summary: 'lost: no primary is accepting writes', manual: 'trouble.md#there-is-no-leader'}
+            exp_annotations: {summary: 'lost: no primary is accepting writes', manual: 'operation/troubleshooting.md#no-leader'}
       - eval_time: 8m
         alertname: MatriarchMemberNotHeard
         exp_alerts:
           - exp_labels: {scope: lost, severity: warning}
-            exp_annotations: {summary: 'lost: a member has become unreachable within the last day', manual: 'trouble.md#not-heard'}
+            exp_annotations: {summary: 'lost: a member has become unreachable within the last day', manual: 'operation/troubleshooting.md#member-unreachable'}
       - eval_time: 8m
         alertname: MatriarchNobodyCouldTakeOver
         exp_alerts:
           - exp_labels: {scope: lost, severity: warning}
-            exp_annotations: {summary: 'lost: no standby could be promoted if the leader failed now', manual: 'trouble.md#nobody-to-spare'}
+            exp_annotations: {summary: 'lost: no standby could be promoted if the leader failed now', manual: 'operation/troubleshooting.md#no-failover-candidate-or-quorum-at-risk'}
       - eval_time: 8m
         alertname: MatriarchReplicaBehind
         exp_alerts:
           - exp_labels: {scope: well, name: b, severity: warning}
-            exp_annotations: {summary: 'well: the replication lag of b is 762.9MiB', manual: 'trouble.md#a-standby-was-left-behind'}
+            exp_annotations: {summary: 'well: the replication lag of b is 762.9MiB', manual: 'operation/troubleshooting.md#replication-lag'}
       - {eval_time: 100s, alertname: MatriarchRehearsalFailed}
       - eval_time: 3m
         alertname: MatriarchRehearsalFailed
         exp_alerts:
           - exp_labels: {scope: well, name: b, severity: warning}
-            exp_annotations: {summary: 'well: b failed its failover rehearsal; run matriarch list for the reason', manual: 'trouble.md#the-failover-rehearsal-fails'}
+            exp_annotations: {summary: 'well: b failed its failover rehearsal; run matriarch list for the reason', manual: 'operation/troubleshooting.md#failover-rehearsal-fails'}
       - {eval_time: 8m, alertname: MatriarchRehearsalFailed}
       - {eval_time: 8m, alertname: MatriarchLeaderChanged}
       - eval_time: 9m
         alertname: MatriarchLeaderChanged
         exp_alerts:
           - exp_labels: {scope: lost, severity: info}
-            exp_annotations: {summary: 'lost: a leader election took place', manual: 'metrics.md#how-long-a-fail-over-took'}
+            exp_annotations: {summary: 'lost: a leader election took place', manual: 'operation/troubleshooting.md#why-did-it-fail-over'}
   - interval: 1m
     input_series:
       - {series: 'matriarch_certificate_expiry_timestamp_seconds{scope="well", name="a", file="cluster.tls.cafile"}', values: 1209900x10}
@@ -66,10 +66,10 @@ tests:
         alertname: MatriarchCertificateExpiresSoon
         exp_alerts:
           - exp_labels: {scope: well, name: b, file: restapi.certfile, severity: warning}
-            exp_annotations: {summary: 'well: a certificate in restapi.certfile on b expires within 14 days', manual: 'tls.md#renew-a-certificate'}
+            exp_annotations: {summary: 'well: a certificate in restapi.certfile on b expires within 14 days', manual: 'production/tls.md#renewing-a-certificate'}
       - {eval_time: 1m, alertname: MatriarchCertificateExpiring}
       - eval_time: 8m
         alertname: MatriarchCertificateExpiring
         exp_alerts:
           - exp_labels: {scope: well, name: b, file: restapi.certfile, severity: critical}
-            exp_annotations: {summary: 'well: a certificate in restapi.certfile on b expires within a day, or has expired', manual: 'tls.md#renew-a-certificate'}
+            exp_annotations: {summary: 'well: a certificate in restapi.certfile on b expires within a day, or has expired', manual: 'production/tls.md#renewing-a-certificate'}

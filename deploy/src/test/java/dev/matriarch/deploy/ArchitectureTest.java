@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
-/** What may depend on what; {@code docs/architecture.md} says why. */
+/** What may depend on what; {@code docs/development/architecture.md} says why. */
 class ArchitectureTest {
   /** Each module may use those before it. */
   private static final List<String> MODULES =

@@ -1,8 +1,9 @@
 package dev.matriarch.config.yaml;
 
 /**
- * How much input the readers accept; {@code docs/configure.md} has the same table. They apply to
- * new input only: what the cluster has stored already is read whatever its size.
+ * How much input the readers accept; {@code docs/reference/configuration-file.md} has the same
+ * table. They apply to new input only: what the cluster has stored already is read whatever its
+ * size.
  */
 public final class Limits {
   /** All files and variables together, before and after aliases are expanded. */

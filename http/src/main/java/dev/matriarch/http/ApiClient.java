@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import dev.matriarch.config.settings.RestApiSettings.Login;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.UnknownHostException;
@@ -11,14 +12,18 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
 
 /**
  * Asks agents, Patroni's ones too, over their REST API. One try, at most {@link #TIMEOUT} in all.
@@ -47,6 +52,8 @@ public final class ApiClient implements AutoCloseable {
   }
 
   private record Client(HttpClient http, Optional<SSLContext> tls) {}
+
+  static final String TLS_FAILED = "the TLS connection failed";
 
   private final Supplier<Optional<SSLContext>> tls;
   private final Resolver resolver;
@@ -175,7 +182,15 @@ public final class ApiClient implements AutoCloseable {
   private static String reason(URI uri, Throwable failure) {
     var cause = failure instanceof CompletionException ? failure.getCause() : failure;
     var known = Optional.ofNullable(cause).orElse(failure);
-    var said = Optional.ofNullable(known.getMessage()).map(message -> ": " + message).orElse("");
-    return "%s: %s%s".formatted(uri, known.getClass().getSimpleName(), said);
+    var detail = Objects.requireNonNullElse(known.getMessage(), "no details");
+    var what =
+        switch (known) {
+          case ConnectException _ -> "could not connect";
+          case TimeoutException _, HttpTimeoutException _ -> "no response in time";
+          case UnknownHostException _ -> "could not resolve the host name: " + detail;
+          case SSLException _ -> TLS_FAILED + ": " + detail;
+          default -> detail;
+        };
+    return uri + ": " + what;
   }
 }

@@ -145,7 +145,7 @@ public final class PeerCalls implements MemberCalls {
               .filter(_ -> code != 200);
       case ApiClient.Reply.Unreachable(var reason) ->
           Optional.of(
-              reason.contains("SSL")
+              reason.contains(ApiClient.TLS_FAILED)
                   ? reason + ". Check ctl.cacert (or restapi.cafile), ctl.certfile and ctl.keyfile."
                   : reason);
     };

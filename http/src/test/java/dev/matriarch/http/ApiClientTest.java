@@ -42,7 +42,7 @@ class ApiClientTest {
       assertThat(client.patroni(url).join())
           .isInstanceOfSatisfying(
               Reply.Unreachable.class,
-              reply -> assertThat(reply.reason()).contains(url.toString(), "ConnectException"));
+              reply -> assertThat(reply.reason()).contains(url.toString(), "could not connect"));
     }
   }
 

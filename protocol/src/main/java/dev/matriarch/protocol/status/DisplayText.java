@@ -51,6 +51,11 @@ public final class DisplayText {
           entry("the lease of the leader has ended", "the leader's lease expired"),
           entry("there are no data here", "its data directory was empty"),
           entry("it could not be promoted", "its promotion failed"),
+          entry(
+              "PostgreSQL was killed, and the kernel does not let its processes end; does its disk"
+                  + " hang?",
+              "PostgreSQL was killed, but its processes did not exit, possibly because its disk"
+                  + " hangs"),
           entry("a witness cannot lead", "a witness cannot be the leader"));
 
   private static final String AFTER_OTHERS = ", better candidates did not win";
@@ -92,6 +97,7 @@ public final class DisplayText {
     return CAUSES
         .getOrDefault(text, text)
         .replaceFirst("^handing over to ", "switchover to ")
+        .replaceFirst(" is used here already$", " already exists on this member")
         .replaceFirst(" has given up$", " released the leader key");
   }
 }

@@ -55,7 +55,6 @@ public final class DynamicSettingsReader {
 
   private static final String STOPS =
       "it is not supported; pg_ctl_timeout limits the duration of a shutdown";
-  private static final String WITHOUT_EFFECT = " has no effect: ";
 
   private static final Set<String> LOCAL =
       Set.of(
@@ -108,17 +107,11 @@ public final class DynamicSettingsReader {
     var postgresql = root.object("postgresql");
     var maxTimelinesHistory = root.integer("max_timelines_history", 0, 0);
     if (maxTimelinesHistory > 0) {
-      warnings.add(
-          "max_timelines_history"
-              + WITHOUT_EFFECT
-              + "the history always keeps the last 500 entries");
+      unused.put("max_timelines_history", "the history always keeps the last 500 entries");
     }
     var checkTimeline = root.flag("check_timeline", false);
     if (checkTimeline) {
-      warnings.add(
-          "check_timeline"
-              + WITHOUT_EFFECT
-              + "candidates are always compared by timeline and WAL position");
+      unused.put("check_timeline", "candidates are always compared by timeline and WAL position");
     }
     var pause = root.flag("pause", false);
     var settings =

@@ -229,13 +229,12 @@ class DynamicSettingsReaderTest {
     assertThat(
             DynamicSettingsReader.read(
                     Map.of("pause", true, "check_timeline", "on", "max_timelines_history", 9))
-                .warnings())
-        .hasSize(2)
-        .allMatch(it -> it.matches("(check_timeline|max_timelines_history) has no effect: .*"));
+                .unused())
+        .containsOnlyKeys("check_timeline", "max_timelines_history");
     assertThat(
             DynamicSettingsReader.read(
                     Map.of("pause", false, "check_timeline", "off", "max_timelines_history", 0))
-                .warnings())
+                .unused())
         .isEmpty();
   }
 

@@ -136,6 +136,12 @@ class SettingsChangeTest {
   }
 
   @Test
+  void keysOfPatroniThatHaveNoEffectAreAccepted() {
+    assertThat(change(false, "{\"check_timeline\": true, \"max_timelines_history\": 9}"))
+        .isInstanceOf(SettingsChange.Proposed.class);
+  }
+
+  @Test
   void aRequestBeyondALimitIsRefused() {
     assertThat(change(false, nested(Limits.DEPTH))).isInstanceOf(SettingsChange.Proposed.class);
     for (var json :

@@ -6,6 +6,7 @@ import dev.matriarch.protocol.election.state.Departure;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Operation;
+import dev.matriarch.protocol.status.DisplayText;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -71,7 +72,7 @@ final class LeaseRelease {
         new Election.GiveUp(
             decision.successor(),
             knowledge.postgres().shutDownAt(),
-            sick,
+            sick.map(DisplayText::stored),
             Optional.of(occasion(decision)),
             stopBegan.map(now::minus)));
   }

@@ -222,7 +222,7 @@ class WritePathTest {
       assertThat(gone.successor()).contains(B);
       assertThat(gone.because())
           .contains(
-              "no connection was accepted for 1 s: PostgreSQL received a shutdown request from"
+              "nobody was let in for 1 s: PostgreSQL received a shutdown request from"
                   + " outside the agent");
       assertThat(client.isValid(1)).isFalse();
     }

@@ -98,7 +98,7 @@ class FrozenPostmasterTest {
       assertThat(last.acknowledged()).as("it served who was there").isGreaterThan(told);
       assertThat(next.rest().get("/history").body())
           .contains(
-              "no connection was accepted for 2 s: PostgreSQL received a shutdown request from"
+              "nobody was let in for 2 s: PostgreSQL received a shutdown request from"
                   + " outside the agent");
     }
   }

@@ -60,6 +60,9 @@ public final class DisplayText {
 
   private static final String AFTER_OTHERS = ", better candidates did not win";
 
+  private static final String NOT_ACCEPTING = "no connection was accepted for ";
+  private static final String NOT_ACCEPTING_STORED = "nobody was let in for ";
+
   private DisplayText() {}
 
   /** For a member's {@code state}. */
@@ -93,11 +96,17 @@ public final class DisplayText {
         .collect(Collectors.joining(": "));
   }
 
+  /** The released words for a reason to step down, which becomes part of a {@link #cause}. */
+  public static String stored(String reason) {
+    return reason.replaceFirst("^" + NOT_ACCEPTING, NOT_ACCEPTING_STORED);
+  }
+
   private static String link(String text) {
     return CAUSES
         .getOrDefault(text, text)
         .replaceFirst("^handing over to ", "switchover to ")
         .replaceFirst(" is used here already$", " already exists on this member")
+        .replaceFirst("^" + NOT_ACCEPTING_STORED, NOT_ACCEPTING)
         .replaceFirst(" has given up$", " released the leader key");
   }
 }

@@ -26,6 +26,13 @@ class DisplayTextTest {
   }
 
   @Test
+  void aRewordedReasonIsStoredInItsReleasedWords() {
+    var reason = "no connection was accepted for 10 s: it hangs";
+    assertThat(DisplayText.stored(reason)).isEqualTo("nobody was let in for 10 s: it hangs");
+    assertThat(DisplayText.cause(DisplayText.stored(reason))).isEqualTo(reason);
+  }
+
+  @Test
   void unknownValuesAreShownAsTheyAre() {
     assertThat(DisplayText.memberState("streaming")).isEqualTo("streaming");
     assertThat(DisplayText.phase("drained")).isEqualTo("drained");

@@ -104,8 +104,8 @@ final class AgentRestart {
     if (view.get().filter(AgentRestartRules::mustStayReachable).isPresent()
         && switchesTls.getAsBoolean()) {
       return "cluster.tls was added or removed, so the other agents could not reach this agent"
-                 + " after its restart. Change the configuration files of all members, then run"
-                 + " `matriarch apply-tls`.";
+          + " after its restart. Change the configuration files of all members, then run"
+          + " `matriarch apply-tls`.";
     }
     var began = now();
     var problem = with.validate();

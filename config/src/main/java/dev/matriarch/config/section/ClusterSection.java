@@ -98,15 +98,15 @@ public final class ClusterSection {
     if (voters.equals(Set.of(own))) {
       findings.warnFirst(
           ("cluster.members is missing: this member keeps running as a single-member cluster. To"
-               + " confirm that, add %s to the 'cluster' section. If other members were meant to"
-               + " join, each of them is running its own primary.")
+                  + " confirm that, add %s to the 'cluster' section. If other members were meant to"
+                  + " join, each of them is running its own primary.")
               .formatted(alone));
     } else if (voters.isEmpty()) {
       section.missing(
           "members",
           ("List all members in the 'cluster' section on every member, such as %s. For a"
-               + " single-member cluster, use %s. Without the list, each member would form a"
-               + " separate cluster with its own primary.")
+                  + " single-member cluster, use %s. Without the list, each member would form a"
+                  + " separate cluster with its own primary.")
               .formatted(all, alone));
     } else {
       section.missing(

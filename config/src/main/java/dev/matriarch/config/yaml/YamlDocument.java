@@ -140,7 +140,7 @@ public final class YamlDocument {
       reason = "a value that begins with ! must be quoted";
     }
     return ("The file is not valid YAML at %s: %s. Check the indentation, and quote values that"
-                + " contain special characters.")
+            + " contain special characters.")
         .formatted(where, reason.strip());
   }
 

@@ -145,7 +145,7 @@ final class VoterStoreTest {
       // Two that wait for the disk, then some that come later.
       agent.store.tell(new Save(next, agent.probe.ref()));
       agent.store.tell(new Load(agent.probe.ref()));
-      var reason = "cannot write " + path + ": Input/output error";
+      var reason = "could not write " + path + ": Input/output error";
       assertThat(agent.broken()).isEqualTo(reason);
       assertThat(agent.broken()).isEqualTo(reason);
       assertThat(agent.ask(next)).isEqualTo(new Broken(reason));

@@ -31,7 +31,7 @@ class GuardianKeeperTest {
     var lines = new ListAppender<ILoggingEvent>();
     lines.start();
     logger.addAppender(lines);
-    logger.setLevel(Level.INFO);
+    logger.setLevel(Level.DEBUG);
     try (var instance = TestInstance.create()) {
       var guardian = instance.primary();
       keeper.watch(guardian);

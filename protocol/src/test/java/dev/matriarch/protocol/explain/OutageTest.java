@@ -71,6 +71,6 @@ class OutageTest {
         .isEqualTo(
             "a cannot be elected: its nofailover tag is set; b cannot be elected: the dynamic"
                 + " configuration has 'slots', which is not supported with etcd; c cannot be"
-                + " elected: it is in maintenance");
+                + " elected: it is in maintenance mode");
   }
 }

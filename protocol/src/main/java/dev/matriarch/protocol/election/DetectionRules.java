@@ -17,6 +17,12 @@ final class DetectionRules {
   /** The overload that caused a failover usually moves to the new primary. */
   private static final Duration CAUTION = Duration.ofMinutes(1);
 
+  /**
+   * A member whose inquiry has no answer for this long was cut off. With a longer limit, a short
+   * outage would go unnoticed, and the leader's links would have too little time to recover.
+   */
+  private static final Duration ANSWER_MAX = Duration.ofMillis(250);
+
   private DetectionRules() {}
 
   /** The leader of the stored record, unless it is this member or counts as lost. */
@@ -146,7 +152,8 @@ final class DetectionRules {
     }
     var timing = turn.timing();
     var dueAt = turn.suspicion.quorumAt().plus(timing.overdue());
-    var wasCutOff = turn.reached(dueAt.plus(timing.suspicion().dividedBy(2)));
+    var half = timing.suspicion().dividedBy(2);
+    var wasCutOff = turn.reached(dueAt.plus(half.compareTo(ANSWER_MAX) < 0 ? half : ANSWER_MAX));
     turn.suspicion = turn.suspicion.withQuorum(turn.now, wasCutOff);
   }
 

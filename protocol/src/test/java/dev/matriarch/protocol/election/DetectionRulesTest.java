@@ -159,6 +159,13 @@ class DetectionRulesTest {
   }
 
   @Test
+  void anOutageOfOneSecondAlsoRestartsTheSuspicion() {
+    node.ticksAfter(1_000).hears(new ElectionMessage.PreVote(C, 1, 5));
+
+    assertThat(lostAfter(() -> {})).isEqualTo(2_000);
+  }
+
+  @Test
   void afterAnOutageThatOutlastedTheLeaseNoMemberWaits() {
     node.ticksAfter(15_000).hears(new ElectionMessage.PreVote(C, 1, 5));
 

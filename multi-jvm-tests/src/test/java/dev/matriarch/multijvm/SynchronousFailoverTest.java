@@ -42,8 +42,10 @@ class SynchronousFailoverTest {
   /** From the fault to a row on another node; a machine with nothing else to do needs one. */
   private static final Duration FAIL_OVER_MAX = Duration.ofSeconds(5);
 
-  /** {@code fence_timeout} is two seconds; the rest is for stopping, on a loaded machine. */
-  private static final Duration CUT_OFF_MAX = Duration.ofSeconds(4);
+  private static final int FENCE_TIMEOUT_SECONDS = 2;
+
+  /** Beyond {@code fence_timeout}, this is the time for stopping on a loaded machine. */
+  private static final Duration CUT_OFF_MAX = Duration.ofSeconds(FENCE_TIMEOUT_SECONDS + 2);
 
   /** Before a standby that is silent leaves the set. */
   private static final Duration SENDERS_FROZEN_MAX = Duration.ofMillis(900);
@@ -98,7 +100,7 @@ class SynchronousFailoverTest {
     var settings =
         ClusterSettings.small(LEASE)
             .with("synchronous_mode", mode.yaml)
-            .with("fence_timeout", "2")
+            .with("fence_timeout", String.valueOf(FENCE_TIMEOUT_SECONDS))
             .with("postgresql.parameters.max_wal_size", "1GB");
     made = Optional.of(TestCluster.onLoopback("synchronous-failover-" + mode.yaml, 3, settings));
   }
@@ -155,6 +157,7 @@ class SynchronousFailoverTest {
 
   @Test
   void aLeaderWithoutItsAgentIsReplacedBeforeItsLeaseEndsAndItsClientsAreCutOff() throws Exception {
+    awaitFenceTimeout(cluster().leader());
     try (var trial = Trial.on(cluster());
         var client = cluster().leader().connect()) {
       var old = cluster().leader();
@@ -294,6 +297,20 @@ class SynchronousFailoverTest {
                           .filter(it -> it.rest().get(mode.check).ok())
                           .toList());
             });
+  }
+
+  /** A lease that was granted during the bootstrap, before synchronous mode began, is not cut. */
+  private static void awaitFenceTimeout(JvmNode leader) {
+    cluster()
+        .await(
+            "a lease no longer than fence_timeout",
+            LEASE,
+            () ->
+                leader
+                    .rest()
+                    .metric("matriarch_lease_remaining_seconds")
+                    .filter(it -> it > 0 && it <= FENCE_TIMEOUT_SECONDS)
+                    .isPresent());
   }
 
   /** For whom commits wait, as the leader says. */

@@ -113,12 +113,21 @@ final class MixedCluster implements AutoCloseable {
     await(to + " leads", () -> to.rest().isPrimary() && isWhole());
   }
 
-  /** One primary, and the others are fit for readers. */
+  /**
+   * One primary, and the others are fit for readers on its timeline. Patroni serves reads from a
+   * former primary before it rewinds it, and a switchover would interrupt that rewind.
+   */
   private boolean isWhole() {
     var primaries = cluster.nodes().stream().filter(it -> it.rest().isPrimary()).toList();
     return primaries.size() == 1
         && cluster.others(primaries.getFirst()).stream()
-            .allMatch(it -> it.rest().get("/replica?lag=1MB").ok());
+            .allMatch(it ->
+                timeline(it) == timeline(primaries.getFirst())
+                    && it.rest().get("/replica?lag=1MB").ok());
+  }
+
+  private static int timeline(JvmNode node) {
+    return node.rest().self().map(it -> it.path("timeline").asInt()).orElse(0);
   }
 
   void await(String what, BooleanSupplier condition) {

@@ -59,7 +59,7 @@ public final class SimulateCommand implements Callable<Integer> {
               + SEEDS
               + "; with --without, up to "
               + SEEDS_WITHOUT_A_RULE
-              + ".")
+              + ").")
   private Optional<Integer> seeds = Optional.empty();
 
   @Option(names = "--seed", paramLabel = "S", description = "The first seed (default: 0).")

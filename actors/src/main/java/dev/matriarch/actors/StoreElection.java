@@ -381,13 +381,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
               return now -> new StoreInput.HasRead(now, keys);
             });
       }
-      case StoreEffect.Grant(var ttl) ->
-          call(
-              StoreCall.LEASE,
-              () -> {
-                var lease = store.grant(ttl);
-                return now -> new StoreInput.Granted(now, ttl, lease);
-              });
+      case StoreEffect.Grant(var ttl) -> call(StoreCall.LEASE, () -> grant(ttl));
       case StoreEffect.Renew(var lease) ->
           call(
               StoreCall.LEASE,
@@ -395,6 +389,13 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
                 var sentAt = now();
                 var renewed = store.renew(lease);
                 return now -> new StoreInput.Renewed(now, sentAt, renewed);
+              });
+      case StoreEffect.Confirm() ->
+          call(
+              StoreCall.LEASE,
+              () -> {
+                var keys = store.read();
+                return now -> new StoreInput.Confirmed(now, keys);
               });
       case StoreEffect.Write(var call, var write) -> {
         var whole = withSlots(write);
@@ -415,6 +416,19 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
       case StoreEffect.AskToGoOn(var apis) -> letGoOn(apis);
       case StoreEffect.Decided(var id, var verdict) ->
           Optional.ofNullable(asked.remove(id)).ifPresent(it -> it.tell(verdict));
+    }
+  }
+
+  private Function<Duration, StoreInput> grant(Duration ttl) throws StoreException {
+    try {
+      var lease = store.grant(ttl);
+      return now -> new StoreInput.Granted(now, ttl, lease);
+    } catch (StoreException e) {
+      if (!e.isFull()) {
+        throw e;
+      }
+      var full = new StoreWrite.Outcome.Full(String.valueOf(e.getMessage()));
+      return now -> new StoreInput.Written(now, StoreCall.LEASE, full);
     }
   }
 

@@ -57,6 +57,8 @@ public final class StoreFailures {
           failing.put(Kind.LEASE, reason);
       case StoreInput.Written(_, _, StoreWrite.Outcome.Unknown unknown) ->
           failing.put(Kind.WRITE, unknown.reason());
+      case StoreInput.Written(_, _, StoreWrite.Outcome.Full full) ->
+          failing.put(Kind.WRITE, full.reason());
       case StoreInput.HasRead _ -> failing.remove(Kind.READ);
       case StoreInput.Granted _, StoreInput.Renewed _ -> failing.remove(Kind.LEASE);
       case StoreInput.Written _ -> failing.remove(Kind.WRITE);

@@ -54,8 +54,9 @@ class SingleMemberEtcdTest {
   }
 
   @Test
-  void theLogAndExplainReportAnEtcdThatIsFull() {
+  void thePrimaryOutlastsAFullEtcdAndTheLogAndExplainReportIt() {
     var node = cluster.awaitWhole();
+    var postmaster = node.guarded();
     var mark = node.logMark();
 
     etcd.setFull(HOST, true);
@@ -65,6 +66,12 @@ class SingleMemberEtcdTest {
           "the cause in explain",
           TestCluster.PATIENCE,
           () -> node.rest().get("/explain").body().contains("its database is full"));
+      var leaseEnd = System.nanoTime() + TTL.toNanos();
+      cluster.await(
+          "a primary after the end of the last lease that a write confirmed",
+          TestCluster.PATIENCE,
+          () -> System.nanoTime() > leaseEnd && node.rest().isPrimary());
+      assertThat(node.guarded()).isPresent().isEqualTo(postmaster);
     } finally {
       etcd.setFull(HOST, false);
     }

@@ -74,8 +74,9 @@ public final class EtcdStore implements Store {
     try {
       var question = JSON.createObjectNode().put("TTL", String.valueOf(seconds));
       return lease(etcd.ask("/v3/lease/grant", question))
-          .orElseThrow(
-              () -> new StoreException("etcd granted a lease that has already expired", false));
+          .orElseThrow(() ->
+              new StoreException(
+                  "etcd granted a lease that has already expired", EtcdException.Kind.LEASE_GONE));
     } catch (EtcdException e) {
       throw failure(e);
     }
@@ -108,9 +109,11 @@ public final class EtcdStore implements Store {
           ? new Outcome.Done(revision(answer), epoch(answer))
           : new Outcome.Refused();
     } catch (EtcdException e) {
-      return e.kind() == EtcdException.Kind.LEASE_GONE
-          ? new Outcome.Refused()
-          : new Outcome.Unknown(e.sentence());
+      return switch (e.kind()) {
+        case LEASE_GONE -> new Outcome.Refused();
+        case FULL -> new Outcome.Full(e.sentence());
+        case SILENT, REFUSED -> new Outcome.Unknown(e.sentence());
+      };
     }
   }
 
@@ -149,7 +152,7 @@ public final class EtcdStore implements Store {
   }
 
   private static StoreException failure(EtcdException e) {
-    return new StoreException(e.sentence(), e.kind() == EtcdException.Kind.REFUSED);
+    return new StoreException(e.sentence(), e.kind());
   }
 
   @Override

@@ -1,17 +1,16 @@
 package dev.matriarch.persistence.store;
 
+import dev.matriarch.persistence.store.etcd.EtcdException.Kind;
+
 /** The store does not answer, or not to us. The message is for people, and names the cause. */
 public final class StoreException extends Exception {
   private static final long serialVersionUID = 1;
 
-  private final boolean refusal;
+  private final Kind kind;
 
-  /**
-   * @param refusal see {@link #isRefusal}
-   */
-  public StoreException(String message, boolean refusal) {
+  StoreException(String message, Kind kind) {
     super(message);
-    this.refusal = refusal;
+    this.kind = kind;
   }
 
   /**
@@ -19,6 +18,11 @@ public final class StoreException extends Exception {
    * that has just been started need not wait for that.
    */
   public boolean isRefusal() {
-    return refusal;
+    return kind == Kind.REFUSED || isFull();
+  }
+
+  /** Whether the store has rejected the request for lack of space. */
+  public boolean isFull() {
+    return kind == Kind.FULL;
   }
 }

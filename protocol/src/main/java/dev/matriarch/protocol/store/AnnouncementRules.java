@@ -40,7 +40,9 @@ final class AnnouncementRules {
   }
 
   static void written(StoreTurn turn, StoreWrite.Outcome outcome) {
-    if (!(outcome instanceof StoreWrite.Outcome.Done)) {
+    if (outcome instanceof StoreWrite.Outcome.Done) {
+      turn.memory = turn.memory.map(it -> it.writable(turn.now));
+    } else {
       turn.announced = Optional.empty();
       turn.again(StoreCall.ANNOUNCE);
     }

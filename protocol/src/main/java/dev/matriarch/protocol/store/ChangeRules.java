@@ -219,7 +219,7 @@ final class ChangeRules {
       }
       // The keys have changed since they were read, perhaps by what was lost before: they tell.
       case StoreWrite.Outcome.Refused _ -> turn.again(StoreCall.CHANGE);
-      case StoreWrite.Outcome.Unknown _ -> {
+      case StoreWrite.Outcome.Unknown _, StoreWrite.Outcome.Full _ -> {
         turn.requests.set(0, request.isLost());
         turn.again(StoreCall.CHANGE);
       }

@@ -62,6 +62,7 @@ final class FailsafeRules {
     if (!turn.isUpToDate()
         || !turn.isDue(StoreCall.PROTECT)
         || turn.own.isEmpty()
+        || turn.memory.orElseThrow().full()
         || isActive(turn)) {
       return;
     }

@@ -1,11 +1,13 @@
 package dev.matriarch.protocol.store;
 
 import dev.matriarch.protocol.store.key.StoreChange;
+import dev.matriarch.protocol.store.key.StoreKeys;
 import dev.matriarch.protocol.store.key.StoreLease;
 import dev.matriarch.protocol.store.key.StoreWrite;
 import dev.matriarch.protocol.store.state.HeldLease;
 import dev.matriarch.protocol.store.state.StoreCall;
 import dev.matriarch.protocol.store.state.StoreEffect;
+import dev.matriarch.protocol.store.state.StoreMemory;
 import dev.matriarch.protocol.store.state.StoreRole;
 import java.time.Duration;
 import java.util.List;
@@ -17,6 +19,9 @@ import java.util.Optional;
  * <p>A store's leader that has lost its place and has not noticed goes on to renew leases, and
  * nobody hears of it. So a leader counts on a renewal only once a write was done by the same one:
  * that took a majority of the store.
+ *
+ * <p>A full store renews leases and rejects writes. A read takes a majority too, so it confirms the
+ * renewal then. The other members cannot see a read; see {@link StoreMemory#writable}.
  */
 final class LeaseRules {
   private LeaseRules() {}
@@ -84,10 +89,26 @@ final class LeaseRules {
     return asked.compareTo(lease.ttl()) < 0 ? asked : lease.ttl();
   }
 
+  /** The read counts as the write would have, under the same conditions. */
+  static void confirmedByRead(StoreTurn turn, StoreKeys keys) {
+    turn.calls.remove(StoreCall.LEASE);
+    var isLeader =
+        turn.role instanceof StoreRole.Leading(var reign, _, _, _)
+            && keys.leader().equals(Optional.of(turn.leaderKey(reign)));
+    confirmed(
+        turn,
+        isLeader
+            ? new StoreWrite.Outcome.Done(keys.revision(), keys.epoch())
+            : new StoreWrite.Outcome.Refused());
+  }
+
   /** What became of the write that confirms a renewal. */
   static void confirmed(StoreTurn turn, StoreWrite.Outcome outcome) {
     if (!(turn.role instanceof StoreRole.Leading(var reign, var until, var renewal, var retake))
         || renewal.isEmpty()) {
+      if (outcome instanceof StoreWrite.Outcome.Full) {
+        turn.again(StoreCall.LEASE);
+      }
       return;
     }
     var counts = until;
@@ -101,6 +122,10 @@ final class LeaseRules {
       }
       case StoreWrite.Outcome.Refused _ -> turn.readAnew();
       case StoreWrite.Outcome.Unknown _ -> turn.again(StoreCall.LEASE);
+      case StoreWrite.Outcome.Full _ -> {
+        turn.call(StoreCall.LEASE, new StoreEffect.Confirm());
+        return;
+      }
     }
     turn.role = new StoreRole.Leading(reign, counts, Optional.empty(), retake);
   }

@@ -131,6 +131,9 @@ final class Race {
   }
 
   private Optional<String> obstacle() {
+    if (view.memory().full()) {
+      return Optional.of("etcd's database is full");
+    }
     if (PauseRules.isPaused(keys) && !isOrdered(view.self()) && !isRunning()) {
       return Optional.of("the cluster is paused");
     }

@@ -251,7 +251,10 @@ final class StandingRules {
       case StoreRole.Leading leading when leading.retake().isPresent() ->
           retaken(turn, leading, leading.retake().get(), outcome);
       case StoreRole.Releasing(var successor, var upTo, var sent) -> {
-        if (sent && !(outcome instanceof StoreWrite.Outcome.Unknown)) {
+        var isDecided =
+            outcome instanceof StoreWrite.Outcome.Done
+                || outcome instanceof StoreWrite.Outcome.Refused;
+        if (sent && isDecided) {
           turn.follow(turn.now.plus(REST), GIVEN_UP);
         } else {
           turn.role = new StoreRole.Releasing(successor, upTo, false);

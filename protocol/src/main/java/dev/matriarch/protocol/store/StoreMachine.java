@@ -30,7 +30,7 @@ import java.util.Set;
  *
  * <p>The leader is who the leader's key names, as long as the lease lasts that the key goes with.
  * The claims and where each is kept: a leader counts its lease from the sending of a renewal that
- * the store has confirmed by a write, {@link LeaseRules}; nobody takes the key before the longest
+ * the store has confirmed afterwards, {@link LeaseRules}; nobody takes the key before the longest
  * lease after the last sign of a leader is over, {@link Race}, {@link StandingRules}; what a leader
  * writes late changes nothing, {@link ChangeRules}.
  *
@@ -50,6 +50,7 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
       }
       case StoreInput.Granted(_, var asked, var lease) -> LeaseRules.granted(turn, asked, lease);
       case StoreInput.Renewed(_, var sentAt, var lease) -> LeaseRules.renewed(turn, sentAt, lease);
+      case StoreInput.Confirmed(_, var keys) -> LeaseRules.confirmedByRead(turn, keys);
       case StoreInput.Written(_, var call, var outcome) -> written(turn, call, outcome);
       case StoreInput.Answered(_, var answers) -> {
         turn.calls.remove(StoreCall.ASK);
@@ -83,6 +84,9 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
 
   private static void written(StoreTurn turn, StoreCall call, StoreWrite.Outcome outcome) {
     turn.calls.remove(call);
+    if (outcome instanceof StoreWrite.Outcome.Full) {
+      turn.memory = turn.memory.map(StoreMemory::filled);
+    }
     switch (call) {
       case LEASE -> LeaseRules.confirmed(turn, outcome);
       case ANNOUNCE -> AnnouncementRules.written(turn, outcome);

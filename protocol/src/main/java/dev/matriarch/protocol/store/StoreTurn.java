@@ -104,9 +104,13 @@ final class StoreTurn {
     return keys().flatMap(StoreKeys::leader).filter(it -> it.name().equals(self().value()));
   }
 
+  LeaderKey leaderKey(StoreRole.Reign reign) {
+    return new LeaderKey(self().value(), reign.lease(), reign.created());
+  }
+
   /** True of the store only as long as this leadership lasts. */
   List<StoreWrite.Condition> leads(StoreRole.Reign reign) {
-    return leads(new LeaderKey(self().value(), reign.lease(), reign.created()));
+    return leads(leaderKey(reign));
   }
 
   List<StoreWrite.Condition> leads(LeaderKey key) {

@@ -82,6 +82,48 @@ class LeadershipTest {
   }
 
   @Test
+  void theLeaderKeepsItsLeaseWhileTheStoreIsFull() {
+    var a = settled();
+    var term = record(a).term();
+    bench.full = true;
+
+    bench.passes(StoreBench.TTL.multipliedBy(4));
+
+    assertThat(a.leads()).isTrue();
+    assertThat(record(a).term()).isEqualTo(term);
+    assertThat(node("b").machine.couldLead(node("b").state, bench.now)).isFalse();
+  }
+
+  @Test
+  void aReadConfirmsNoRenewalByAFormerLeaderOfTheStore() {
+    var a = settled();
+    var until = a.until();
+    var renewed = bench.store.keepAlive(a.state.lease().orElseThrow().id(), bench.now);
+    bench.full = true;
+    bench.store.elected(bench.now);
+
+    a.takes(new StoreInput.Renewed(bench.now, bench.now.plus(SECOND), renewed));
+
+    assertThat(a.until()).isEqualTo(until);
+  }
+
+  @Test
+  void membersWaitForALeaseThatWasRenewedWhileTheStoreWasFull() {
+    var a = settled();
+    bench.full = true;
+    bench.starts("b", standby(1, 100));
+    bench.passes(StoreBench.TTL.multipliedBy(2));
+    var until = a.until();
+    dies(a);
+    bench.store.revoke(a.state.lease().orElseThrow().id());
+    bench.full = false;
+
+    bench.untilLeads(node("b"));
+
+    assertThat(bench.now).isGreaterThan(until);
+  }
+
+  @Test
   void theBestHeirLeadsOnceTheLeaseIsOver() {
     var a = settled();
     dies(a);

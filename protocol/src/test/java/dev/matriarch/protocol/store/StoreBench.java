@@ -35,6 +35,7 @@ import java.util.function.Predicate;
 final class StoreBench {
   static final Duration TTL = Duration.ofSeconds(5);
   static final String CLUSTER = "7000000000000000001";
+  private static final StoreWrite.Outcome FULL = new StoreWrite.Outcome.Full("no space");
   private static final Duration STEP = Duration.ofMillis(100);
 
   final StoreModel store = new StoreModel();
@@ -46,6 +47,9 @@ final class StoreBench {
 
   /** The store grants no shorter lease, whatever it is asked for. */
   Duration shortestGranted = Duration.ZERO;
+
+  /** The store rejects writes and new leases. */
+  boolean full;
 
   /** An agent starts, or starts anew, beside a PostgreSQL as {@code local}. */
   Node starts(String name, LocalPostgres local) {
@@ -208,6 +212,9 @@ final class StoreBench {
                   ? new StoreInput.Silent(now, StoreCall.READ, "no answer")
                   : new StoreInput.HasRead(now, store.keys()));
         }
+        case StoreEffect.Confirm() -> takes(new StoreInput.Confirmed(now, store.keys()));
+        case StoreEffect.Grant _ when full ->
+            takes(new StoreInput.Written(now, StoreCall.LEASE, FULL));
         case StoreEffect.Grant(var ttl) ->
             takes(
                 cutOff
@@ -232,6 +239,9 @@ final class StoreBench {
       written.add(write);
       if (cutOff) {
         return new StoreWrite.Outcome.Unknown("no answer");
+      }
+      if (full) {
+        return FULL;
       }
       if (late.test(write)) {
         onTheirWay.add(write);

@@ -16,6 +16,9 @@ sealed interface Answer {
   /** There is no such lease; nothing is done. */
   record LeaseGone() implements Answer {}
 
+  /** The database has reached its quota. */
+  record Full() implements Answer {}
+
   /**
    * This member does not help; another one may.
    *

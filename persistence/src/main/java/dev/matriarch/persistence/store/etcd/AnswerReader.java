@@ -50,6 +50,9 @@ final class AnswerReader {
     if (lower.contains("lease not found")) {
       return new Answer.LeaseGone();
     }
+    if (lower.contains("space exceeded")) {
+      return new Answer.Full();
+    }
     if (lower.contains("authentication is not enabled")) {
       return new Answer.NoUsers();
     }
@@ -76,10 +79,6 @@ final class AnswerReader {
     }
     if (text.contains("authentication failed")) {
       return Optional.of("authentication failed. Correct etcd3.username and etcd3.password.");
-    }
-    if (text.contains("space exceeded")) {
-      return Optional.of(
-          "its database is full. Compact and defragment it, then run `etcdctl alarm disarm`.");
     }
     return Optional.empty();
   }

@@ -22,6 +22,8 @@ public final class EtcdClient implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(EtcdClient.class);
 
   private static final String READ = "/v3/kv/range";
+  private static final String FULL =
+      "its database is full. Compact and defragment it, then run `etcdctl alarm disarm`.";
   private static final Duration PATIENCE = Duration.ofSeconds(1);
   private static final Duration PATIENCE_AT_FIRST = Duration.ofSeconds(5);
   private static final Duration LOOK_EVERY = Duration.ofMinutes(5);
@@ -99,6 +101,7 @@ public final class EtcdClient implements AutoCloseable {
         }
         case Answer.LeaseGone _ ->
             throw new EtcdException(Kind.LEASE_GONE, "the lease no longer exists in etcd");
+        case Answer.Full _ -> throw refused(Kind.FULL, member, FULL);
         case Answer.Refused(var sentence) -> throw refused(member, sentence);
         case Answer.LoginNeeded(var text) -> throw refused(member, text);
         case Answer.NoUsers _ -> throw refused(member, "authentication is not enabled");
@@ -113,8 +116,12 @@ public final class EtcdClient implements AutoCloseable {
   }
 
   private static EtcdException refused(URI member, String sentence) {
+    return refused(Kind.REFUSED, member, sentence);
+  }
+
+  private static EtcdException refused(Kind kind, URI member, String sentence) {
     return new EtcdException(
-        Kind.REFUSED, "etcd at %s refused the request: %s".formatted(member, sentence));
+        kind, "etcd at %s refused the request: %s".formatted(member, sentence));
   }
 
   private String sentence(Map<URI, String> silent) {

@@ -10,6 +10,8 @@ public final class EtcdException extends Exception {
     SILENT,
     /** There is no such lease any more; nothing has changed. */
     LEASE_GONE,
+    /** The database has reached its quota: etcd answers reads and renews leases only. */
+    FULL,
     /** Etcd answers, and will not do it until somebody changes something there or in the file. */
     REFUSED
   }

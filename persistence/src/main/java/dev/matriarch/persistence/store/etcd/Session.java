@@ -89,6 +89,7 @@ final class Session {
         // Nothing has been asked yet but who this is.
         case Answer.Unable(var text, _) -> Optional.of(new Answer.Unable(text, true));
         case Answer.LeaseGone it -> Optional.of(it);
+        case Answer.Full it -> Optional.of(it);
         case Answer.Refused it -> Optional.of(it);
       };
     } finally {

@@ -115,7 +115,10 @@ final class PatroniAgent extends StoreMember {
     var leader = keys.leader().map(LeaderKey::name);
     if (lease.isEmpty()) {
       world.service.grant(
-          host, this, world.setup.timing().ttl(), it -> lease = it.map(found -> found.id()));
+          host,
+          this,
+          world.setup.timing().ttl(),
+          it -> lease = it.flatMap(answer -> answer).map(found -> found.id()));
     } else {
       announce(lease.get());
     }

@@ -15,6 +15,7 @@ import dev.matriarch.protocol.sim.store.mutation.Mutant;
 import dev.matriarch.protocol.store.StoreMachine;
 import dev.matriarch.protocol.store.StoreTiming;
 import dev.matriarch.protocol.store.key.StoreKeys;
+import dev.matriarch.protocol.store.key.StoreLease;
 import dev.matriarch.protocol.store.key.StoreWrite;
 import dev.matriarch.protocol.store.leaving.Attempt;
 import dev.matriarch.protocol.store.leaving.LeavingInput;
@@ -320,16 +321,15 @@ final class StoreAgent extends StoreMember {
                   handle(now ->
                       keys.<StoreInput>map(it -> new StoreInput.HasRead(now, it))
                           .orElseGet(() -> silent(now, StoreCall.READ))));
-      case StoreEffect.Grant(var ttl) ->
-          world.service.grant(
+      case StoreEffect.Confirm() ->
+          world.service.read(
               host,
               this,
-              ttl,
-              lease ->
+              keys ->
                   handle(now ->
-                      lease
-                          .<StoreInput>map(it -> new StoreInput.Granted(now, ttl, it))
+                      keys.<StoreInput>map(it -> new StoreInput.Confirmed(now, it))
                           .orElseGet(() -> silent(now, StoreCall.LEASE))));
+      case StoreEffect.Grant(var ttl) -> grant(ttl);
       case StoreEffect.Renew(var lease) -> renew(lease);
       case StoreEffect.Write(var call, var write) ->
           world.service.write(
@@ -345,6 +345,24 @@ final class StoreAgent extends StoreMember {
 
   private static StoreInput silent(Duration now, StoreCall call) {
     return new StoreInput.Silent(now, call, "no answer");
+  }
+
+  private void grant(Duration ttl) {
+    world.service.grant(
+        host,
+        this,
+        ttl,
+        answer ->
+            handle(now ->
+                answer
+                    .map(it -> granted(now, ttl, it))
+                    .orElseGet(() -> silent(now, StoreCall.LEASE))));
+  }
+
+  private static StoreInput granted(Duration now, Duration ttl, Optional<StoreLease> lease) {
+    return lease
+        .<StoreInput>map(it -> new StoreInput.Granted(now, ttl, it))
+        .orElseGet(() -> new StoreInput.Written(now, StoreCall.LEASE, StoreService.FULL));
   }
 
   private void renew(long lease) {

@@ -10,6 +10,7 @@ import dev.matriarch.protocol.store.key.StoreChange;
 import dev.matriarch.protocol.store.key.StoreWrite;
 import dev.matriarch.protocol.store.leaving.LeavingInput;
 import dev.matriarch.protocol.store.state.StoreInput;
+import dev.matriarch.protocol.store.state.StoreMemory;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +37,38 @@ final class StoreFaults {
     if (world.leaves) {
       world.time.after(dice.between(8 * SECOND_US, 40 * SECOND_US), this::leaveStore);
     }
+    if (world.fills) {
+      world.time.after(dice.between(5 * SECOND_US, 35 * SECOND_US), this::fillStore);
+    }
+  }
+
+  private void fillStore() {
+    world.service.full = true;
+    world.time.after(dice.between(SECOND_US, 20 * SECOND_US), this::freeStore);
+  }
+
+  /**
+   * The rules assume that every running agent has been told that the store is full before an
+   * operator frees it. Defragmentation stalls the store, which may then revoke a renewed lease.
+   */
+  private void freeStore() {
+    if (world.hosts().stream().anyMatch(it -> it.agent.isUp() && !knowsFullStore(it))) {
+      world.time.after(SECOND_US / 10, this::freeStore);
+      return;
+    }
+    world.service.full = false;
+    var leader = world.service.model.keys().leader().filter(it -> !it.isMark());
+    if (leader.isPresent() && world.hostile && dice.hits(0.5)) {
+      world.service.model.revoke(leader.get().lease());
+      cutOff(world.host(new NodeId(leader.get().name())).orElseThrow(), 5 * SECOND_US);
+    }
+  }
+
+  private boolean knowsFullStore(StoreHost host) {
+    return world.off.isPresent()
+        || (host.agent instanceof StoreAgent agent
+            && (agent.own().hasLeft()
+                || agent.state.memory().filter(StoreMemory::full).isPresent()));
   }
 
   /** Until a leader hears of it; now and then they ask again. */

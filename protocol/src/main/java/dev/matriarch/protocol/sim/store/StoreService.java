@@ -23,9 +23,14 @@ import java.util.function.Function;
  */
 final class StoreService {
   static final int SERVERS = 3;
+  static final StoreWrite.Outcome FULL = new StoreWrite.Outcome.Full("its database is full");
   private static final long TIMEOUT_US = 1_000_000;
 
   final StoreModel model = new StoreModel();
+
+  /** Whether it rejects new leases, and every write that does more than delete. */
+  boolean full;
+
   private final StoreWorld world;
   private final Set<StoreHost> rung = new HashSet<>();
   private Optional<Integer> deposed = Optional.empty();
@@ -59,11 +64,19 @@ final class StoreService {
         answer);
   }
 
-  void grant(StoreHost from, Program program, Duration ttl, Consumer<Optional<StoreLease>> answer) {
+  /** An answer without a lease means that the store is full. */
+  void grant(
+      StoreHost from,
+      Program program,
+      Duration ttl,
+      Consumer<Optional<Optional<StoreLease>>> answer) {
     call(
         from,
         program,
-        isDeposed -> isDeposed ? Optional.empty() : Optional.of(model.grant(ttl, now())),
+        isDeposed ->
+            isDeposed
+                ? Optional.empty()
+                : Optional.of(full ? Optional.empty() : Optional.of(model.grant(ttl, now()))),
         answer);
   }
 
@@ -100,6 +113,9 @@ final class StoreService {
   }
 
   private StoreWrite.Outcome written(StoreHost from, StoreWrite write) {
+    if (full && !write.changes().stream().allMatch(StoreChange.Delete.class::isInstance)) {
+      return FULL;
+    }
     var order = model.keys().failover().value();
     var outcome = model.write(write);
     var isTaken =

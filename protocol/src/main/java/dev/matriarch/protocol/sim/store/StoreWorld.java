@@ -33,6 +33,9 @@ final class StoreWorld {
   /** Whether operators want the cluster to leave the store. */
   final boolean leaves;
 
+  /** Whether the store becomes full once. */
+  final boolean fills;
+
   final VirtualTime time = new VirtualTime();
   final Marks marks = new Marks();
   final Trace trace;
@@ -52,6 +55,9 @@ final class StoreWorld {
     var raceBackoff = Duration.ofSeconds(off.isEmpty() && seed % 7 == 3 ? 2 : 0);
     setup = StoreSetup.drawn(dice, off.isPresent(), mode(seed), raceBackoff);
     leaves = seed % 3 == 0 && setup.patroni() == 0;
+    fills =
+        setup.patroni() == 0
+            && off.map(it -> it == StoreRule.WAIT_AFTER_FULL).orElse(seed % 5 == 2);
     trace = new Trace(time, listener);
     service = new StoreService(this);
     for (var number = 0; number < setup.size(); number++) {
@@ -134,6 +140,9 @@ final class StoreWorld {
         if (input instanceof StoreInput.Agreed && now.until().compareTo(was.until()) > 0) {
           marks.reached(StoreMark.WENT_ON_WITHOUT_THE_STORE);
           trace.note(host.id, () -> "goes on without the store: all members agree");
+        }
+        if (input instanceof StoreInput.Confirmed && now.until().compareTo(was.until()) > 0) {
+          marks.reached(StoreMark.RENEWED_WHILE_FULL);
         }
         if (was.renewal().isPresent()
             && now.renewal().isEmpty()

@@ -50,5 +50,8 @@ public record StoreWrite(List<Condition> conditions, List<StoreChange> changes) 
 
     /** Nobody answered: it may be done, or be done yet. */
     record Unknown(String reason) implements Outcome {}
+
+    /** The store has no space. The write that fills it is reported so, too, although it is done. */
+    record Full(String reason) implements Outcome {}
   }
 }

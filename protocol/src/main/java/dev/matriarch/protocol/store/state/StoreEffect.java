@@ -17,6 +17,9 @@ public sealed interface StoreEffect {
 
   record Renew(long lease) implements StoreEffect {}
 
+  /** Read all keys to confirm a renewal, because the store is full. */
+  record Confirm() implements StoreEffect {}
+
   record Write(StoreCall call, StoreWrite write) implements StoreEffect {}
 
   /**

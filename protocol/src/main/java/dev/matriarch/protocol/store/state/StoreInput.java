@@ -40,6 +40,10 @@ public sealed interface StoreInput {
    */
   record Renewed(Duration now, Duration sentAt, Optional<StoreLease> lease) implements StoreInput {}
 
+  /** The answer to a {@link StoreEffect.Confirm}. */
+  record Confirmed(Duration now, StoreKeys keys) implements StoreInput {}
+
+  /** The outcome of a write, or of a request for a lease that a full store has rejected. */
   record Written(Duration now, StoreCall call, StoreWrite.Outcome outcome) implements StoreInput {}
 
   /**

@@ -22,6 +22,8 @@ import java.util.Optional;
  * @param timeline the highest that anybody was on, or was elected for
  * @param company members that are there, and those that were while somebody led
  * @param courses of the own fail-overs, by their timelines: the store has no place for them
+ * @param full whether the store has rejected a request for lack of space, and this member has not
+ *     written since
  */
 public record StoreMemory(
     StoreKeys keys,
@@ -30,7 +32,8 @@ public record StoreMemory(
     Optional<LeaderKey> led,
     int timeline,
     Map<NodeId, MemberStatus> company,
-    Map<Integer, FailoverSummary> courses) {
+    Map<Integer, FailoverSummary> courses,
+    boolean full) {
   public StoreMemory {
     company = OrderedCopy.map(company);
     courses = OrderedCopy.map(courses);
@@ -45,7 +48,8 @@ public record StoreMemory(
         keys.leader(),
         timeline(keys),
         statuses(keys),
-        Map.of());
+        Map.of(),
+        false);
   }
 
   /** After another reading. */
@@ -64,18 +68,33 @@ public record StoreMemory(
         newer.leader().or(() -> led),
         Math.max(timeline, timeline(newer)),
         everybody,
-        courses);
+        courses,
+        full);
   }
 
   public StoreMemory with(int ofTimeline, FailoverSummary course) {
     var all = new HashMap<>(courses);
     all.put(ofTimeline, course);
-    return new StoreMemory(keys, signAt, released, led, timeline, company, all);
+    return new StoreMemory(keys, signAt, released, led, timeline, company, all, full);
   }
 
   /** A leader has given a sign, though not in the store. */
   public StoreMemory heard(Duration now) {
-    return new StoreMemory(keys, now, false, led, timeline, company, courses);
+    return new StoreMemory(keys, now, false, led, timeline, company, courses, full);
+  }
+
+  public StoreMemory filled() {
+    return new StoreMemory(keys, signAt, released, led, timeline, company, courses, true);
+  }
+
+  /**
+   * The store has accepted a write. If it was full, a leader may have renewed its lease until now
+   * without a visible sign.
+   */
+  public StoreMemory writable(Duration now) {
+    return full
+        ? new StoreMemory(keys, now, released, led, timeline, company, courses, false)
+        : this;
   }
 
   /**

@@ -38,6 +38,7 @@ class StoreSimulationTest {
           StoreRule.TOLD_TIMELINE, 243L,
           StoreRule.ALL_AGREE, 3000L,
           StoreRule.HEARD_WITHOUT_STORE, 435L,
+          StoreRule.WAIT_AFTER_FULL, 134L,
           StoreRule.OWN_LEADERSHIP, 57L,
           StoreRule.SET_OF_HEIR, 85L);
 

@@ -141,6 +141,11 @@ public record Mutant(Optional<StoreRule> off) {
     if (is(StoreRule.HEARD_WITHOUT_STORE) && input instanceof StoreInput.HeardLeader(var now)) {
       return new StoreInput.Tick(now);
     }
+    if (is(StoreRule.WAIT_AFTER_FULL)
+        && input instanceof StoreInput.Written(var now, var call, StoreWrite.Outcome.Full full)
+        && call != StoreCall.LEASE) {
+      return new StoreInput.Written(now, call, new StoreWrite.Outcome.Unknown(full.reason()));
+    }
     if (is(StoreRule.VOTES) && input instanceof StoreInput.Answered(var at, var answers)) {
       var agreeing = new HashMap<>(answers);
       agreeing.replaceAll((_, it) -> agreeing(it));
@@ -200,7 +205,8 @@ public record Mutant(Optional<StoreRule> off) {
                     it.led(),
                     it.timeline(),
                     it.company(),
-                    it.courses()));
+                    it.courses(),
+                    it.full()));
     var due = new HashMap<>(state.due());
     due.remove(StoreCall.LEAD);
     return with(state, memory, state.role(), due);

@@ -20,6 +20,8 @@ public enum StoreRule {
   ALL_AGREE("all-agree", "without etcd, a leader keeps running only if all members agree"),
   HEARD_WITHOUT_STORE(
       "heard-without-store", "members also wait for a leader that keeps running without etcd"),
+  WAIT_AFTER_FULL(
+      "wait-after-full", "members wait for a whole lease after a full etcd accepts writes again"),
   TOLD_UNBOUND("told-unbound", "members wait for a paused primary until its lease limits it again"),
   OWN_LEADERSHIP(
       "own-leadership", "a leader's writes to etcd are valid only during its own leadership"),

@@ -17,12 +17,20 @@ import java.util.Set;
 public final class OrderedCopy {
   private OrderedCopy() {}
 
+  @SuppressWarnings("unchecked") // an immutable set is covariant
   public static <T> Set<T> set(Collection<? extends T> values) {
+    if (values instanceof Values<?>) {
+      return (Set<T>) values;
+    }
     return new Values<>(
         List.copyOf(values instanceof Set<?> ? values : new LinkedHashSet<>(values)));
   }
 
+  @SuppressWarnings("unchecked") // an immutable map is covariant
   public static <K, V> Map<K, V> map(Map<? extends K, ? extends V> values) {
+    if (values instanceof Entries<?, ?>) {
+      return (Map<K, V>) values;
+    }
     return new Entries<>(
         new Values<>(
             values.entrySet().stream()

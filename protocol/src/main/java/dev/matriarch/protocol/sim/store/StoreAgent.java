@@ -48,6 +48,9 @@ final class StoreAgent extends StoreMember {
   private StoreMachine machine;
   StoreState state = StoreState.started();
   private final OwnElection own;
+  private Optional<Outlook> lastOutlook = Optional.empty();
+
+  private record Outlook(Duration now, ElectionView view) {}
 
   StoreAgent(StoreHost host) {
     super(host);
@@ -65,7 +68,7 @@ final class StoreAgent extends StoreMember {
   @Override
   void start() {
     begins();
-    state = StoreState.started();
+    become(StoreState.started());
     supervisor = new StoreSupervisor(host, this);
     world.trace.note(host.id, () -> "the agent starts");
     own.begins();
@@ -125,7 +128,23 @@ final class StoreAgent extends StoreMember {
 
   /** What the rest of the agent goes by; empty: nothing is known yet. */
   Optional<ElectionView> outlook() {
-    return own.isBeside() ? own.view() : Optional.of(machine.outlook(state, host.now()));
+    return own.isBeside() ? own.view() : Optional.of(storeOutlook());
+  }
+
+  /** Asked for many times in one instant; computing it each time took a fifth of a run. */
+  private ElectionView storeOutlook() {
+    var now = host.now();
+    var shown =
+        lastOutlook
+            .filter(it -> it.now().equals(now))
+            .orElseGet(() -> new Outlook(now, machine.outlook(state, now)));
+    lastOutlook = Optional.of(shown);
+    return shown.view();
+  }
+
+  private void become(StoreState next) {
+    state = next;
+    lastOutlook = Optional.empty();
   }
 
   OwnElection own() {
@@ -188,7 +207,7 @@ final class StoreAgent extends StoreMember {
     }
     var before = state;
     var step = rules.step(machine, before, input);
-    state = step.state();
+    become(step.state());
     world.observed(host, before, input, state);
     if (before.role().getClass() != state.role().getClass()
         || until(before).isZero() != until(state).isZero()) {
@@ -198,7 +217,7 @@ final class StoreAgent extends StoreMember {
     step.effects().forEach(this::perform);
     if (world.leaves) {
       own.take(new LeavingInput.Knew(host.now(), state));
-      own.take(new LeavingInput.StoreSays(host.now(), machine.outlook(state, host.now())));
+      own.take(new LeavingInput.StoreSays(host.now(), storeOutlook()));
     }
   }
 
@@ -273,7 +292,7 @@ final class StoreAgent extends StoreMember {
     public void left() {
       world.trace.note(host.id, () -> "has left the store");
       world.marks.reached(StoreMark.LEFT_THE_STORE);
-      state = StoreState.started();
+      become(StoreState.started());
     }
 
     @Override
@@ -306,6 +325,7 @@ final class StoreAgent extends StoreMember {
     if (!ttl.equals(machine.timing().ttl())) {
       world.marks.reached(StoreMark.TTL_CHANGED);
       var old = machine.timing();
+      lastOutlook = Optional.empty();
       machine =
           machine(new StoreTiming(ttl, old.loopWait(), old.drift(), old.mode(), old.raceBackoff()));
     }

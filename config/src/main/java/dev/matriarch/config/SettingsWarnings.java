@@ -1,5 +1,6 @@
 package dev.matriarch.config;
 
+import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.EtcdSettings;
 import dev.matriarch.config.settings.PostgresSettings;
@@ -11,6 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -38,8 +41,18 @@ public final class SettingsWarnings {
     found.checkAgentPort();
     found.checkPasswords();
     found.checkMembers();
-    settings.postgresql().ifPresent(found::checkTrust);
+    hbaLines(settings).forEach(found::checkTrust);
     return List.copyOf(found.warnings);
+  }
+
+  /** The lines for {@code pg_hba.conf}, by the key that has them. */
+  public static SortedMap<String, List<String>> hbaLines(AgentSettings settings) {
+    var dynamic = DynamicSettingsReader.read(settings.bootstrap().dcs()).settings();
+    var lines = new TreeMap<String, List<String>>();
+    lines.put("bootstrap.pg_hba", settings.bootstrap().pgHba());
+    lines.put("bootstrap.dcs.postgresql.pg_hba", dynamic.pgHba());
+    settings.postgresql().ifPresent(it -> lines.put("postgresql.pg_hba", it.pgHba()));
+    return lines;
   }
 
   private void checkRestApi() {
@@ -91,16 +104,16 @@ public final class SettingsWarnings {
     }
   }
 
-  private void checkTrust(PostgresSettings postgres) {
-    postgres.pgHba().stream()
+  private void checkTrust(String key, List<String> lines) {
+    lines.stream()
         .map(TRUST::matcher)
         .filter(Matcher::matches)
         .filter(it -> !it.group(1).equals("samehost") && !ListenAddress.isLoopback(it.group(1)))
         .forEach(it ->
             warnings.add(
-                ("postgresql.pg_hba allows other hosts to connect without a password: \"%s\"."
+                ("%s allows other hosts to connect without a password: \"%s\"."
                         + " Use scram-sha-256.")
-                    .formatted(it.group().strip())));
+                    .formatted(key, it.group().strip())));
   }
 
   private void checkMembers() {

@@ -78,6 +78,20 @@ class SettingsWarningsTest {
   }
 
   @Test
+  void trustIsAlsoFoundInTheBootstrapSection() {
+    var bootstrap =
+        """
+        bootstrap:
+          pg_hba: [host all all 0.0.0.0/0 trust]
+          dcs: {postgresql: {pg_hba: [host all all 10.0.0.0/8 trust]}}
+        """;
+
+    assertThat(warnings(SECURED + bootstrap))
+        .map(it -> it.substring(0, it.indexOf(" allows other hosts")))
+        .containsExactly("bootstrap.dcs.postgresql.pg_hba", "bootstrap.pg_hba");
+  }
+
+  @Test
   void portsOnLoopbackAreNotOpenToTheNetwork() {
     var yaml =
         "{scope: a, name: a, restapi: {listen: 127.0.0.1}, cluster: {members: {a: 127.0.0.1},"

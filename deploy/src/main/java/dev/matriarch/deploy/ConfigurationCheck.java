@@ -5,6 +5,7 @@ import dev.matriarch.actors.postgres.process.ParameterTrial;
 import dev.matriarch.actors.postgres.process.PgBinaries;
 import dev.matriarch.actors.postgres.process.PgVersion;
 import dev.matriarch.actors.postgres.sync.SyncVersions;
+import dev.matriarch.config.SettingsWarnings;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.config.settings.AgentSettings;
@@ -12,7 +13,6 @@ import dev.matriarch.config.source.ConfigurationSource;
 import dev.matriarch.config.source.PrintedConfiguration;
 import dev.matriarch.config.takeover.Takeover;
 import java.util.List;
-import java.util.TreeMap;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 
@@ -68,12 +68,7 @@ final class ConfigurationCheck {
   }
 
   private static List<String> invalidHba(AgentSettings settings) {
-    var dynamic = DynamicSettingsReader.read(settings.bootstrap().dcs()).settings();
-    var lines = new TreeMap<String, List<String>>();
-    lines.put("bootstrap.pg_hba", settings.bootstrap().pgHba());
-    lines.put("bootstrap.dcs.postgresql.pg_hba", dynamic.pgHba());
-    settings.postgresql().ifPresent(it -> lines.put("postgresql.pg_hba", it.pgHba()));
-    return lines.entrySet().stream()
+    return SettingsWarnings.hbaLines(settings).entrySet().stream()
         .flatMap(key -> HbaCheck.bySyntax(key.getValue()).stream().map(it -> it.in(key.getKey())))
         .map(it -> it + "; PostgreSQL would fail to start")
         .toList();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.EffectiveParameters;
+import dev.matriarch.config.yaml.Limits;
 import dev.matriarch.config.yaml.Problem;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -40,6 +41,18 @@ class SilentMistakesTest {
     Files.writeString(
         agentDir.resolve("voter.json"),
         alone ? text.replaceAll(",\\s*\"(beta|gamma)\" : \"\"", "") : text);
+  }
+
+  @Test
+  void anExistingMemberKeepsLargeTagsUnlessTheyCannotBeSent() throws IOException {
+    hasRunBefore(true);
+    var tags = file("tags: {a: %s}");
+
+    var large = SettingsLoader.parse(tags.replace("%s", "x".repeat(Limits.TAGS_BYTES)));
+    assertThat(Loading.loaded(large).warnings()).anyMatch(it -> it.contains("limit is 16384"));
+    assertThat(Loading.problems(tags.replace("%s", "x".repeat(Limits.TAGS_BYTES_SENDABLE))))
+        .extracting(Problem::path)
+        .contains("tags");
   }
 
   @Test

@@ -3,6 +3,7 @@ package dev.matriarch.config.section;
 import dev.matriarch.config.dynamic.JsonSize;
 import dev.matriarch.config.yaml.Findings;
 import dev.matriarch.config.yaml.IgnoredKeys;
+import dev.matriarch.config.yaml.Limits;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.config.yaml.Section;
 import dev.matriarch.config.yaml.YamlValue;
@@ -50,10 +51,17 @@ public final class TagsSection {
                 && FLAGS.contains(tag.getKey())
                 && !(TWINS.containsKey(tag.getKey()) && section.mentions(TWINS.get(tag.getKey()))));
     IgnoredKeys.TAGS.forEach((tag, why) -> warnOfIgnoredKeys(values, tag, why, findings));
-    JsonSize.of(values)
-        .beyond(JsonSize.TAGS)
-        .ifPresent(it -> findings.doubt("tags", "", "The section has " + it + ".", 0));
+    checkSize(JsonSize.of(values), findings);
     return new Tags(values);
+  }
+
+  private static void checkSize(JsonSize size, Findings findings) {
+    var excess = size.beyond(JsonSize.TAGS).map(it -> "The section has " + it + ".");
+    if (size.bytes() > Limits.TAGS_BYTES_SENDABLE) {
+      excess.ifPresent(it -> findings.problem("tags", "", it, 0));
+    } else {
+      excess.ifPresent(it -> findings.doubt("tags", "", it, 0));
+    }
   }
 
   private static Optional<Object> priority(Section section, String key, Findings findings) {

@@ -20,6 +20,9 @@ public final class Limits {
   /** As compact JSON. Tags are part of the status that a member sends every second. */
   public static final int TAGS_BYTES = 16 * 1024;
 
+  /** Up to this size an existing member keeps its tags; more might not fit into one message. */
+  public static final int TAGS_BYTES_SENDABLE = 128 * 1024;
+
   /** Scalars, lists and sections of a configuration; keys are not counted. */
   public static final int VALUES = 10_000;
 

@@ -142,7 +142,7 @@ final class MemberFile implements Supplier<AgentSettings> {
         LOG.info(
             reloaded.inForce().equals(before)
                 ? "reloaded {}: no changes were applied"
-                : "reloaded {}: the changes are in effect",
+                : "reloaded {}: applying the changes",
             source);
         tryLogin(before, reloaded.inForce());
         yield true;

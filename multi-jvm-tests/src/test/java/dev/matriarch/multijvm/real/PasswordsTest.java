@@ -39,8 +39,7 @@ class PasswordsTest {
               "the new file of " + node,
               TestCluster.PATIENCE,
               () ->
-                  node.logSince(mark).stream()
-                      .anyMatch(it -> it.contains("the changes are in effect")));
+                  node.logSince(mark).stream().anyMatch(it -> it.contains("applying the changes")));
         }
         var since = value(statement, "SELECT clock_timestamp()");
         value(statement, END_SESSIONS);

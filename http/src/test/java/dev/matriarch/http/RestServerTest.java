@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.matriarch.config.settings.RestApiSettings;
 import dev.matriarch.config.settings.RestApiSettings.Allowlist;
 import dev.matriarch.config.settings.RestApiSettings.ServerTokens;
+import dev.matriarch.config.yaml.Limits;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.postgres.PgState;
 import java.net.BindException;
@@ -168,6 +169,14 @@ class RestServerTest {
     assertThat(server.exchange("GET /health HTTP/1.0\r\n\r\n")).contains(" 503 ");
     server.show(Views.replica().view());
     assertThat(server.exchange("GET /health HTTP/1.0\r\n\r\n")).contains(" 200 ");
+  }
+
+  @Test
+  void aBodyBeyondTheLimitIsRefused() throws Exception {
+    var body = "x".repeat(Limits.REQUEST_BYTES + 1);
+    var head = "PATCH /config HTTP/1.0\r\nContent-Length: %d\r\n\r\n".formatted(body.length());
+
+    assertThat(server.exchange(head + body)).contains(" 400 ", "exceeds the limit of 64 kB");
   }
 
   @Test

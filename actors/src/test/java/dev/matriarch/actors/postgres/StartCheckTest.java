@@ -3,8 +3,13 @@ package dev.matriarch.actors.postgres;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.TestHost;
+import dev.matriarch.actors.postgres.conf.PgConf;
+import dev.matriarch.actors.postgres.conf.RuntimeDirectories;
 import dev.matriarch.actors.postgres.file.FileOwner;
 import dev.matriarch.actors.postgres.os.HostClock;
+import dev.matriarch.actors.postgres.os.OsUser;
+import dev.matriarch.actors.postgres.process.PgBinaries;
+import dev.matriarch.actors.postgres.process.PgVersion;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.sync.StandbyNames;
@@ -63,6 +68,21 @@ class StartCheckTest {
     var socket = ".s.PGSQL." + host.endpoint().port();
     assertThat(run.resolve("a/b").resolve(socket)).exists();
     assertThat(run.resolve("c d").resolve(socket)).exists();
+  }
+
+  /** The installed programs may be newer; they are not asked for a managed value. */
+  @Test
+  void theStatisticsDirectoryIsCreatedUpToVersion14() throws Exception {
+    var run = Files.createDirectory(host.root().resolve("statistics"));
+    FileOwner.like(host.dataDir()).own(run);
+    var directory = run.resolve("14-main.pg_stat_tmp");
+    var version = new PgVersion(14, 0);
+    var conf = new PgConf(host.dataDir(), version);
+
+    new RuntimeDirectories(new PgBinaries(PgFixture.BIN, version), OsUser.of(host.dataDir()), conf)
+        .create(Map.of("stats_temp_directory", directory.toString()));
+
+    assertThat(directory).isDirectory();
   }
 
   @Test

@@ -437,7 +437,7 @@ public final class Node {
 
   private Behavior<Command> whileHandingOver(Command command) {
     return switch (command) {
-      case Leads(ElectionView(LeaseView.Theirs(var leader, _), _, _, _, _, _, _, _, _)) -> {
+      case Leads(ElectionView(LeaseView.Theirs(var leader, _), _, _, _, _, _, _, _, _, _)) -> {
         context.getLog().info("{} is the new leader; the agent exits", leader);
         yield Behaviors.stopped();
       }

@@ -421,6 +421,9 @@ public final class WriteWatch {
   }
 
   private Optional<NodeId> successor(NodeState knowledge, boolean room) {
+    if (knowledge.election().storeFull()) {
+      return Optional.empty();
+    }
     return WritePathRules.successor(
         knowledge.members().all().values(),
         new WritePathRules.Wanted(

@@ -45,7 +45,8 @@ class LeaderLinesTest {
             false,
             Optional.empty(),
             overdue,
-            departure);
+            departure,
+            false);
     return lines.changed(
         ME, view, List.of(Statuses.at(ME, "0/5000"), Statuses.at(C, "0/4000")), NOW);
   }

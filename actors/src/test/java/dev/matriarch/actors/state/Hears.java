@@ -34,6 +34,23 @@ public final class Hears {
     hear(state, before.lease(), before.orders(), before.incarnation(), nodes);
   }
 
+  public static void fullStore(NodeState state) {
+    var before = state.election();
+    state.heard(
+        new ElectionView(
+            before.lease(),
+            before.orders(),
+            before.incarnation(),
+            before.present().nodes(),
+            false,
+            false,
+            before.lost(),
+            Optional.empty(),
+            Optional.empty(),
+            true),
+        Duration.ZERO);
+  }
+
   private static void hear(
       NodeState state,
       LeaseView lease,

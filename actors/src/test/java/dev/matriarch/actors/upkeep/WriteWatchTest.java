@@ -92,6 +92,16 @@ class WriteWatchTest {
   }
 
   @Test
+  void aCrashedPrimaryKeepsTheLeaseWhileEtcdIsFull() {
+    Hears.fullStore(knowledge);
+    measured(ROOM);
+    see(DOWN);
+    measured(ROOM);
+
+    assertThat(verdict()).isInstanceOf(WritePathVerdict.Fine.class);
+  }
+
+  @Test
   void itHandsOverOnceThereWasRoomAfterTheEnd() {
     measured(ROOM);
     see(DOWN);

@@ -182,7 +182,8 @@ public record ElectionMachine(
         HandOverRules.awaitsWal(turn),
         state.hearing().leaderPosition().filter(_ -> lease instanceof LeaseView.Vacant),
         DetectionRules.overdueSince(turn),
-        lease instanceof LeaseView.Vacant ? departure(state, now) : Optional.empty());
+        lease instanceof LeaseView.Vacant ? departure(state, now) : Optional.empty(),
+        false);
   }
 
   private Optional<Departure> departure(ElectionState state, Duration now) {

@@ -44,6 +44,9 @@ public record LeaderLoss(NodeId leader, Optional<NodeId> successor, long atRiskB
     if (scene.view().everybody().size() == 1) {
       return nobody(leader, "no failover would be possible: it is the only member");
     }
+    if (scene.storeFailure().isPresent()) {
+      return nobody(leader, "a failover might not succeed: etcd is unreachable or rejects writes");
+    }
     var able =
         scene.view().members().values().stream()
             .filter(it -> CandidateReasons.of(scene, it.node()).holds())

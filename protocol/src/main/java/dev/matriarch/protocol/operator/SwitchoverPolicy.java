@@ -36,6 +36,10 @@ public final class SwitchoverPolicy {
     if (request.candidate().equals(Optional.of(view.self()))) {
       return refuse("%s target and source are the same".formatted(request.kind().title()));
     }
+    if (view.storeFailure().isPresent()) {
+      return refuse(
+          "%s is not possible: %s".formatted(request.kind().noun(), view.storeFailure().get()));
+    }
     if (view.paused() && request.candidate().isEmpty()) {
       return refuse(
           "%s is possible only to a specific candidate in a paused state"

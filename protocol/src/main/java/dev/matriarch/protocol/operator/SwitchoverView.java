@@ -10,6 +10,7 @@ import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
+import dev.matriarch.protocol.status.StoreReport;
 import dev.matriarch.protocol.sync.IncarnationName;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.util.Map;
@@ -29,6 +30,7 @@ import java.util.TreeMap;
  * @param sync the record's synchronous set
  * @param mode as configured
  * @param lagMaxBytes how much WAL a candidate may lack
+ * @param storeFailure why the leader's calls to etcd fail, if they do
  */
 public record SwitchoverView(
     NodeId self,
@@ -39,7 +41,8 @@ public record SwitchoverView(
     Optional<SyncSet> sync,
     SyncMode mode,
     long lagMaxBytes,
-    boolean paused) {
+    boolean paused,
+    Optional<String> storeFailure) {
 
   public static SwitchoverView of(NodeView view, SyncMode mode, long lagMaxBytes) {
     var self = view.self();
@@ -63,7 +66,8 @@ public record SwitchoverView(
         view.record().flatMap(ClusterRecord::sync),
         mode,
         lagMaxBytes,
-        view.pause());
+        view.pause(),
+        view.store().flatMap(StoreReport::failure));
   }
 
   private static NodeId nodeOf(ReplicationRow row) {

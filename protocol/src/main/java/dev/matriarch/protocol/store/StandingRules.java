@@ -273,7 +273,11 @@ final class StandingRules {
       turn.because = "";
       lead(turn, begun(reign, revision), Duration.ZERO);
     } else {
-      turn.follow(turn.now, "the leader key was already taken");
+      turn.follow(
+          turn.now,
+          outcome instanceof StoreWrite.Outcome.Refused
+              ? "the leader key was already taken"
+              : "etcd has not confirmed the write of the leader key");
       turn.again(StoreCall.LEAD);
     }
   }

@@ -154,7 +154,8 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
         false,
         vacant.flatMap(StoreRecord::lost),
         Optional.empty(),
-        vacant.map(it -> departure(it.released())));
+        vacant.map(it -> departure(it.released())),
+        state.memory().filter(StoreMemory::full).isPresent());
   }
 
   private static Departure departure(boolean released) {

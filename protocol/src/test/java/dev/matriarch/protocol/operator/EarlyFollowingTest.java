@@ -99,7 +99,8 @@ class EarlyFollowingTest {
             sync,
             SyncMode.QUORUM,
             0,
-            false);
+            false,
+            Optional.empty());
     return EarlyFollowing.isClose(B, gone, view);
   }
 

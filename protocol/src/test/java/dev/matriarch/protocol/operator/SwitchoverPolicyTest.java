@@ -40,6 +40,7 @@ class SwitchoverPolicyTest {
   private final TreeMap<NodeId, MemberStatus> others = new TreeMap<>();
   private boolean primary = true;
   private boolean paused;
+  private Optional<String> storeFailure = Optional.empty();
   private SyncMode mode = SyncMode.OFF;
   private Optional<SyncSet> sync = Optional.empty();
 
@@ -108,6 +109,14 @@ class SwitchoverPolicyTest {
   }
 
   // --- who not ----------------------------------------------------------------------------------
+
+  @Test
+  void theLeaderDoesNotStepDownWhileEtcdFails() {
+    streaming(B, WRITTEN);
+    storeFailure = Optional.of("etcd is full");
+    assertThat(judge(Kind.SWITCHOVER, B))
+        .satisfies(refused("switchover is not possible: etcd is full"));
+  }
 
   @Test
   void onlyThePrimaryThatIsMeantHandsOver() {
@@ -240,7 +249,16 @@ class SwitchoverPolicyTest {
 
   private SwitchoverView view() {
     return new SwitchoverView(
-        A, primary, Optional.of(new Lsn(WRITTEN)), others, confirmed, sync, mode, LAG_MAX, paused);
+        A,
+        primary,
+        Optional.of(new Lsn(WRITTEN)),
+        others,
+        confirmed,
+        sync,
+        mode,
+        LAG_MAX,
+        paused,
+        storeFailure);
   }
 
   private static Consumer<Verdict> refused(String text) {

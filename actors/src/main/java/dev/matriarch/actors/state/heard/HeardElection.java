@@ -14,6 +14,7 @@ import java.util.Optional;
  * @param incarnation the number of the data directory that it was told of last
  * @param lost while nobody leads, the last position that was heard of a leader
  * @param predecessor who was heard to lead last, this node apart
+ * @param storeFull see {@link ElectionView}
  */
 public record HeardElection(
     LeaseView lease,
@@ -21,7 +22,8 @@ public record HeardElection(
     Optional<Long> incarnation,
     Optional<Position> lost,
     Present present,
-    Optional<NodeId> predecessor) {
+    Optional<NodeId> predecessor,
+    boolean storeFull) {
   public static final HeardElection NOTHING =
       new HeardElection(
           new LeaseView.Loading(),
@@ -29,7 +31,8 @@ public record HeardElection(
           Optional.empty(),
           Optional.empty(),
           Present.NOBODY,
-          Optional.empty());
+          Optional.empty(),
+          false);
 
   public HeardElection heard(ElectionView outlook, Duration now) {
     return new HeardElection(
@@ -40,13 +43,15 @@ public record HeardElection(
         present.heard(outlook.present(), now),
         outlook.lease() instanceof LeaseView.Theirs(var leader, _)
             ? Optional.of(leader)
-            : predecessor);
+            : predecessor,
+        outlook.storeFull());
   }
 
   /** Whether {@code outlook} only renews the lease that is known, or tells of more who answer. */
   public boolean isRenewedBy(ElectionView outlook) {
     return outlook.orders().equals(orders)
         && outlook.incarnation().equals(incarnation)
+        && outlook.storeFull() == storeFull
         && outlook.present().containsAll(present.nodes())
         && outlook.lease() instanceof LeaseView.Mine(var ballot, _, var record)
         && lease instanceof LeaseView.Mine(var oldBallot, _, var oldRecord)

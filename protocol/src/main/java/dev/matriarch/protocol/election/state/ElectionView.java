@@ -20,6 +20,7 @@ import java.util.Set;
  * @param lost while nobody leads, the last position that was heard of a leader
  * @param overdueSince when the leader's last heartbeat arrived, if the next one is overdue
  * @param departure while there is no leader, how another member ceased to be it, if that is known
+ * @param storeFull etcd is full, so no member could take over a lease that this node gave up
  */
 public record ElectionView(
     LeaseView lease,
@@ -30,7 +31,8 @@ public record ElectionView(
     boolean heir,
     Optional<Position> lost,
     Optional<Duration> overdueSince,
-    Optional<Departure> departure) {
+    Optional<Departure> departure,
+    boolean storeFull) {
   public ElectionView {
     present = OrderedCopy.set(present);
   }
@@ -45,7 +47,17 @@ public record ElectionView(
       boolean heir,
       Optional<Position> lost,
       Optional<Duration> overdueSince) {
-    this(lease, orders, incarnation, present, quiet, heir, lost, overdueSince, Optional.empty());
+    this(
+        lease,
+        orders,
+        incarnation,
+        present,
+        quiet,
+        heir,
+        lost,
+        overdueSince,
+        Optional.empty(),
+        false);
   }
 
   /** No heartbeat is overdue either. */

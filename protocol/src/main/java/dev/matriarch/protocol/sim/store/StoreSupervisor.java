@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.sim.store;
 
 import dev.matriarch.protocol.election.state.ElectionOrders;
+import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.model.Lsn;
@@ -179,6 +180,9 @@ final class StoreSupervisor {
 
   /** Somebody who streams, and is the one that is wanted, if any is. */
   private Optional<NodeId> successor(Optional<NodeId> wanted) {
+    if (agent.outlook().filter(ElectionView::storeFull).isPresent()) {
+      return Optional.empty();
+    }
     return heard()
         .filter(it -> !it.node().equals(host.id) && it.streams())
         .map(MemberStatus::node)

@@ -70,7 +70,8 @@ class SupervisorTest {
     TestHost.eventually(
         "restarted in place",
         () ->
-            hostA.answers("SELECT NOT pg_is_in_recovery()", "t") && hostA.postmaster() != crashed);
+            hostA.hasRestartedSince(crashed)
+                && hostA.answers("SELECT NOT pg_is_in_recovery()", "t"));
     assertThat(hostA.query("SELECT timeline_id FROM pg_control_checkpoint()")).isEqualTo("1");
     b.streams();
     assertThat(checkpointsAskedFor(hostA)).as("it has made its own").isEqualTo(checkpoints);

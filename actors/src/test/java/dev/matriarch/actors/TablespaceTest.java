@@ -108,7 +108,7 @@ class TablespaceTest {
     b.supervisor.tell(new Supervisor.Task(NodeTask.REBUILD));
     TestHost.eventually(
         "copied anew",
-        () -> hostB.answers("SELECT count(*) FROM t", "20000") && hostB.postmaster() != before);
+        () -> hostB.hasRestartedSince(before) && hostB.answers("SELECT count(*) FROM t", "20000"));
     b.streams();
 
     var second = b.record(2, B, 2, Optional.of(identifier));

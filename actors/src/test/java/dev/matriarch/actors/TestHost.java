@@ -181,6 +181,13 @@ public final class TestHost implements AutoCloseable {
     }
   }
 
+  /** Asks the server, because its pid file is missing or empty between a stop and a start. */
+  public boolean hasRestartedSince(long postmaster) {
+    return answers(
+        "SELECT split_part(pg_read_file('postmaster.pid'), chr(10), 1) = '" + postmaster + "'",
+        "f");
+  }
+
   public static void eventually(String what, Callable<Boolean> condition) throws Exception {
     var deadline = System.nanoTime() + PATIENCE.toNanos();
     while (!condition.call()) {

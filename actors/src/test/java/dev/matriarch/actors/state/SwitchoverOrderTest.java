@@ -113,7 +113,8 @@ class SwitchoverOrderTest {
         "waiting before the next attempt at startup as standby: no leader; the election needs");
     TestHost.eventually(
         "a standby all the same",
-        () -> host.answers("SELECT pg_is_in_recovery()", "t") && host.postmaster() != postmaster);
+        () ->
+            host.hasRestartedSince(postmaster) && host.answers("SELECT pg_is_in_recovery()", "t"));
   }
 
   @Test
@@ -140,7 +141,8 @@ class SwitchoverOrderTest {
     TestHost.eventually(
         "primary again",
         () ->
-            host.answers("SELECT NOT pg_is_in_recovery()", "t") && host.postmaster() != postmaster);
+            host.hasRestartedSince(postmaster)
+                && host.answers("SELECT NOT pg_is_in_recovery()", "t"));
     assertThat(host.query("SELECT timeline_id FROM pg_control_checkpoint()")).isEqualTo("1");
     assertThat(host.query("SELECT x FROM t")).isEqualTo("1");
     a.decides("I am (a), the leader with the lock");

@@ -65,13 +65,14 @@ class RehearsalTest {
     record = a.record(1, A, 1, Optional.of(identifier));
     a.leads(record);
     a.isReady();
-    b = new TestAgent(kit, hostB, hub);
-    b.hears(new LeaseView.Theirs(A, record));
-    b.streams();
+    // First, because a standby that appears later makes b rehearse again during the tests.
     hostC = new TestHost("c");
     var c = new TestAgent(kit, hostC, hub);
     c.hears(new LeaseView.Theirs(A, record));
     c.streams();
+    b = new TestAgent(kit, hostB, hub);
+    b.hears(new LeaseView.Theirs(A, record));
+    b.streams();
     TestHost.eventually("b has rehearsed", () -> reported().equals(Rehearsal.PASSED));
   }
 

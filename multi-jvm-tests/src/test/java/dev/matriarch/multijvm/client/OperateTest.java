@@ -143,6 +143,10 @@ class OperateTest {
     assertThat(cluster.awaitTimeline(leader)).isEqualTo(timeline);
     assertThat(leader.query("SELECT count(*) FROM kept")).containsExactly("1001");
 
+    cluster.await(
+        successor + " as a synchronous standby",
+        PATIENCE,
+        () -> cluster.withRole(leader, "quorum_standby").contains(successor));
     var said = leader.operate("switchover", "--candidate", successor.name(), "--force");
     assertThat(cluster.awaitPrimary(cluster.nodes(), PATIENCE)).as(said).isEqualTo(successor);
     assertThat(ended.isPostgresRunning()).as("what was ended by hand stays so").isFalse();

@@ -57,6 +57,7 @@ class PageTest {
 
       leader.start();
       assertThat(cluster.awaitWhole()).isEqualTo(next);
+      cluster.awaitQuorum(next, 2);
       browser.awaitText(HEADLINE, "Healthy");
       keep(browser, "well");
       switchBack(browser, leader, next);

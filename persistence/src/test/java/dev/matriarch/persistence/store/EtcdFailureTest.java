@@ -79,6 +79,13 @@ class EtcdFailureTest {
         servers().thaw(leader);
       }
       assertThat(store.renew(lease.id())).isPresent();
+      EtcdServers.await(
+          "the thawed member to follow the new leader",
+          () -> {
+            var status = servers().post(leader, "/v3/maintenance/status", "{}");
+            return status.has("leader")
+                && !status.path("leader").equals(status.path("header").path("member_id"));
+          });
     }
   }
 

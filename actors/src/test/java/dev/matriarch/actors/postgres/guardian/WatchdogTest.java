@@ -129,7 +129,7 @@ class WatchdogTest {
   void theDeviceOfAKilledGuardianGoesOnAndTheNextOneTakesIt() throws Exception {
     var killed = instance.primary(TestInstance.in(TTL));
     var watchdog = watchdog(Mode.REQUIRED);
-    renewUntil(watchdog, killed, watchdog::allowsPrimary);
+    renewUntil(watchdog, killed, () -> written().endsWith("1"));
 
     killed.process().signal(PosixCalls.SIGKILL);
     TestInstance.awaitEnd(killed.process());

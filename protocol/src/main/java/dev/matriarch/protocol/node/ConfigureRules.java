@@ -2,6 +2,7 @@ package dev.matriarch.protocol.node;
 
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.node.state.Decision;
+import dev.matriarch.protocol.node.state.Goal;
 import dev.matriarch.protocol.node.state.HaView;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.node.state.Operation;
@@ -9,26 +10,26 @@ import dev.matriarch.protocol.postgres.Instance;
 import java.util.Optional;
 
 /**
- * When changed settings are written and reloaded. The old settings may be why PostgreSQL does not
- * answer, why a fence fails or why there is no leader, so the change waits for none of these.
- * Writing the settings changes neither the upstream nor a fence.
+ * When changed settings are written and reloaded. The old settings may be the reason that
+ * PostgreSQL does not respond, a fence fails or there is no leader, so none of these delays the
+ * change. Writing the settings affects neither the upstream nor a fence.
  */
 final class ConfigureRules {
   private ConfigureRules() {}
 
-  /** What replaces {@code decision}; empty: nothing is to be written now. */
+  /** The decision that replaces {@code decision}; empty if no settings are to be written now. */
   static Optional<Decision> instead(HaView view, Decision decision) {
     var isDue =
         view.task().equals(Optional.of(NodeTask.CONFIGURE))
             && view.busy().isEmpty()
-            && !view.stopping()
+            && !(view.goal() instanceof Goal.Down)
             && !view.resting().contains(Operation.CONFIGURE);
     return isDue && canWait(view, decision) && isOurs(view) && isReloadable(view)
         ? Optional.of(new Decision.Configure("the configuration has changed"))
         : Optional.empty();
   }
 
-  /** A fence that has cut off all WAL only lacks the position, and may fail until corrected. */
+  /** Once WAL is cut off, a fence only measures the position, which may need the new settings. */
   private static boolean canWait(HaView view, Decision decision) {
     return decision instanceof Decision.Stay
         || (decision instanceof Decision.Fence && view.sealed() != HaView.Seal.OPEN);
@@ -42,13 +43,13 @@ final class ConfigureRules {
         .isPresent();
   }
 
-  /** A switchover, and a primary that is being elected again, are over in a moment. */
+  /** A switchover and the reelection of a primary are brief, so the reload waits for them. */
   private static boolean isReloadable(HaView view) {
     return switch (view.instance()) {
       case Instance.Primary _ ->
-          view.handover().isEmpty()
+          view.goal().handover().isEmpty()
               && (view.lease() instanceof LeaseView.Mine || view.pause().isPresent());
-      case Instance.Standby _ -> view.early().isEmpty();
+      case Instance.Standby _ -> view.goal().nextLeader().isEmpty();
       case Instance.Starting _, Instance.Silent _ -> true;
       case Instance.Unseen _,
           Instance.Absent _,
@@ -61,7 +62,7 @@ final class ConfigureRules {
     };
   }
 
-  /** If PostgreSQL does not answer because its disk hangs, the write hangs too. */
+  /** If PostgreSQL does not respond because its disk hangs, writing the settings hangs too. */
   static Optional<Decision> whileConfiguring(HaView view) {
     return view.lease() instanceof LeaseView.Mine
             && view.pause().isEmpty()

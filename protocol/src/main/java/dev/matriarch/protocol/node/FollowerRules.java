@@ -4,6 +4,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Decision.Stay;
 import dev.matriarch.protocol.node.state.Decision.Stop;
+import dev.matriarch.protocol.node.state.Goal;
 import dev.matriarch.protocol.node.state.HaView;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance.Absent;
@@ -23,172 +24,185 @@ import dev.matriarch.protocol.timeline.Divergence;
 import dev.matriarch.protocol.timeline.Rejoin;
 import java.util.Optional;
 
-/** What a node does while another one leads: it gets, and stays, behind that leader. */
+/** The decision table for {@link Goal.Standby}: makes PostgreSQL a standby of its source. */
 final class FollowerRules {
   private FollowerRules() {}
 
-  static Decision decide(HaView view, NodeId leader, ClusterRecord record) {
+  static Decision decide(HaView view, Goal.Standby goal) {
+    var source = goal.source().member();
     return switch (view.instance()) {
       case Unseen _ -> new Stay(HaPolicy.LOOKING);
-      case Absent _ -> new Stay("this member is a witness; the leader is " + leader);
+      case Absent _ -> new Stay("this member is a witness; the leader is " + goal.leader());
       case Empty(var remains, _, _) ->
-          view.leaderReady() && record.systemIdentifier().isPresent()
+          goal.source().ready() && goal.record().systemIdentifier().isPresent()
               ? new Decision.Clone(
-                  leader,
+                  source,
                   remains ? "the previous attempt did not finish" : "the data directory is empty")
               : new Stay(
-                  "the data directory is empty; waiting for the leader %s to be ready"
-                      .formatted(leader));
+                  "the data directory is empty; waiting for the leader " + source + " to be ready");
       case Unusable(var reason) -> new Stay(reason);
-      case Stopped stopped -> stoppedBehind(view, leader, record, stopped);
+      case Stopped stopped -> stoppedBehind(view, goal, stopped);
       case Killed _ -> new Stay(HaPolicy.KILLED);
       case Starting(_, var asPrimary) ->
-          asPrimary ? primaryBehind(view, leader, record) : startingBehind(view, leader, record);
-      case Promoting _ -> new Stop(true, leader + " is the leader");
-      case Primary _ -> primaryBehind(view, leader, record);
-      case Standby standby -> standbyBehind(view, leader, record, standby);
+          asPrimary ? primaryBehind(view, goal) : startingBehind(view, goal);
+      case Promoting _ -> new Stop(true, whoLeads(goal));
+      case Primary _ -> primaryBehind(view, goal);
+      case Standby standby -> standbyBehind(view, goal, standby);
       case Silent(_, var primary, _) ->
-          primary ? primaryBehind(view, leader, record) : new Stay("PostgreSQL does not respond");
+          primary ? primaryBehind(view, goal) : new Stay("PostgreSQL does not respond");
     };
   }
 
-  private static Decision primaryBehind(HaView view, NodeId leader, ClusterRecord record) {
-    return record.systemIdentifier().isEmpty() && !HaPolicy.wasManaged(view)
-        ? new Stay(waitingForFounder(leader))
-        : new Stop(true, leader + " is the leader");
+  private static Decision primaryBehind(HaView view, Goal.Standby goal) {
+    return goal.record().systemIdentifier().isEmpty() && !HaPolicy.wasManaged(view)
+        ? awaitingBootstrap(goal)
+        : new Stop(true, whoLeads(goal));
   }
 
-  private static String waitingForFounder(NodeId leader) {
-    return "waiting for %s to bootstrap or adopt the cluster".formatted(leader);
+  private static String whoLeads(Goal.Standby goal) {
+    return goal.leader() + " is the leader";
   }
 
-  private static Decision stoppedBehind(
-      HaView view, NodeId leader, ClusterRecord record, Stopped stopped) {
+  private static Decision awaitingBootstrap(Goal.Standby goal) {
+    return new Stay("waiting for " + goal.leader() + " to bootstrap or adopt the cluster");
+  }
+
+  private static Decision unready(NodeId source) {
+    return new Stay("waiting for the leader " + source + " to be ready");
+  }
+
+  private static Decision stoppedBehind(HaView view, Goal.Standby goal, Stopped stopped) {
+    var source = goal.source().member();
+    var record = goal.record();
     if (record.systemIdentifier().isEmpty()) {
-      return new Stay(waitingForFounder(leader));
+      return awaitingBootstrap(goal);
     }
     if (stopped.history() == Shutdown.STANDBY
         && stopped.timeline() == record.timeline()
         && !view.rejoin().equals(Optional.of(Rejoin.CLONE))) {
-      return follow(view, leader);
+      return follow(view, goal);
     }
-    if (!view.leaderReady()) {
-      return new Stay("waiting for the leader %s to be ready".formatted(leader));
+    if (!goal.source().ready()) {
+      return unready(source);
     }
     if (stopped.history() == Shutdown.PRIMARY_UNCLEAN
         && !view.rejoin().equals(Optional.of(Rejoin.CLONE))) {
       return new Decision.RecoverCrash("this former primary was not shut down cleanly");
     }
     return view.rejoin()
-        .map(it -> rejoin(view, it, leader, endIsKnown(stopped, record)))
-        .orElseGet(() -> new Decision.Judge(leader, "%s is the leader".formatted(leader)));
+        .map(it -> rejoin(view, it, goal, endIsKnown(stopped, record)))
+        .orElseGet(() -> new Decision.Judge(source, whoLeads(goal)));
   }
 
-  /** The control file of a standby tells no more than the least that it holds. */
+  /** A standby's control file gives only a lower bound for the end of its WAL. */
   private static boolean endIsKnown(Stopped stopped, ClusterRecord record) {
     return stopped.history() != Shutdown.STANDBY || record.sync().isEmpty();
   }
 
   /**
-   * One that was started without anybody to follow may need the leader to become consistent, and so
-   * may one that was rewound to a leader that is gone. In synchronous mode the fence has seen to
-   * the second.
+   * A starting standby may need WAL from the source to become consistent: if it was started without
+   * an upstream, or was rewound against a former leader. In synchronous mode, the fence has already
+   * removed the former upstream.
    */
-  private static Decision startingBehind(HaView view, NodeId leader, ClusterRecord record) {
+  private static Decision startingBehind(HaView view, Goal.Standby goal) {
+    var source = goal.source().member();
+    var record = goal.record();
     var followsAnother =
-        record.sync().isEmpty() && view.told().filter(it -> !it.equals(leader)).isPresent();
+        record.sync().isEmpty() && view.told().filter(it -> !it.equals(source)).isPresent();
     return (view.sealed() != HaView.Seal.OPEN || followsAnother)
-            && view.leaderAddressed()
+            && goal.source().addressed()
             && view.numbered()
             && record.systemIdentifier().isPresent()
-        ? new Decision.Follow(leader, "%s is the leader".formatted(leader))
+        ? new Decision.Follow(source, whoLeads(goal))
         : new Stay("PostgreSQL is starting");
   }
 
   /**
-   * What a standby confirms counts for the number in its directory. A node whose voter lost its
-   * store may have promised, and forgotten, that these data follow nobody: it gets another first.
+   * A standby acknowledges commits under the ID of its data directory. A voter that lost its state
+   * file may have forgotten a promise to fence that ID, so a new ID is registered first.
    */
-  private static Decision follow(HaView view, NodeId leader) {
+  private static Decision follow(HaView view, Goal.Standby goal) {
+    var source = goal.source().member();
     if (!view.numbered()) {
       return unnumbered();
     }
-    return view.leaderAddressed()
-        ? new Decision.StartStandby(Optional.of(leader), "%s is the leader".formatted(leader))
-        : unaddressed(leader);
+    return goal.source().addressed()
+        ? new Decision.StartStandby(Optional.of(source), whoLeads(goal))
+        : unaddressed(source);
   }
 
   private static Decision unnumbered() {
     return new Stay("waiting for the data directory's ID to be registered");
   }
 
-  private static Decision unaddressed(NodeId leader) {
-    return new Stay("waiting for %s to report its PostgreSQL address".formatted(leader));
+  private static Decision unaddressed(NodeId source) {
+    return new Stay("waiting for " + source + " to report its PostgreSQL address");
   }
 
-  private static Decision rejoin(HaView view, Rejoin rejoin, NodeId leader, boolean endIsKnown) {
+  private static Decision rejoin(
+      HaView view, Rejoin rejoin, Goal.Standby goal, boolean endIsKnown) {
+    var source = goal.source().member();
     return switch (rejoin) {
       case FOLLOW ->
           endIsKnown
-              ? follow(view, leader)
+              ? follow(view, goal)
               : new Decision.StartStandby(
-                  Optional.empty(),
-                  "its WAL position is needed before it can follow %s".formatted(leader));
-      case REWIND -> new Decision.Rewind(leader, "the local WAL must match the leader's history");
+                  Optional.empty(), "its WAL position is needed before it can follow " + source);
+      case REWIND -> new Decision.Rewind(source, "the local WAL must match the leader's history");
       case CLONE ->
           new Decision.Clone(
-              leader, "the data directory can neither follow the leader nor be rewound");
+              source, "the data directory can neither follow the leader nor be rewound");
     };
   }
 
-  private static Decision standbyBehind(
-      HaView view, NodeId leader, ClusterRecord record, Standby standby) {
+  private static Decision standbyBehind(HaView view, Goal.Standby goal, Standby standby) {
+    var source = goal.source().member();
+    var record = goal.record();
     if (record.systemIdentifier().isEmpty()) {
-      return new Stay(waitingForFounder(leader));
+      return awaitingBootstrap(goal);
     }
     if (view.tooSmall()) {
       return HaPolicy.tooSmall();
     }
-    if (!standby.upstream().equals(Optional.of(leader)) && !view.numbered()) {
+    if (!standby.upstream().equals(Optional.of(source)) && !view.numbered()) {
       return unnumbered();
     }
-    if (view.early().isPresent() && standby.position().timeline() == record.timeline()) {
-      return behindSuccessor(view.early().get(), standby);
+    if (goal.nextLeader().isPresent() && standby.position().timeline() == record.timeline()) {
+      return behindSuccessor(goal.nextLeader().get(), standby);
     }
-    if (!standby.upstream().equals(Optional.of(leader))) {
-      return view.leaderAddressed()
-          ? redirected(view, leader, record, standby)
-          : unaddressed(leader);
+    if (!standby.upstream().equals(Optional.of(source))) {
+      return goal.source().addressed() ? redirected(view, goal, standby) : unaddressed(source);
     }
     var waits = standby.notStreamingFor().compareTo(view.patience().brokenStream()) < 0;
-    if (!view.leaderReady() || (waits && !view.isKnownToDiverge(standby, record))) {
-      return Stay.asStandby(view.self(), leader);
+    if (!goal.source().ready() || (waits && !view.isKnownToDiverge(standby, record))) {
+      return Stay.asStandby(view.self(), goal.leader());
     }
     return view.rejoin()
         .<Decision>map(it ->
             switch (it) {
-              case FOLLOW -> new Stay("not streaming from %s yet".formatted(leader));
+              case FOLLOW -> new Stay("not streaming from " + source + " yet");
               case REWIND -> new Stop(false, "the local WAL has diverged from the leader's");
               case CLONE -> new Stop(false, "the data directory cannot follow the leader");
             })
-        .orElseGet(() -> new Decision.Judge(leader, "the standby is not streaming"));
+        .orElseGet(() -> new Decision.Judge(source, "the standby is not streaming"));
   }
 
   private static Decision behindSuccessor(NodeId successor, Standby standby) {
     return standby.upstream().equals(Optional.of(successor))
-        ? new Stay("following %s, which is about to become the leader".formatted(successor))
-        : new Decision.Follow(successor, "%s is about to become the leader".formatted(successor));
+        ? new Stay("following " + successor + ", which is about to become the leader")
+        : new Decision.Follow(successor, successor + " is about to become the leader");
   }
 
   /**
-   * In synchronous mode nobody follows with WAL that the leader has not. PostgreSQL would not let
-   * it stream for long, but its first word to the leader is how far it has replayed (walreceiver.c,
-   * WalReceiverMain), which would confirm commits that it does not have.
+   * In synchronous mode, a standby must not connect with WAL that the source does not have.
+   * PostgreSQL would soon end the stream, but the standby first reports its replay position
+   * (walreceiver.c, WalReceiverMain), which would acknowledge commits that it does not have.
    */
-  private static Decision redirected(
-      HaView view, NodeId leader, ClusterRecord record, Standby standby) {
-    var follow = new Decision.Follow(leader, "%s is the leader".formatted(leader));
-    // That it was told so a moment ago may not show yet.
+  private static Decision redirected(HaView view, Goal.Standby goal, Standby standby) {
+    var source = goal.source().member();
+    var record = goal.record();
+    var follow = new Decision.Follow(source, whoLeads(goal));
+    // A change of the upstream that was just made may not be visible yet.
     var isTold = view.resting().contains(Operation.FOLLOW);
     var timeline = standby.position().timeline();
     if (isTold
@@ -198,14 +212,13 @@ final class FollowerRules {
       return follow;
     }
     if (view.sealed() != HaView.Seal.MEASURED) {
-      return new Decision.Fence(
-          "its WAL position is needed before it can follow %s".formatted(leader));
+      return new Decision.Fence("its WAL position is needed before it can follow " + source);
     }
     if (Divergence.isRuledOut(standby.position(), record)) {
       return follow;
     }
-    if (!view.leaderReady()) {
-      return new Stay("waiting for the leader %s to be ready".formatted(leader));
+    if (!goal.source().ready()) {
+      return unready(source);
     }
     return view.rejoin()
         .map(it ->
@@ -215,6 +228,6 @@ final class FollowerRules {
             })
         .orElseGet(() ->
             new Decision.Judge(
-                leader, "the standby may have WAL that %s does not have".formatted(leader)));
+                source, "the standby may have WAL that " + source + " does not have"));
   }
 }

@@ -8,6 +8,7 @@ import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Decision.GiveUp;
 import dev.matriarch.protocol.node.state.Decision.Stay;
 import dev.matriarch.protocol.node.state.Decision.Stop;
+import dev.matriarch.protocol.node.state.Goal;
 import dev.matriarch.protocol.node.state.HaView;
 import dev.matriarch.protocol.node.state.HaView.GuardianDeadline;
 import dev.matriarch.protocol.node.state.Operation;
@@ -25,26 +26,22 @@ import dev.matriarch.protocol.postgres.Instance.Stopped;
 import dev.matriarch.protocol.postgres.Instance.Unseen;
 import dev.matriarch.protocol.postgres.Instance.Unusable;
 import dev.matriarch.protocol.record.ClusterRecord;
-import java.time.Duration;
 import java.util.Optional;
 
 /**
- * What an agent does about its PostgreSQL, given one consistent view of the world.
+ * Decides the next action on PostgreSQL from the node's {@link Goal} and what the agent observes.
  *
- * <p>Three tables, one for each thing that can be true of the lease. The compiler rejects one that
- * lacks a row. The rules that none of them may break: only the holder of the lease is or becomes
- * primary; a primary without a lease stops; data of another database cluster are left alone.
+ * <p>Each goal has a table with a row for every state of PostgreSQL. No row may break these rules:
+ * only the lease holder is or becomes primary; a primary without a lease stops; the data of another
+ * database cluster is left untouched.
  */
 public final class HaPolicy {
-
-  /** A promotion begins only if the guardian lets PostgreSQL run for so long at least. */
-  public static final Duration PROMOTION_NEEDS = Duration.ofSeconds(1);
 
   static final String LOOKING = "checking the state of PostgreSQL";
   static final String KILLED =
       "PostgreSQL was killed, but its processes are stuck in the kernel. Check for hung disk I/O.";
 
-  /** The same as the cause of a failover, which is a released value of a metric's label. */
+  /** Also the cause of the failover, a released metric label value: do not reword it. */
   private static final String KILLED_CAUSE =
       "PostgreSQL was killed, and the kernel does not let its processes end; does its disk hang?";
 
@@ -59,14 +56,12 @@ public final class HaPolicy {
         wish.operation()
             .filter(it -> it != Operation.STOP && view.resting().contains(it))
             .<Decision>map(it ->
-                new Stay(
-                    "waiting before the next attempt at %s: %s"
-                        .formatted(it.noun(), wish.because())))
+                new Stay("waiting before the next attempt at " + it.noun() + ": " + wish.because()))
             .orElse(wish);
     return ConfigureRules.instead(view, decision).orElse(decision);
   }
 
-  /** A leader has just tried to end it, by force in the end, and something of it is left. */
+  /** The leader has just failed to stop PostgreSQL, even with SIGKILL. */
   private static boolean isUnstoppable(HaView view) {
     return view.lease() instanceof LeaseView.Mine
         && view.busy().isEmpty()
@@ -77,29 +72,39 @@ public final class HaPolicy {
     return view.busy()
         .map(operation -> whileBusy(view, operation))
         .or(() -> besideForeignData(view))
-        .or(() -> view.stopping() ? Optional.of(stopping(view)) : Optional.empty())
-        .or(() -> WalFenceRules.decide(view))
-        .or(() -> obstructed(view))
-        .or(() -> WritePathRules.leaving(view))
-        .or(() -> endingStandby(view))
-        .or(() -> TaskRules.rebuild(view))
-        .orElseGet(() -> {
-          var decision = whenFree(view);
-          return decision instanceof Stay ? TaskRules.decide(view).orElse(decision) : decision;
-        });
+        .orElseGet(() -> towardGoal(view));
   }
 
-  private static Decision whenFree(HaView view) {
-    return switch (view.lease()) {
-      case LeaseView.Mine(_, _, var record) -> withLease(view, record);
-      case LeaseView.Theirs(var leader, var record) -> FollowerRules.decide(view, leader, record);
-      case LeaseView.Vacant(var known) -> withoutLeader(view, known);
-      case LeaseView.Loading _ -> new Stay("loading the voter state file");
-      case LeaseView.Mute _ -> mute(view);
+  private static Decision towardGoal(HaView view) {
+    return switch (view.goal()) {
+      case Goal.Down _ -> stopping(view);
+      case Goal.Fenced(var ballot, _) -> WalFenceRules.fence(view, ballot);
+      case Goal.Role role -> beforeRole(view).orElseGet(() -> inRole(view, role));
     };
   }
 
-  /** An operation that makes a primary is only for the holder of the lease. */
+  /** What takes precedence over the table of the role, most urgent first. */
+  private static Optional<Decision> beforeRole(HaView view) {
+    return WalFenceRules.incarnation(view)
+        .or(() -> obstructed(view))
+        .or(() -> WritePathRules.leaving(view))
+        .or(() -> endingStandby(view))
+        .or(() -> TaskRules.rebuild(view));
+  }
+
+  private static Decision inRole(HaView view, Goal.Role role) {
+    var decision =
+        switch (role) {
+          case Goal.Primary(var record, _) -> withLease(view, record);
+          case Goal.Standby standby -> FollowerRules.decide(view, standby);
+          case Goal.Leaderless(var known) -> withoutLeader(view, known);
+          case Goal.NotVoting _ -> notVoting(view);
+          case Goal.Undecided _ -> new Stay("loading the voter state file");
+        };
+    return decision instanceof Stay ? TaskRules.restart(view).orElse(decision) : decision;
+  }
+
+  /** Only the lease holder may continue an operation that makes PostgreSQL a primary. */
   private static Decision whileBusy(HaView view, Operation operation) {
     var holds = view.lease() instanceof LeaseView.Mine;
     return WalFenceRules.whileBusy(view, operation)
@@ -120,8 +125,8 @@ public final class HaPolicy {
   }
 
   /**
-   * It takes hours and is not begun anew for a lease that was lost meanwhile, unless another member
-   * makes the cluster.
+   * A restore can take hours, so it survives the loss of the lease unless another member bootstraps
+   * the cluster.
    */
   private static Optional<Decision> whileRestoring(HaView view) {
     return view.lease() instanceof LeaseView.Theirs(var leader, _)
@@ -139,7 +144,7 @@ public final class HaPolicy {
         : new Stop(true, "the leader lease was lost during " + operation.noun());
   }
 
-  /** Nothing is done to them, whatever the lease says: they are not this cluster's. */
+  /** Another cluster's data directory is left untouched, whatever the goal is. */
   private static Optional<Decision> besideForeignData(HaView view) {
     return view.lease()
         .known()
@@ -156,17 +161,19 @@ public final class HaPolicy {
   }
 
   /**
-   * What could begin to lead leaves it to another, if need be to who led before; a primary is ended
-   * by other means.
+   * A member that must not become primary releases the lease, if necessary to the previous leader.
+   * A running primary is stopped by other rules.
    */
   private static Optional<Decision> obstructed(HaView view) {
     var idle = view.instance() instanceof Standby || view.instance().isDown();
-    return view.lease() instanceof LeaseView.Mine && idle
+    return view.goal() instanceof Goal.Primary && idle
         ? view.obstacle().map(it -> new GiveUp(view.successor().or(view::predecessor), it))
         : Optional.empty();
   }
 
-  /** Its clients may keep it from ending for ever, and it could not lead as it is. */
+  /**
+   * Clients can block a smart shutdown indefinitely, and the standby cannot be promoted meanwhile.
+   */
   private static Optional<Decision> endingStandby(HaView view) {
     var standby =
         view.instance() instanceof Standby
@@ -193,9 +200,6 @@ public final class HaPolicy {
     };
   }
 
-  // --- this node holds the lease
-  // ------------------------------------------------------------------
-
   private static Decision withLease(HaView view, ClusterRecord record) {
     return switch (view.instance()) {
       case Unseen _ -> new Stay(LOOKING);
@@ -213,8 +217,8 @@ public final class HaPolicy {
               "PostgreSQL is on timeline %d, but the cluster is on timeline %d"
                   .formatted(position.timeline(), record.timeline()));
         }
-        if (view.handover().isPresent()) {
-          yield new Stop(false, handingOver(view.handover().get()));
+        if (view.goal().handover().isPresent()) {
+          yield new Stop(false, handingOver(view.goal().handover().get()));
         }
         yield record.systemIdentifier().isEmpty()
             ? new Decision.Identify(
@@ -238,8 +242,8 @@ public final class HaPolicy {
   }
 
   /**
-   * Recovery ends on a timeline that the archive does not know, and the record learns it. One of a
-   * store cannot: there another election follows, as for data that were found stopped.
+   * A restore ends on a new timeline, which the record adopts. A record in etcd cannot adopt it:
+   * there, another election follows, as for a data directory that was found stopped.
    */
   private static boolean isRestored(ClusterRecord record, Position position) {
     return record.isElected()
@@ -264,12 +268,10 @@ public final class HaPolicy {
             Optional.empty(), "this member was elected and will be promoted");
   }
 
-  /** Also while its last processes end: what has shut down writes nothing any more. */
+  /** Applies even while the last processes exit: after a clean shutdown, no more WAL is written. */
   private static Optional<Decision> handedOver(HaView view) {
-    return view.lease() instanceof LeaseView.Mine
-            && view.instance() instanceof Stopped(_, _, var how)
-            && how == Shutdown.PRIMARY_CLEAN
-        ? view.handover().map(it -> new GiveUp(Optional.of(it), handingOver(it)))
+    return view.instance() instanceof Stopped(_, _, var how) && how == Shutdown.PRIMARY_CLEAN
+        ? view.goal().handover().map(it -> new GiveUp(Optional.of(it), handingOver(it)))
         : Optional.empty();
   }
 
@@ -304,11 +306,8 @@ public final class HaPolicy {
 
   private static boolean fenceAllows(HaView view) {
     return view.fence() instanceof GuardianDeadline.In(var left)
-        && left.compareTo(PROMOTION_NEEDS) >= 0;
+        && left.compareTo(view.patience().promotionNeeds()) >= 0;
   }
-
-  // --- nobody leads
-  // -------------------------------------------------------------------------------
 
   private static Decision withoutLeader(HaView view, Optional<ClusterRecord> known) {
     return switch (view.instance()) {
@@ -336,7 +335,7 @@ public final class HaPolicy {
     };
   }
 
-  /** Its rank counts only once all WAL that it has was replayed: a standby says so when sealed. */
+  /** A synchronous election needs the standby's exact WAL position, which a fence measures. */
   private static Decision standbyWithoutLeader(
       HaView view, Optional<ClusterRecord> known, Standby standby) {
     if (view.tooSmall()) {
@@ -348,7 +347,10 @@ public final class HaPolicy {
         : new Stay("running as a standby; the cluster has no leader");
   }
 
-  /** They may be another cluster's: what the record says of them is awaited before a start. */
+  /**
+   * The data may be another cluster's, so PostgreSQL starts only once the system identifier is
+   * known, or no cluster exists.
+   */
   private static Decision stoppedWithoutLeader(HaView view, Optional<ClusterRecord> known) {
     return known.flatMap(ClusterRecord::systemIdentifier).isPresent() || view.unfounded()
         ? new Decision.StartStandby(
@@ -359,10 +361,10 @@ public final class HaPolicy {
   }
 
   /**
-   * What runs as a standby goes on; nothing is started, for nobody can say as what. There may be a
-   * record, so a primary is not taken for one of no cluster.
+   * A standby keeps running, but nothing is started, because the role is unknown. A cluster may
+   * exist, so even an unmanaged primary is stopped.
    */
-  private static Decision mute(HaView view) {
+  private static Decision notVoting(HaView view) {
     var because =
         "this member has stopped voting. Repair the voter state file and restart the agent.";
     return switch (view.instance()) {
@@ -381,21 +383,21 @@ public final class HaPolicy {
   }
 
   /**
-   * A primary whose agent has restarted runs on within the guardian's deadline while it stands
-   * again. One that no agent ever managed waits for the first election of its cluster.
+   * After an agent restart, a primary runs until the guardian's deadline while the agent seeks
+   * reelection. A primary that no agent has managed waits for the cluster's first election.
    */
   private static Decision stopUnlessFenced(HaView view, Optional<ClusterRecord> known) {
     if (fenceHolds(view)) {
       return new Stay("running as primary until the current lease expires; trying to be reelected");
     }
-    // While it is being elected, there is a record without data.
+    // During the first election, the record exists but has no system identifier.
     var unfounded = known.flatMap(ClusterRecord::systemIdentifier).isEmpty();
     return unfounded && !wasManaged(view)
         ? new Stay("running as primary, and no cluster exists yet; waiting to be elected")
         : new Stop(true, "this member does not hold the leader lease");
   }
 
-  /** A primary that an agent has started, or led with, has a guardian with a deadline. */
+  /** A primary that an agent has started or adopted has a guardian with a deadline. */
   static boolean wasManaged(HaView view) {
     return view.fence() instanceof GuardianDeadline.In;
   }

@@ -4,6 +4,7 @@ import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Decision;
+import dev.matriarch.protocol.node.state.Goal;
 import dev.matriarch.protocol.node.state.HaView;
 import dev.matriarch.protocol.node.state.HaView.GuardianDeadline;
 import dev.matriarch.protocol.node.state.HaView.Pause;
@@ -16,31 +17,31 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * What an agent does to PostgreSQL while the cluster is paused: only what operators ask of it, and
- * what follows from that. Whatever they do by hand is left alone, also a promotion.
+ * Restricts the agent in maintenance mode to what operators request, and what follows from that.
+ * Manual changes are left alone, even a promotion.
  */
 public final class HandsOffRules {
-  private static final String FAILS_OVER_ALL_THE_SAME = "0.1.";
+  private static final String VERSION_IGNORING_PAUSE = "0.1.";
 
   private HandsOffRules() {}
 
-  /** What comes of {@code wish}. */
+  /** Returns {@code wish}, or a {@code Stay} if maintenance mode forbids it. */
   static Decision judged(HaView view, Decision wish) {
     return view.pause()
         .filter(it -> !isWanted(view, it, wish))
-        .<Decision>map(_ -> new Decision.Stay("maintenance mode: not %s".formatted(wish.text())))
+        .<Decision>map(_ -> new Decision.Stay("maintenance mode: not " + wish.text()))
         .orElse(wish);
   }
 
   private static boolean isWanted(HaView view, Pause pause, Decision wish) {
-    if (view.busy().isPresent() || view.stopping()) {
-      return true; // what was begun ends well; an agent that could leave PostgreSQL alone has left
+    if (view.busy().isPresent() || view.goal() instanceof Goal.Down) {
+      return true; // an agent that may leave PostgreSQL running exits before it gets here
     }
     if (!pause.ofCluster()
         && (view.instance().runsAsPrimary() || view.instance() instanceof Instance.Promoting)) {
-      return true; // the others have a leader of their own
+      return true; // the cluster still fails over, so a second primary must be stopped
     }
-    var isFenced = view.orders().fenceFor().isPresent(); // for an election that somebody ordered
+    var isFenced = view.goal() instanceof Goal.Fenced; // an operator requested an election
     return switch (wish) {
       case Decision.Stay _,
           Decision.Identify _,
@@ -64,12 +65,12 @@ public final class HandsOffRules {
           pause.endedByAgent() || wants(view, NodeTask.REBUILD);
       case Decision.Stop _ ->
           isFenced
-              || view.handover().isPresent()
+              || view.goal().handover().isPresent()
               || wants(view, NodeTask.RESTART)
               || wants(view, NodeTask.REBUILD)
               || isSuperseded(view);
       case Decision.GiveUp _ ->
-          view.handover().isPresent() || view.instance() instanceof Instance.Standby;
+          view.goal().handover().isPresent() || view.instance() instanceof Instance.Standby;
     };
   }
 
@@ -77,7 +78,7 @@ public final class HandsOffRules {
     return view.task().equals(Optional.of(task));
   }
 
-  /** An operator has made another one the leader since. */
+  /** An operator has since made another member the leader. */
   private static boolean isSuperseded(HaView view) {
     return view.instance() instanceof Instance.Primary(_, var position)
         && view.lease()
@@ -88,11 +89,11 @@ public final class HandsOffRules {
   }
 
   /**
-   * Whether the primary may run on without a lease: the pause is not about to end, and a majority
-   * of the voters promises to nobody else meanwhile. Once that was so it stays so, whoever goes.
-   * Where a store keeps the lease there are no voters: then the orders say when it may not.
+   * Whether the primary may keep running without a lease: the pause is not about to end, and a
+   * majority of the voters honors it and elects no other leader. Once granted, this holds even if
+   * members become unreachable. With etcd there are no voters, and only the orders revoke it.
    *
-   * @param heard what the other members say
+   * @param heard the status of the reachable members
    */
   public static boolean mayOutliveLease(
       LeaseView lease,
@@ -106,7 +107,7 @@ public final class HandsOffRules {
     }
     var keepers =
         heard.stream()
-            .filter(it -> !it.version().startsWith(FAILS_OVER_ALL_THE_SAME))
+            .filter(it -> !it.version().startsWith(VERSION_IGNORING_PAUSE))
             .map(MemberStatus::node)
             .collect(Collectors.toSet());
     keepers.add(self);
@@ -121,11 +122,11 @@ public final class HandsOffRules {
    */
   public static boolean isIdle(HaView view) {
     return view.busy().isEmpty()
-        && view.handover().isEmpty()
+        && view.goal().handover().isEmpty()
         && (view.pause().isEmpty() || leavesRunning(view));
   }
 
-  /** Whether the agent may end, and PostgreSQL run on without it. */
+  /** Whether the agent may exit and leave PostgreSQL running. */
   public static boolean leavesRunning(HaView view) {
     var isBound =
         view.lease() instanceof LeaseView.Mine && view.fence() instanceof GuardianDeadline.In;

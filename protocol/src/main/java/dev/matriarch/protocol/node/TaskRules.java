@@ -1,37 +1,36 @@
 package dev.matriarch.protocol.node;
 
-import dev.matriarch.protocol.election.state.LeaseView;
-import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Decision.Stay;
 import dev.matriarch.protocol.node.state.Decision.Stop;
+import dev.matriarch.protocol.node.state.Goal;
 import dev.matriarch.protocol.node.state.HaView;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.postgres.Instance;
 import java.util.Optional;
 
-/** What an operator wants done: where PostgreSQL is well, and may stay so. */
+/** When an operator's request for a restart or a reinitialization is carried out. */
 final class TaskRules {
   private static final String REBUILD = "an operator requested reinitialization";
 
   private TaskRules() {}
 
-  /** Goes before the usual care: whoever wants this mostly has a standby that cannot be helped. */
+  /** Precedes {@link FollowerRules}, which usually cannot repair a standby that needs this. */
   static Optional<Decision> rebuild(HaView view) {
     return view.task().equals(Optional.of(NodeTask.REBUILD))
-            && view.lease() instanceof LeaseView.Theirs(var leader, _)
-        ? rebuild(view, leader)
+            && view.goal() instanceof Goal.Standby standby
+        ? rebuild(view, standby.source())
         : Optional.empty();
   }
 
-  private static Optional<Decision> rebuild(HaView view, NodeId leader) {
+  private static Optional<Decision> rebuild(HaView view, Goal.Source source) {
     return switch (view.instance()) {
       case Instance.Empty _, Instance.Unusable _, Instance.Stopped _ ->
           Optional.of(
-              view.leaderReady()
-                  ? new Decision.Clone(leader, true, REBUILD)
+              source.ready()
+                  ? new Decision.Clone(source.member(), true, REBUILD)
                   : new Stay(
-                      "%s; waiting for the leader %s to be ready".formatted(REBUILD, leader)));
+                      REBUILD + "; waiting for the leader " + source.member() + " to be ready"));
       case Instance.Starting _, Instance.Standby _, Instance.Silent _ ->
           Optional.of(new Stop(true, REBUILD));
       case Instance.Unseen _,
@@ -43,20 +42,22 @@ final class TaskRules {
     };
   }
 
-  /** When nothing else is to be done. */
-  static Optional<Decision> decide(HaView view) {
-    return view.task().filter(_ -> isSettled(view)).flatMap(TaskRules::decision);
+  /** Applies only when there is nothing else to do. */
+  static Optional<Decision> restart(HaView view) {
+    return view.task().equals(Optional.of(NodeTask.RESTART)) && isSettled(view)
+        ? Optional.of(new Stop(false, "an operator requested a restart"))
+        : Optional.empty();
   }
 
-  /** A primary by its lease, or a standby behind its leader that WAL may reach. */
+  /** PostgreSQL runs in its role, is not fenced, and takes no part in a switchover. */
   private static boolean isSettled(HaView view) {
     return switch (view.instance()) {
       case Instance.Primary _ ->
-          view.lease() instanceof LeaseView.Mine && view.handover().isEmpty();
+          view.goal() instanceof Goal.Primary primary && primary.handover().isEmpty();
       case Instance.Standby _ ->
-          view.lease() instanceof LeaseView.Theirs
+          view.goal() instanceof Goal.Standby standby
               && view.sealed() == HaView.Seal.OPEN
-              && view.early().isEmpty();
+              && standby.nextLeader().isEmpty();
       case Instance.Unseen _,
           Instance.Absent _,
           Instance.Empty _,
@@ -67,13 +68,6 @@ final class TaskRules {
           Instance.Promoting _,
           Instance.Silent _ ->
           false;
-    };
-  }
-
-  private static Optional<Decision> decision(NodeTask task) {
-    return switch (task) {
-      case RESTART -> Optional.of(new Stop(false, "an operator requested a restart"));
-      case CONFIGURE, REBUILD -> Optional.empty();
     };
   }
 }

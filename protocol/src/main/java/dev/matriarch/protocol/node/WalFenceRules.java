@@ -22,21 +22,14 @@ import dev.matriarch.protocol.record.Ballot;
 import java.util.Optional;
 
 /**
- * How the orders of the election are carried out: before a promise of synchronous mode no WAL may
- * come in any more, and none be written as primary. It goes before all else that an agent does.
+ * Carries out the election's orders. In synchronous mode, PostgreSQL must neither receive nor write
+ * WAL by the time the voter promises a ballot.
  */
 public final class WalFenceRules {
   private WalFenceRules() {}
 
-  /** What is to be done for the orders; empty: there are none. */
-  static Optional<Decision> decide(HaView view) {
-    return view.orders().fenceFor().map(ballot -> fence(view, ballot)).or(() -> incarnation(view));
-  }
-
-  private static Decision fence(HaView view, Ballot ballot) {
-    var because =
-        "%s is a candidate in the election for term %d"
-            .formatted(ballot.candidate(), ballot.term());
+  static Decision fence(HaView view, Ballot ballot) {
+    var because = ballot.candidate() + " is a candidate in the election for term " + ballot.term();
     return switch (view.instance()) {
       case Unseen _ -> new Stay(HaPolicy.LOOKING);
       case Absent _, Empty _ -> new Stay(because + "; there is no PostgreSQL to fence");
@@ -59,14 +52,13 @@ public final class WalFenceRules {
     }
     return view.orders()
         .fetch()
-        .<Decision>map(it ->
-            new Decision.Fetch(
-                it, "%s has more WAL but cannot become the leader".formatted(it.from())))
+        .<Decision>map(
+            it -> new Decision.Fetch(it, it.from() + " has more WAL but cannot become the leader"))
         .orElseGet(() -> new Stay(because));
   }
 
-  /** Only where no operation is making or replacing the directory. */
-  private static Optional<Decision> incarnation(HaView view) {
+  /** Assigns an ID to the data directory, unless it is being created or replaced. */
+  static Optional<Decision> incarnation(HaView view) {
     return view.orders()
         .incarnation()
         .filter(_ -> holdsData(view.instance()))
@@ -82,7 +74,7 @@ public final class WalFenceRules {
     };
   }
 
-  /** What must not go on until it ends by itself. */
+  /** Aborts an operation that would write or receive WAL despite the fence. */
   static Optional<Decision> whileBusy(HaView view, Operation operation) {
     return view.orders()
         .fenceFor()
@@ -100,9 +92,9 @@ public final class WalFenceRules {
   }
 
   /**
-   * Whether PostgreSQL receives nothing and writes nothing, and will not before the agent lets it.
+   * Whether PostgreSQL neither receives nor writes WAL, and cannot until the agent allows it.
    *
-   * @param busy the operation that is running
+   * @param busy the running operation
    */
   public static boolean isKept(Instance instance, Seal sealed, Optional<Operation> busy) {
     return busy.map(operation ->
@@ -114,7 +106,7 @@ public final class WalFenceRules {
         .orElseGet(() -> isKept(instance, sealed));
   }
 
-  /** Of data that cannot be looked at it is not known whether a server has them open. */
+  /** An unusable data directory does not count as fenced: a server may be running in it. */
   private static boolean isKept(Instance instance, Seal sealed) {
     return switch (instance) {
       case Absent _, Empty _, Stopped _, Killed _ -> true;

@@ -6,7 +6,6 @@ import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.EarlyFollowers;
 import dev.matriarch.protocol.status.MemberStatus;
 import java.util.Collection;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -86,16 +85,5 @@ public final class EarlyFollowing {
         .flatMap(MemberStatus::earlyFollowers)
         .filter(it -> it.successor().equals(self))
         .isPresent();
-  }
-
-  /** Whom the standby of {@code self} is to follow already, in place of the leader. */
-  public static Optional<NodeId> upstream(
-      NodeId self, Optional<MemberStatus> leader, Map<NodeId, MemberStatus> members) {
-    return leader
-        .flatMap(MemberStatus::earlyFollowers)
-        .filter(it -> it.standbys().contains(self))
-        .flatMap(it -> Optional.ofNullable(members.get(it.successor())))
-        .filter(MemberStatus::ready)
-        .map(MemberStatus::node);
   }
 }

@@ -7,6 +7,7 @@ import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Decision;
+import dev.matriarch.protocol.node.state.Goal;
 import dev.matriarch.protocol.node.state.HaView.Seal;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.node.state.Operation;
@@ -93,17 +94,18 @@ class ConfigureRulesTest extends HaPolicySpace {
 
   @Test
   void settingsReplaceNoOtherWorkAndReachOnlyARunningServerOfThisCluster() {
-    everywhere(view -> {
-      var without = HaPolicy.decide(view);
-      var with = HaPolicy.decide(TaskRulesTest.asked(view, NodeTask.CONFIGURE));
-      return with.equals(without)
-          || (with instanceof Decision.Configure
-              && without instanceof Decision.Stay
-              && view.busy().isEmpty()
-              && !view.stopping()
-              && !view.instance().isDown()
-              && !isForeign(view)
-              && view.lease().known().flatMap(ClusterRecord::systemIdentifier).isPresent());
-    });
+    everywhereWith(
+        NodeTask.CONFIGURE,
+        (view, with) -> {
+          var without = HaPolicy.decide(view);
+          return with.equals(without)
+              || (with instanceof Decision.Configure
+                  && without instanceof Decision.Stay
+                  && view.busy().isEmpty()
+                  && !(view.goal() instanceof Goal.Down)
+                  && !view.instance().isDown()
+                  && !isForeign(view)
+                  && view.lease().known().flatMap(ClusterRecord::systemIdentifier).isPresent());
+        });
   }
 }

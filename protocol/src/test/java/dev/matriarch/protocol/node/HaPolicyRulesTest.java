@@ -2,6 +2,7 @@ package dev.matriarch.protocol.node;
 
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.node.state.Decision;
+import dev.matriarch.protocol.node.state.Goal;
 import dev.matriarch.protocol.node.state.HaView.GuardianDeadline;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
@@ -22,7 +23,7 @@ class HaPolicyRulesTest extends HaPolicySpace {
     everywhere(view ->
         !(HaPolicy.decide(view) instanceof Decision.Promote)
             || (view.fence() instanceof GuardianDeadline.In(var left)
-                && left.compareTo(HaPolicy.PROMOTION_NEEDS) >= 0));
+                && left.compareTo(PATIENT.promotionNeeds()) >= 0));
   }
 
   @Test
@@ -117,7 +118,7 @@ class HaPolicyRulesTest extends HaPolicySpace {
     everywhere(view ->
         switch (HaPolicy.decide(view)) {
           case Decision.Clone _, Decision.Rewind _ ->
-              view.leaderReady() && view.lease() instanceof LeaseView.Theirs;
+              view.goal() instanceof Goal.Standby goal && goal.source().ready();
           case Decision.CloneFromBackup _ ->
               view.instance() instanceof Instance.Empty(_, _, var hasBackup)
                   && hasBackup
@@ -150,7 +151,7 @@ class HaPolicyRulesTest extends HaPolicySpace {
           decision instanceof Decision.Follow
               || (decision instanceof Decision.StartStandby(var upstream, _)
                   && upstream.isPresent());
-      return !follows || view.leaderAddressed();
+      return !follows || (view.goal() instanceof Goal.Standby goal && goal.source().addressed());
     });
   }
 }

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.fail;
 
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Decision;
+import dev.matriarch.protocol.node.state.Goal;
 import dev.matriarch.protocol.node.state.HaView;
 import dev.matriarch.protocol.node.state.HaView.GuardianDeadline;
 import dev.matriarch.protocol.node.state.NodeTask;
@@ -20,15 +22,21 @@ import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.VoterSet;
+import dev.matriarch.protocol.status.EarlyFollowers;
+import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.StandbyStatus;
 import dev.matriarch.protocol.timeline.Rejoin;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiPredicate;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /** All that can be true of an agent's view, and a way to make one. */
@@ -40,7 +48,8 @@ public abstract class HaPolicySpace {
   public static final int TIMELINE = 3;
   public static final Duration PATIENCE = Duration.ofSeconds(3);
   static final HaView.Patience PATIENT =
-      new HaView.Patience(PATIENCE, PATIENCE, Optional.of(PATIENCE));
+      new HaView.Patience(PATIENCE, PATIENCE, Optional.of(PATIENCE), Duration.ofSeconds(1));
+  static final Endpoint ADDRESS = new Endpoint("localhost", 5432);
   public static final GuardianDeadline HELD = new GuardianDeadline.In(Duration.ofSeconds(4));
   static final GuardianDeadline PAST = new GuardianDeadline.In(Duration.ZERO);
 
@@ -63,15 +72,28 @@ public abstract class HaPolicySpace {
   static final List<GuardianDeadline> FENCES =
       List.of(new GuardianDeadline.None(), new GuardianDeadline.Open(), HELD, PAST);
 
-  // --- the whole space
-  // ------------------------------------------------------------------------------
-
   static void everywhere(Predicate<HaView> rule) {
+    everyView(_ -> rule);
+  }
+
+  /** Checks each view against the decision that is taken if {@code task} is requested as well. */
+  static void everywhereWith(NodeTask task, BiPredicate<HaView, Decision> rule) {
+    everyView(builder ->
+        view -> {
+          builder.task = Optional.of(task);
+          var with = HaPolicy.decide(builder.build());
+          builder.task = Optional.empty();
+          return rule.test(view, with);
+        });
+  }
+
+  private static void everyView(Function<ViewBuilder, Predicate<HaView>> rule) {
     var checked = 0;
     for (var instance : INSTANCES) {
       for (var lease : LEASES) {
         for (var fence : FENCES) {
-          checked += everyMood(view(instance, lease, fence), rule);
+          var builder = view(instance, lease, fence);
+          checked += everyMood(builder, rule.apply(builder));
         }
       }
     }
@@ -297,9 +319,28 @@ public abstract class HaPolicySpace {
       return this;
     }
 
+    private Goal goal() {
+      var members = new HashMap<NodeId, MemberStatus>();
+      var addresses = new HashMap<NodeId, Endpoint>();
+      if (lease instanceof LeaseView.Theirs(var leader, var record)) {
+        var followers = early.map(it -> new EarlyFollowers(it, Set.of(ME)));
+        members.put(
+            leader, StandbyStatus.ofPrimary(leader, record.timeline(), leaderReady, followers));
+        if (leaderAddressed) {
+          addresses.put(leader, ADDRESS);
+        }
+      }
+      early.ifPresent(it -> {
+        members.put(it, StandbyStatus.ofSuccessor(it, true));
+        addresses.put(it, ADDRESS);
+      });
+      return GoalRules.of(ME, lease, orders, members, addresses, stopping, handover);
+    }
+
     public HaView build() {
       return new HaView(
           ME,
+          goal(),
           instance,
           lease,
           fence,
@@ -309,19 +350,14 @@ public abstract class HaPolicySpace {
           numbered,
           busy,
           resting,
-          leaderReady,
-          leaderAddressed,
           rejoin,
           crashes,
           tooSmall,
           unfounded,
           obstacle,
           ending,
-          stopping,
           Optional.empty(),
           predecessor,
-          handover,
-          early,
           task,
           writePath,
           PATIENT,

@@ -6,6 +6,7 @@ import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Decision;
+import dev.matriarch.protocol.node.state.Goal;
 import dev.matriarch.protocol.node.state.HaView;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.postgres.Instance;
@@ -21,15 +22,16 @@ class TaskRulesTest extends HaPolicySpace {
 
   @Test
   void aRestartWaitsUntilNothingElseIsToBeDone() {
-    everywhere(view -> {
-      var without = HaPolicy.decide(view);
-      var with = HaPolicy.decide(asked(view, NodeTask.RESTART));
-      return with.equals(without)
-          || (without instanceof Decision.Stay
-              && view.busy().isEmpty()
-              && !view.stopping()
-              && isUp(view.instance()));
-    });
+    everywhereWith(
+        NodeTask.RESTART,
+        (view, with) -> {
+          var without = HaPolicy.decide(view);
+          return with.equals(without)
+              || (without instanceof Decision.Stay
+                  && view.busy().isEmpty()
+                  && !(view.goal() instanceof Goal.Down)
+                  && isUp(view.instance()));
+        });
   }
 
   private static boolean isUp(Instance instance) {
@@ -38,12 +40,12 @@ class TaskRulesTest extends HaPolicySpace {
 
   @Test
   void onlyAStandbyOfALeaderIsCopiedAnew() {
-    everywhere(view -> {
-      var with = HaPolicy.decide(asked(view, NodeTask.REBUILD));
-      return with.equals(HaPolicy.decide(view))
-          || (view.lease() instanceof LeaseView.Theirs
-              && !(view.instance() instanceof Instance.Primary));
-    });
+    everywhereWith(
+        NodeTask.REBUILD,
+        (view, with) ->
+            with.equals(HaPolicy.decide(view))
+                || (view.lease() instanceof LeaseView.Theirs
+                    && !(view.instance() instanceof Instance.Primary)));
   }
 
   @Test
@@ -65,36 +67,5 @@ class TaskRulesTest extends HaPolicySpace {
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Stay.class);
     view.leaderReady = true;
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Clone.class);
-  }
-
-  static HaView asked(HaView it, NodeTask task) {
-    return new HaView(
-        it.self(),
-        it.instance(),
-        it.lease(),
-        it.fence(),
-        it.orders(),
-        it.sealed(),
-        it.told(),
-        it.numbered(),
-        it.busy(),
-        it.resting(),
-        it.leaderReady(),
-        it.leaderAddressed(),
-        it.rejoin(),
-        it.crashes(),
-        it.tooSmall(),
-        it.unfounded(),
-        it.obstacle(),
-        it.ending(),
-        it.stopping(),
-        it.successor(),
-        it.predecessor(),
-        it.handover(),
-        it.early(),
-        Optional.of(task),
-        it.writePath(),
-        it.patience(),
-        it.pause());
   }
 }

@@ -7,6 +7,7 @@ import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Decision;
+import dev.matriarch.protocol.node.state.Goal;
 import dev.matriarch.protocol.node.state.HaView;
 import dev.matriarch.protocol.node.state.HaView.GuardianDeadline;
 import dev.matriarch.protocol.node.state.HaView.Seal;
@@ -47,7 +48,7 @@ class WalFenceRulesTest extends HaPolicySpace {
     whileFenced(view ->
         !isPrimary(view.instance())
             || view.busy().isPresent()
-            || view.stopping()
+            || view.goal() instanceof Goal.Down
             || isForeign(view)
             || (HaPolicy.decide(view) instanceof Decision.Stop(var immediate, _) && immediate));
   }

@@ -60,16 +60,8 @@ class EarlyFollowingTest {
   }
 
   @Test
-  void aStandbyFollowsTheSuccessorOnceThatIsReadyForIt() {
+  void theSuccessorIsTheMemberThatTheLeaderNames() {
     var leader = Optional.of(said(A, Optional.of(new EarlyFollowers(B, Set.of(C))), true));
-    assertThat(EarlyFollowing.upstream(C, leader, members(said(B, Optional.empty(), false))))
-        .isEmpty();
-    assertThat(EarlyFollowing.upstream(C, leader, Map.of())).isEmpty();
-    var ready = members(said(B, Optional.empty(), true));
-    assertThat(EarlyFollowing.upstream(C, leader, ready)).contains(B);
-    assertThat(EarlyFollowing.upstream(D, leader, ready)).as("came later").isEmpty();
-    assertThat(EarlyFollowing.upstream(C, Optional.of(said(A, Optional.empty(), true)), ready))
-        .isEmpty();
     assertThat(EarlyFollowing.isSuccessor(B, leader)).isTrue();
     assertThat(EarlyFollowing.isSuccessor(C, leader)).isFalse();
   }

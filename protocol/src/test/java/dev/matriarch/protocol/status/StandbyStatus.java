@@ -22,7 +22,18 @@ public final class StandbyStatus {
       boolean ready,
       Optional<EarlyFollowers> earlyFollowers,
       Optional<Ability> ability) {
-    return of(node, replication, received, tags, postgres, ready, earlyFollowers, ability, false);
+    return of(
+        node,
+        replication,
+        received,
+        tags,
+        postgres,
+        ready,
+        earlyFollowers,
+        ability,
+        false,
+        PgRole.REPLICA,
+        1);
   }
 
   /** Of one that knows that the cluster is paused. */
@@ -36,7 +47,39 @@ public final class StandbyStatus {
         false,
         Optional.empty(),
         Optional.empty(),
-        true);
+        true,
+        PgRole.REPLICA,
+        1);
+  }
+
+  /** The status of the standbys' leader. */
+  public static MemberStatus ofPrimary(
+      NodeId node, int timeline, boolean ready, Optional<EarlyFollowers> earlyFollowers) {
+    return of(
+        node,
+        Optional.empty(),
+        100,
+        Tags.NONE,
+        Optional.empty(),
+        ready,
+        earlyFollowers,
+        Optional.empty(),
+        false,
+        PgRole.PRIMARY,
+        timeline);
+  }
+
+  /** A standby that is, or is not, ready to be followed before a switchover. */
+  public static MemberStatus ofSuccessor(NodeId node, boolean ready) {
+    return of(
+        node,
+        Optional.empty(),
+        100,
+        Tags.NONE,
+        Optional.empty(),
+        ready,
+        Optional.empty(),
+        Optional.empty());
   }
 
   private static MemberStatus of(
@@ -48,16 +91,18 @@ public final class StandbyStatus {
       boolean ready,
       Optional<EarlyFollowers> earlyFollowers,
       Optional<Ability> ability,
-      boolean paused) {
+      boolean paused,
+      PgRole role,
+      int timeline) {
     return new MemberStatus(
         node,
         "0.1.0",
         "http://10.0.0.1:8008/patroni",
         postgres,
         PgState.RUNNING,
-        PgRole.REPLICA,
+        role,
         Optional.empty(),
-        Optional.of(1),
+        Optional.of(timeline),
         Optional.empty(),
         Optional.of(new Lsn(received)),
         Optional.of(new Lsn(received)),

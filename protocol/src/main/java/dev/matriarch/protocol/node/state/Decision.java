@@ -64,13 +64,12 @@ public sealed interface Decision {
 
     /** In Patroni's words, which alert rules match. */
     public static Stay asLeader(NodeId self) {
-      return new Stay(STEADY + "%s), the leader with the lock".formatted(self));
+      return new Stay(STEADY + self + "), the leader with the lock");
     }
 
     /** In Patroni's words, which alert rules match. */
     public static Stay asStandby(NodeId self, NodeId leader) {
-      return new Stay(
-          STEADY + "%s), a secondary, and following a leader (%s)".formatted(self, leader));
+      return new Stay(STEADY + self + "), a secondary, and following a leader (" + leader + ")");
     }
 
     /** Whether the member has its role; otherwise it is waiting for something. */

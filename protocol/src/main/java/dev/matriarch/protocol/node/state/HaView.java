@@ -12,43 +12,34 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What one agent knows at one moment.
+ * The input of one decision: the node's goal, and what its agent observes at one moment.
  *
- * @param fence what the guardian enforces by itself
+ * @param goal derived from the same {@code lease} and {@code orders}
+ * @param fence the deadline that the guardian enforces on its own
  * @param orders what the election needs done to PostgreSQL
- * @param sealed what keeps WAL from coming in here
- * @param told whom this agent has told PostgreSQL last to stream from; empty: nobody, or not known
- * @param numbered the election knows the number of the data directory, and wants no other in it
- * @param busy the operation that is running
- * @param resting operations that shall not begin yet: they have failed a moment ago, or have to
- *     wait for what others do
- * @param leaderReady whether the leader said that it is primary on the record's timeline and has
- *     checkpointed: others may rewind and clone from it
- * @param leaderAddressed whether it is known where the leader's PostgreSQL listens
- * @param rejoin the judgement of the local WAL against the present leader's, if there is one
- * @param crashes how often in a row the primary has crashed shortly after its start, or the
- *     promotion has failed
- * @param tooSmall the standby's replay has stopped until it is started with larger limits
- * @param unfounded a majority of the configured members, this one included, is heard, and none
- *     knows which database cluster this is
- * @param obstacle why this node must not become leader, whatever its data: the watchdog, or the
- *     operator's program
- * @param ending for how long PostgreSQL has been shutting down without being told by this agent; it
- *     lets nobody in any more
- * @param stopping the agent is to end, and PostgreSQL with it
- * @param successor the member that would lead best, if there is one
- * @param predecessor who led before, if it is there: it gets the lease back from a node that could
- *     not be promoted
- * @param handover to whom the leadership is to go now, on an operator's word
- * @param early the member that a standby is to follow already, as the leader is about to hand over
- *     to it
- * @param task what is wanted besides, when nothing is more urgent
- * @param writePath what is to be done about a primary that does not commit
- * @param patience how long a silent primary, or a standby that does not stream, is left alone
- * @param pause the cluster is paused, or this member maintained: operators see to PostgreSQL
+ * @param sealed whether the standby is cut off from WAL
+ * @param told the upstream that this agent configured last; empty: none, or unknown
+ * @param numbered the ID of the data directory is registered, and no new one is pending
+ * @param busy the running operation
+ * @param resting operations that must not start yet, because they have just failed or have to wait
+ *     for other members
+ * @param rejoin the result of comparing the local WAL with the current leader's
+ * @param crashes consecutive failed promotions, or crashes of the primary soon after its start
+ * @param tooSmall WAL replay is paused until a restart with higher parameter values
+ * @param unfounded a majority of the configured members, including this one, is reachable, and none
+ *     of them knows a system identifier
+ * @param obstacle why the watchdog or the operator's script forbids this node to become the leader
+ * @param ending how long PostgreSQL has been in a shutdown that this agent did not request
+ * @param successor the best failover candidate
+ * @param predecessor the previous leader, if reachable; it gets the lease back if this node cannot
+ *     be promoted
+ * @param task requested work, done when nothing is more urgent
+ * @param writePath what to do about a primary that does not commit
+ * @param pause present if the cluster is paused or this member is in maintenance mode
  */
 public record HaView(
     NodeId self,
+    Goal goal,
     Instance instance,
     LeaseView lease,
     GuardianDeadline fence,
@@ -58,24 +49,19 @@ public record HaView(
     boolean numbered,
     Optional<Operation> busy,
     Set<Operation> resting,
-    boolean leaderReady,
-    boolean leaderAddressed,
     Optional<Rejoin> rejoin,
     int crashes,
     boolean tooSmall,
     boolean unfounded,
     Optional<String> obstacle,
     Optional<Duration> ending,
-    boolean stopping,
     Optional<NodeId> successor,
     Optional<NodeId> predecessor,
-    Optional<NodeId> handover,
-    Optional<NodeId> early,
     Optional<NodeTask> task,
     WritePathVerdict writePath,
     Patience patience,
     Optional<Pause> pause) {
-  /** So many crashes in a row, and another node shall try. */
+  /** After this many consecutive crashes, the leader releases the lease. */
   public static final int CRASHES_MAX = 3;
 
   public HaView {
@@ -83,46 +69,52 @@ public record HaView(
   }
 
   /**
-   * Whether a standby behind the leader of {@code record} has WAL that this leader has not. Its WAL
-   * receiver is seen for moments each time it tries in vain: that is no streaming.
+   * Whether a standby has WAL that the leader of {@code record} does not have. Its WAL receiver
+   * appears briefly on every failed attempt, which does not count as streaming.
    */
   public boolean isKnownToDiverge(Instance.Standby standby, ClusterRecord record) {
     return rejoin.filter(it -> it != Rejoin.FOLLOW).isPresent()
         && standby.source().filter(it -> it.timeline() == record.timeline()).isEmpty();
   }
 
-  /** Whether WAL can come in from anywhere, as far as the agent's own doings go. */
+  /** Whether the standby can receive WAL, judging by what the agent has configured. */
   public enum Seal {
-    /** It may: PostgreSQL was told to follow somebody, or it is not known what it was told. */
+    /** It can: an upstream is configured, or the configuration is unknown. */
     OPEN,
 
-    /** It cannot: PostgreSQL was started, or is being rebuilt, without anybody to follow. */
+    /** It cannot: PostgreSQL was started, or is being rebuilt, without an upstream. */
     CLOSED,
 
-    /** Nor can it, and how much there is, is known exactly. */
+    /** It cannot, and the exact end of its WAL is known. */
     MEASURED
   }
 
   /**
-   * How long what is left alone.
+   * The policy's time limits.
    *
-   * @param ending a standby that somebody else told to shut down; empty: for ever
+   * @param silentPrimary how long an unresponsive primary is left running
+   * @param brokenStream how long a standby may fail to stream before its WAL is compared
+   * @param ending how long a standby may stay in a shutdown that the agent did not request; empty:
+   *     indefinitely
+   * @param promotionNeeds the least time before the guardian's deadline for a promotion to start
    */
   public record Patience(
-      Duration silentPrimary, Duration brokenStream, Optional<Duration> ending) {}
+      Duration silentPrimary,
+      Duration brokenStream,
+      Optional<Duration> ending,
+      Duration promotionNeeds) {}
 
   /**
-   * What an agent has to know in a pause.
+   * The state of maintenance mode.
    *
-   * @param ofCluster also of the leader; else only this member is left alone, as a standby
-   * @param endedByAgent whether it was the agent that stopped PostgreSQL, on an operator's order;
-   *     then it starts it again
+   * @param ofCluster the whole cluster is paused; otherwise only this member, as a standby
+   * @param endedByAgent the agent stopped PostgreSQL at an operator's request, so it also starts it
    */
   public record Pause(boolean ofCluster, boolean endedByAgent) {}
 
   /** What the guardian process does if the agent does nothing. */
   public sealed interface GuardianDeadline {
-    /** There is no guardian: PostgreSQL was started by somebody else, or does not run. */
+    /** There is no guardian: PostgreSQL is not running, or the agent did not start it. */
     record None() implements GuardianDeadline {}
 
     /** It lets PostgreSQL run. */

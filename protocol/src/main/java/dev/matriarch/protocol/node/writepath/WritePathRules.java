@@ -43,7 +43,6 @@ public final class WritePathRules {
   private static final int CRASHES_OF_A_FULL_DISK = 2;
 
   private static final Duration SILENT_PRIMARY_AT_LEAST = Duration.ofSeconds(10);
-  private static final Duration BROKEN_STREAM = Duration.ofSeconds(3);
   private static final Duration MAY_START_FOR = Duration.ofMinutes(5);
 
   /** By then a hand-over would have been done; nobody can tell how long recovery goes on. */
@@ -101,13 +100,15 @@ public final class WritePathRules {
         !synchronous ? MAY_START_FOR : handsOverFaster ? Duration.ZERO : HAND_OVER_IS_FASTER);
   }
 
-  /** How long what does not answer, or does not stream, is left alone. */
-  public static HaView.Patience patience(DynamicSettings settings) {
+  /** The policy's time limits under {@code settings}. */
+  public static HaView.Patience patience(
+      DynamicSettings settings, Duration brokenStream, Duration promotionNeeds) {
     var start = startTimeout(settings.primaryStartTimeout(), false, false);
     return new HaView.Patience(
         start.compareTo(SILENT_PRIMARY_AT_LEAST) > 0 ? start : SILENT_PRIMARY_AT_LEAST,
-        BROKEN_STREAM,
-        Optional.of(settings.commitTimeout()).filter(it -> it.isPositive() && !settings.pause()));
+        brokenStream,
+        Optional.of(settings.commitTimeout()).filter(it -> it.isPositive() && !settings.pause()),
+        promotionNeeds);
   }
 
   /**
@@ -262,7 +263,8 @@ public final class WritePathRules {
 
   /** What is decided on the way out; empty: nothing special. */
   public static Optional<Decision> leaving(HaView view) {
-    return view.lease() instanceof LeaseView.Mine(_, _, var record) && view.handover().isEmpty()
+    return view.lease() instanceof LeaseView.Mine(_, _, var record)
+            && view.goal().handover().isEmpty()
         ? switch (view.writePath()) {
           case WritePathVerdict.Fine() -> Optional.empty();
           case WritePathVerdict.Look(var because) -> Optional.of(new Decision.Stay(because));
@@ -296,7 +298,8 @@ public final class WritePathRules {
 
   /** A start that takes too long is broken off, so that another can lead. */
   public static Optional<Decision> whileStarting(HaView view) {
-    return view.writePath() instanceof WritePathVerdict.Leave leave && view.handover().isEmpty()
+    return view.writePath() instanceof WritePathVerdict.Leave leave
+            && view.goal().handover().isEmpty()
         ? Optional.of(new Decision.Stop(true, leavingText(leave)))
         : Optional.empty();
   }

@@ -1,0 +1,65 @@
+package dev.matriarch.protocol.node.state;
+
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.record.Ballot;
+import dev.matriarch.protocol.record.ClusterRecord;
+import java.util.Optional;
+
+/** What this node's PostgreSQL should be, whatever state it is in. */
+public sealed interface Goal {
+  /** The role that the lease gives this node, even while a shutdown or a fence overrides it. */
+  Role role();
+
+  /** The member to which this leader has to hand over now, at an operator's request. */
+  default Optional<NodeId> handover() {
+    return role() instanceof Primary primary ? primary.handover() : Optional.empty();
+  }
+
+  /** The member that this standby follows in advance, because it is about to become the leader. */
+  default Optional<NodeId> nextLeader() {
+    return role() instanceof Standby standby ? standby.nextLeader() : Optional.empty();
+  }
+
+  /** Stopped, because the agent is shutting down. */
+  record Down(Role role) implements Goal {}
+
+  /** Neither writing nor receiving WAL, so that the voter can promise {@code ballot}. */
+  record Fenced(Ballot ballot, Role role) implements Goal {}
+
+  /** A goal that follows from the lease. */
+  sealed interface Role extends Goal {
+    @Override
+    default Role role() {
+      return this;
+    }
+  }
+
+  /** The primary, on the timeline of {@code record}. */
+  record Primary(ClusterRecord record, Optional<NodeId> handover) implements Role {}
+
+  /**
+   * A standby of {@code source}.
+   *
+   * @param nextLeader replaces the source, but only for a standby that is already running on the
+   *     timeline of {@code record}
+   */
+  record Standby(NodeId leader, Source source, Optional<NodeId> nextLeader, ClusterRecord record)
+      implements Role {}
+
+  /** Ready for an election, because the cluster has no leader. */
+  record Leaderless(Optional<ClusterRecord> known) implements Role {}
+
+  /** Anything but a primary: the voter has failed, so this node cannot learn who the leader is. */
+  record NotVoting() implements Role {}
+
+  /** Unchanged until the voter state file is loaded. */
+  record Undecided() implements Role {}
+
+  /**
+   * The member that a standby streams from, rewinds against and clones.
+   *
+   * @param ready it can be cloned and rewound against
+   * @param addressed the address of its PostgreSQL is known
+   */
+  record Source(NodeId member, boolean ready, boolean addressed) {}
+}

@@ -13,6 +13,7 @@ import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.node.GoalRules;
 import dev.matriarch.protocol.node.HandsOffRules;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.HaView;
@@ -21,7 +22,6 @@ import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.node.writepath.WritePathRules;
 import dev.matriarch.protocol.operator.EarlyFollowing;
 import dev.matriarch.protocol.postgres.Instance;
-import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -297,12 +297,19 @@ public final class NodeState {
   }
 
   public HaView view(Duration now) {
-    var early =
-        EarlyFollowing.upstream(self, leaderStatus(), members.all())
-            .filter(it -> members.addressOf(it).isPresent());
+    var goal =
+        GoalRules.of(
+            self,
+            election.lease(),
+            election.orders(),
+            members.all(),
+            members.addresses(),
+            tasks.isStopping() && leaving.isOver(),
+            tasks.handover().filter(SwitchoverOrder::isDue).map(SwitchoverOrder::successor));
     var instance = instance(now);
     return new HaView(
         self,
+        goal,
         instance,
         election.lease(),
         guardian.fence(now),
@@ -313,16 +320,13 @@ public final class NodeState {
             && election.incarnation().equals(postgres.incarnation())
             && election.orders().incarnation().isEmpty(),
         work.busy(),
-        work.resting(now, early.or(this::leader)),
-        leaderStatus().filter(this::isReady).isPresent(),
-        leader().flatMap(members::addressOf).isPresent(),
+        work.resting(now, goal.nextLeader().or(this::leader)),
         leader().flatMap(it -> work.rejoin(new Against(it, term()), now)),
         crashes,
         postgres.observed().filter(Observation::isTooSmall).isPresent(),
         isUnfounded(),
         ElectionReport.obstacle(this, now),
         postgres.endingSince().map(now::minus),
-        tasks.isStopping() && leaving.isOver(),
         leaving.successor(this),
         election
             .predecessor()
@@ -330,11 +334,9 @@ public final class NodeState {
             .flatMap(members::of)
             .filter(WritePathRules::takesBack)
             .map(MemberStatus::node),
-        tasks.handover().filter(SwitchoverOrder::isDue).map(SwitchoverOrder::successor),
-        early,
         tasks.next(dynamic(), isStuck(instance)),
         writes.verdict(),
-        WritePathRules.patience(dynamic()),
+        WritePathRules.patience(dynamic(), Duration.ofSeconds(3), Duration.ofSeconds(1)),
         isPaused() || isInMaintenance()
             ? Optional.of(new HaView.Pause(isPaused(), work.hasStopped()))
             : Optional.empty());
@@ -395,12 +397,6 @@ public final class NodeState {
   public boolean isNamedSuccessor() {
     return EarlyFollowing.isSuccessor(
         self, leader().or(election::predecessor).flatMap(members::of));
-  }
-
-  private boolean isReady(MemberStatus status) {
-    return status.ready()
-        && status.role() == PgRole.PRIMARY
-        && status.timeline().equals(election.lease().known().map(it -> it.timeline()));
   }
 
   public Optional<Upstream> upstreamOf(NodeId leader) {

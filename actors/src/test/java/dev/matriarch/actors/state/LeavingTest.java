@@ -7,6 +7,7 @@ import dev.matriarch.actors.postgres.Observation;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.node.state.Goal;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
@@ -35,12 +36,14 @@ class LeavingTest {
     state.stops();
     state.turns(NOW);
     var view = state.view(NOW);
-    assertThat(view.stopping()).as("it has to leave the set first").isFalse();
+    assertThat(view.goal()).as("it has to leave the set first").isNotInstanceOf(Goal.Down.class);
     assertThat(state.view(NOW)).isEqualTo(view);
     var later = NOW.plusSeconds(2);
-    assertThat(state.view(later).stopping()).isFalse();
+    assertThat(state.view(later).goal()).isNotInstanceOf(Goal.Down.class);
     state.turns(later);
-    assertThat(state.view(later).stopping()).as("it has waited for long enough").isTrue();
+    assertThat(state.view(later).goal())
+        .as("it has waited for long enough")
+        .isInstanceOf(Goal.Down.class);
   }
 
   @Test

@@ -18,6 +18,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.node.state.Decision;
+import dev.matriarch.protocol.node.state.Goal;
 import dev.matriarch.protocol.node.state.HaView;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
@@ -304,13 +305,16 @@ public class NodeStateTest {
   void theAddressOfASilentLeaderIsKept() {
     var address = new Endpoint("10.0.0.2", 5432);
     Hears.lease(knowledge, new LeaseView.Theirs(OTHER, record(TIMELINE)));
-    assertThat(knowledge.view(now).leaderAddressed()).isFalse();
+    assertThat(source().addressed()).isFalse();
     knowledge.heard(new TreeMap<>(Map.of(OTHER, Statuses.primary(OTHER, address, TIMELINE))));
     knowledge.heard(new TreeMap<>());
     assertThat(knowledge.upstreamOf(OTHER))
         .contains(new Upstream(OTHER, address, RestoreLimit.NONE));
-    assertThat(knowledge.view(now).leaderAddressed()).isTrue();
-    assertThat(knowledge.view(now).leaderReady()).isFalse();
+    assertThat(source()).isEqualTo(new Goal.Source(OTHER, false, true));
+  }
+
+  private Goal.Source source() {
+    return ((Goal.Standby) knowledge.view(now).goal()).source();
   }
 
   @Test

@@ -4,8 +4,10 @@ import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.election.state.LocalPostgres;
+import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.node.GoalRules;
 import dev.matriarch.protocol.node.GuardianRules;
 import dev.matriarch.protocol.node.HaPolicy;
 import dev.matriarch.protocol.node.HandsOffRules;
@@ -15,7 +17,6 @@ import dev.matriarch.protocol.node.state.HaView;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.node.state.WritePathVerdict;
 import dev.matriarch.protocol.postgres.Instance;
-import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.WalSource;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
@@ -27,6 +28,7 @@ import dev.matriarch.protocol.store.key.FailoverKey;
 import dev.matriarch.protocol.store.state.StoreInput;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -37,7 +39,9 @@ final class StoreSupervisor {
   private static final Duration ASK_AGAIN = Duration.ofSeconds(1);
   private static final Duration REPORT_AGAIN = Duration.ofMillis(400);
   private static final HaView.Patience PATIENCE =
-      new HaView.Patience(Duration.ofSeconds(10), Duration.ofSeconds(1), Optional.empty());
+      new HaView.Patience(
+          Duration.ofSeconds(10), Duration.ofSeconds(1), Optional.empty(), Duration.ofSeconds(1));
+  private static final Endpoint ADDRESS = new Endpoint("localhost", 5432);
 
   private final StoreHost host;
   private final StoreWorld world;
@@ -94,13 +98,11 @@ final class StoreSupervisor {
     var record = lease.known();
     var leader =
         lease instanceof LeaseView.Theirs(var id, _) ? status(id) : Optional.<MemberStatus>empty();
-    var isReady =
-        leader
-            .filter(it -> it.ready() && it.role() == PgRole.PRIMARY)
-            .filter(it -> it.timeline().equals(record.map(ClusterRecord::timeline)))
-            .isPresent();
+    var members = leader.map(it -> Map.of(it.node(), it)).orElse(Map.of());
+    var addresses = leader.map(it -> Map.of(it.node(), ADDRESS)).orElse(Map.of());
     return new HaView(
         host.id,
+        GoalRules.of(host.id, lease, orders(), members, addresses, false, handover),
         server.instance(),
         lease,
         fence(),
@@ -110,18 +112,13 @@ final class StoreSupervisor {
         true,
         works.busy(),
         works.resting(),
-        isReady,
-        leader.isPresent(),
         works.rejoin(lease),
         works.crashes(),
         false,
         record.flatMap(ClusterRecord::systemIdentifier).isEmpty(),
         Optional.empty(),
         Optional.empty(),
-        false,
         successor(Optional.empty()),
-        Optional.empty(),
-        handover,
         Optional.empty(),
         Optional.empty(),
         new WritePathVerdict.Fine(),

@@ -8,7 +8,6 @@ import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.Site;
 import dev.matriarch.actors.postgres.file.AgentDirectory;
 import dev.matriarch.actors.postgres.os.Latest;
-import dev.matriarch.actors.state.NodeState;
 import dev.matriarch.actors.store.LeavingFile;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.settings.AgentSettings;
@@ -17,6 +16,7 @@ import dev.matriarch.protocol.election.ElectionMachine;
 import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.state.LocalMember;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.operator.OperatorAnswer;
@@ -212,27 +212,28 @@ public final class Node {
                     "leader-probe"));
     var cluster = Cluster.get(system);
     var scheduled = new Latest<>(Optional.<ScheduledRestart>empty());
-    var pictures =
+    var publisher =
         new StatusPublisher(
             parts.source(),
             parts.version(),
             () -> Joiner.life(cluster),
-            election,
             told,
             silent,
             listeners.store(),
             parts.view(),
             scheduled);
-    var knowledge =
-        new NodeState(
-            self, settings.postgresql().isEmpty(), members.keySet(), settings.bootstrap().dcs());
-    parts.view().get().map(NodeView::failovers).ifPresent(knowledge.failovers()::ofEarlierLife);
+    var node =
+        Supervisor.MACHINE.started(
+            new LocalMember(
+                self,
+                settings.postgresql().isEmpty(),
+                members.keySet(),
+                settings.bootstrap().dcs()));
     var host =
         settings
             .postgresql()
             .map(_ -> new PostgresHost(parts.source(), Site.of(parts.source(), parts.guardian())));
-    supervisor =
-        context.spawn(Supervisor.create(knowledge, host, election, pictures), "supervisor");
+    supervisor = context.spawn(Supervisor.create(node, host, election, publisher), "supervisor");
     operator =
         context.spawn(
             Operator.create(
@@ -243,7 +244,7 @@ public final class Node {
                     supervisor,
                     election,
                     host,
-                    knowledge.dynamic(),
+                    node.dynamic(),
                     scheduled,
                     leadership.store())),
             OPERATOR);

@@ -13,7 +13,6 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
 import dev.matriarch.protocol.operator.RemovalPolicy;
-import dev.matriarch.protocol.operator.SwitchoverPolicy;
 import dev.matriarch.protocol.operator.request.LeaveStoreRequest;
 import dev.matriarch.protocol.operator.request.OperatorRequest;
 import dev.matriarch.protocol.operator.request.RebuildRequest;
@@ -53,7 +52,6 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   /** Of what the actor's context logs only warnings are shown. */
   private static final Logger LOG = LoggerFactory.getLogger(Operator.class);
 
-  private static final Duration LOOK_EVERY = Duration.ofMillis(25);
   private static final Duration TICK = Duration.ofSeconds(1);
   private static final InstantSource WALL = InstantSource.system();
 
@@ -81,14 +79,10 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   /** The answer to a request that this agent has forwarded. */
   public record Answered(long id, OperatorAnswer answer) implements Command, WireMessage {}
 
-  private record Checkpointed(boolean done) implements Command {}
-
-  private record CalledOff(String why) implements Command {}
-
   private record Removed(NodeId member, Optional<Verdict> verdict, Consumer<OperatorAnswer> reply)
       implements Command {}
 
-  private record Look() implements Command {}
+  private record Unanswered(long id, OperatorAnswer answer) implements Command {}
 
   /** Something that is scheduled may be due. */
   private record Tick() implements Command {}
@@ -115,19 +109,21 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
       Latest<Optional<ScheduledRestart>> scheduled,
       Optional<ActorRef<Object>> store) {}
 
-  private record Waiting(String what, ActorRef<OperatorAnswer> replyTo, Duration until) {}
-
   private final Surroundings with;
   private final TimerScheduler<Command> timers;
-  private final Map<Long, Waiting> forwarded = new HashMap<>();
+  private final Map<Long, ActorRef<OperatorAnswer>> forwarded = new HashMap<>();
 
   /** Runs work in this actor. */
   private final Executor here;
 
   private final SwitchoverClock switchovers;
   private final Optional<RestartClock> restarts;
-  private Optional<Switchover> underWay = Optional.empty();
-  private Optional<OwnServerWork> restart = Optional.empty();
+  private final ServerRequests server;
+
+  /** Switchovers that the supervisor has not answered yet. */
+  private int switching;
+
+  private boolean restarting;
   private long nextId;
 
   private Operator(
@@ -139,6 +135,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
     nextId = HostClock.bootNanos();
     var self = context.getSelf();
     here = work -> self.tell(new GoOn(work));
+    server = new ServerRequests(with.host(), with.supervisor());
     switchovers = new SwitchoverClock(this::propose);
     restarts =
         with.host()
@@ -169,10 +166,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
       case Ask(RebuildRequest request, var replyTo) ->
           view()
               .ifPresentOrElse(
-                  it ->
-                      OwnServerWork.rebuild(
-                          request, it, with.host(), with.supervisor(), replyTo::tell),
-                  () -> replyTo.tell(notYet()));
+                  it -> server.rebuild(request, it, replyTo::tell), () -> replyTo.tell(notYet()));
       case Ask(RemovalRequest(var member), var replyTo) -> remove(member, replyTo::tell);
       case Ask(LeaveStoreRequest(var begins), var replyTo) ->
           with.store()
@@ -184,27 +178,19 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
       case ForwardedSchedule(var id, var from, var request) ->
           schedule(request, answer -> answer(from, id, answer));
       case Forwarded(var id, var from, var request) ->
-          carryOut(request, answer -> answer(from, id, answer));
-      case Answered(var id, var answer) ->
-          Optional.ofNullable(forwarded.remove(id)).ifPresent(it -> it.replyTo().tell(answer));
-      case Checkpointed(var done) -> {
-        var self = getContext().getSelf();
-        underWay.ifPresent(
-            it -> it.checkpointed(done, view(), why -> self.tell(new CalledOff(why)), now()));
-      }
-      case CalledOff(var why) -> underWay.ifPresent(it -> it.calledOff(why));
+          carryOut(request, false, answer -> answer(from, id, answer));
+      case Answered(var id, var answer) -> answered(id, answer);
+      case Unanswered(var id, var answer) -> answered(id, answer);
       case Removed(var member, var verdict, var reply) -> reply.accept(removed(member, verdict));
-      case Look() -> look();
+
       case Tick() -> carryOutWhatIsDue();
       case GoOn(var work) -> work.run();
     }
-    if (underWay.filter(Switchover::isOver).isPresent()) {
-      underWay = Optional.empty();
-    }
-    if (underWay.isPresent() || restart.isPresent() || !forwarded.isEmpty()) {
-      timers.startSingleTimer(new Look(), LOOK_EVERY);
-    }
     return this;
+  }
+
+  private void answered(long id, OperatorAnswer answer) {
+    Optional.ofNullable(forwarded.remove(id)).ifPresent(it -> it.tell(answer));
   }
 
   private void answer(NodeId from, long id, OperatorAnswer answer) {
@@ -221,14 +207,21 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   }
 
   private void restart(RestartRequest request, Consumer<OperatorAnswer> reply) {
-    if (restart.isPresent()) {
-      reply.accept(new OperatorAnswer(Result.FAILED, "restart is in progress"));
+    var view = view();
+    if (restarting || view.isEmpty()) {
+      reply.accept(
+          restarting ? new OperatorAnswer(Result.FAILED, "restart is in progress") : notYet());
       return;
     }
-    restart =
-        view()
-            .flatMap(it ->
-                OwnServerWork.restart(request, it, with.host(), with.supervisor(), now(), reply));
+    restarting = true;
+    server.restart(
+        request,
+        view.get(),
+        answer ->
+            here.execute(() -> {
+              restarting = false;
+              reply.accept(answer);
+            }));
   }
 
   /** Empty: this one, or nobody leads. */
@@ -279,7 +272,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   }
 
   private void begin(SwitchoverRequest due) {
-    carryOut(due, it -> LOG.info("scheduled switchover: {}", it.text()));
+    carryOut(due, false, it -> LOG.info("scheduled switchover: {}", it.text()));
   }
 
   private void begin(RestartRequest due) {
@@ -305,7 +298,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
         .ask(
             Verdict.class,
             with.election(),
-            Switchover.patience(dynamic()),
+            patience(),
             me -> new Election.Change(new RecordChange.Disenfranchise(member), me),
             (verdict, _) -> new Removed(member, Optional.ofNullable(verdict), reply));
   }
@@ -325,31 +318,31 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
 
   private long waiting(String what, ActorRef<OperatorAnswer> replyTo) {
     var id = nextId++;
-    forwarded.put(id, new Waiting(what, replyTo, now().plus(Switchover.patience(dynamic()))));
+    forwarded.put(id, replyTo);
+    timers.startSingleTimer(
+        new Unanswered(id, OperatorAnswer.unknown(what, patience())), patience());
     return id;
   }
 
   private void ask(SwitchoverRequest request, ActorRef<OperatorAnswer> replyTo) {
-    if (underWay.isPresent()) { // there may be no leader for a moment
-      replyTo.tell(OperatorAnswer.busy());
+    if (switching > 0) { // there may be no leader for a moment; the supervisor refuses
+      carryOut(request, false, replyTo::tell);
       return;
     }
     var leader = view().flatMap(NodeView::leader);
-    var executor = leader.or(() -> forced(request));
+    var executor = leader.or(request::forced);
     if (executor.isEmpty()) {
       replyTo.tell(OperatorAnswer.noLeader());
       return;
     }
     if (leader.filter(it -> !it.equals(with.self())).isPresent() && isByStore()) {
       with.store().orElseThrow().tell(request);
-      underWay =
-          view()
-              .map(it -> Switchover.elsewhere(with, request, replyTo::tell, it, dynamic(), now()));
+      carryOut(request, true, replyTo::tell);
       return;
     }
     var peer = with.peers().of(executor.get());
     if (peer.isEmpty()) {
-      carryOut(request, replyTo::tell);
+      carryOut(request, false, replyTo::tell);
       return;
     }
     var id = waiting(request.kind().noun(), replyTo);
@@ -362,77 +355,27 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
         && view().flatMap(NodeView::record).filter(ClusterRecord::isElected).isEmpty();
   }
 
-  /** Without a leader its own agent has to make the candidate one. */
-  private static Optional<NodeId> forced(SwitchoverRequest request) {
-    return request.kind() == SwitchoverRequest.Kind.FAILOVER
-        ? request.candidate()
-        : Optional.empty();
-  }
-
-  private void carryOut(SwitchoverRequest request, Consumer<OperatorAnswer> reply) {
-    var view = view();
-    if (underWay.isPresent()) {
-      reply.accept(OperatorAnswer.busy());
-    } else if (view.isEmpty()) {
-      reply.accept(OperatorAnswer.noLeader());
-    } else if (view.get().leader().isEmpty() && forced(request).equals(Optional.of(with.self()))) {
-      force(request, view.get(), reply);
-    } else {
-      handOver(request, view.get(), reply);
-    }
-  }
-
-  private void force(SwitchoverRequest request, NodeView view, Consumer<OperatorAnswer> reply) {
-    var obstacle = SwitchoverPolicy.obstacleToForce(with.self(), view);
-    if (obstacle.isPresent()) {
-      reply.accept(obstacle.get());
-      return;
-    }
-    LOG.warn("manual failover: forcing this member to become the leader; commits may be lost");
-    with.election().tell(new Election.Force("manual failover"));
-    underWay = Optional.of(Switchover.forced(with, request, reply, view, dynamic(), now()));
-  }
-
-  private void handOver(SwitchoverRequest request, NodeView view, Consumer<OperatorAnswer> reply) {
-    switch (Switchover.judge(request, view, dynamic())) {
-      case SwitchoverPolicy.Verdict.Refuse(var answer) -> {
-        LOG.info("{} refused: {}", request.kind().noun(), answer.text());
-        reply.accept(answer);
-      }
-      case SwitchoverPolicy.Verdict.HandOver(var successor) -> {
-        LOG.info("starting a {} to {}: running a checkpoint", request.kind().noun(), successor);
-        var begun = Switchover.begun(with, request, successor, reply, view, dynamic(), now());
-        underWay = Optional.of(begun);
-        var self = getContext().getSelf();
-        begun.checkpoint(done -> self.tell(new Checkpointed(done)));
-      }
-    }
-  }
-
-  private void look() {
-    var now = now();
-    underWay.ifPresent(it -> it.look(view(), now));
-    restart = restart.filter(it -> !it.isOver(view(), now));
-    forwarded
-        .values()
-        .removeIf(it -> {
-          var late = now.compareTo(it.until()) >= 0;
-          if (late) {
-            it.replyTo().tell(OperatorAnswer.unknown(it.what(), Switchover.patience(dynamic())));
-          }
-          return late;
-        });
+  private void carryOut(
+      SwitchoverRequest request, boolean elsewhere, Consumer<OperatorAnswer> reply) {
+    switching++;
+    with.supervisor()
+        .tell(
+            new Supervisor.Switch(
+                request,
+                elsewhere,
+                answer ->
+                    here.execute(() -> {
+                      switching--;
+                      reply.accept(answer);
+                    })));
   }
 
   private Optional<NodeView> view() {
     return with.view().get();
   }
 
-  private DynamicSettings dynamic() {
-    return view().map(NodeView::settings).orElse(with.founding());
-  }
-
-  private static Duration now() {
-    return Duration.ofNanos(HostClock.bootNanos());
+  private Duration patience() {
+    return OperatorAnswer.patience(
+        view().map(NodeView::settings).orElse(with.founding()).loopWait());
   }
 }

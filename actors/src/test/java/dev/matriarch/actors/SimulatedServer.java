@@ -1,21 +1,20 @@
 package dev.matriarch.actors;
 
-import dev.matriarch.actors.postgres.Observation;
-import dev.matriarch.actors.postgres.Observation.Seen;
 import dev.matriarch.actors.postgres.os.ProcessId;
-import dev.matriarch.actors.postgres.sql.WalSpace;
 import dev.matriarch.actors.postgres.sql.WriteProbe;
-import dev.matriarch.actors.state.OperationResult;
-import dev.matriarch.actors.state.OperationResult.Learned;
 import dev.matriarch.actors.upkeep.WriteAttempts;
-import dev.matriarch.actors.upkeep.WriteWatch.Report;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance.Shutdown;
 import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.Observation;
+import dev.matriarch.protocol.postgres.Observation.Seen;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.postgres.WalSpace;
 import dev.matriarch.protocol.slot.SlotPlan;
 import dev.matriarch.protocol.timeline.Rejoin;
 import java.time.Duration;

@@ -1,13 +1,13 @@
 package dev.matriarch.actors.journal;
 
-import dev.matriarch.actors.state.NodeState;
-import dev.matriarch.actors.state.OperationResult;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.explain.Explanation;
 import dev.matriarch.protocol.explain.OlderPatroni;
 import dev.matriarch.protocol.explain.Outage;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.status.NodeView;
@@ -60,24 +60,26 @@ public final class Journal {
   /** About the agents of others. */
   private Optional<String> warning = Optional.empty();
 
+  private Optional<Decision> last = Optional.empty();
   private boolean stopping;
   private Optional<Duration> leaderlessSince = Optional.empty();
   private Optional<Duration> toldAt = Optional.empty();
   private String told = "";
 
   /** Another leader than before, or none. */
-  public void leaderChanged(NodeState knowledge, ElectionView view, Duration now) {
-    leaders
-        .changed(knowledge.self(), view, knowledge.members().all().values(), now)
-        .forEach(Journal::write);
+  public void leaderChanged(NodeState node, ElectionView view, Duration now) {
+    leaders.changed(node.self(), view, node.members().all().values(), now).forEach(Journal::write);
   }
 
-  /** Another decision than before. */
-  public void decided(Decision decision, NodeState knowledge) {
-    write(line(decision, knowledge));
+  /** Logs a decision that differs from the one before. */
+  public void decided(Decision decision, NodeState node) {
+    if (!last.equals(Optional.of(decision))) {
+      last = Optional.of(decision);
+      write(line(decision, node));
+    }
   }
 
-  Line line(Decision decision, NodeState knowledge) {
+  Line line(Decision decision, NodeState node) {
     if (decision instanceof Decision.GiveUp) {
       leaders.stepsDown();
     }
@@ -86,61 +88,59 @@ public final class Journal {
         decision instanceof Decision.Stay stay && !stay.isSteady()
             ? Optional.of(stay.text())
             : Optional.empty();
-    var planned = knowledge.tasks().isStopping() || knowledge.tasks().handover().isPresent();
-    var line = WorkLines.decided(decision, knowledge.self(), planned, isElecting(knowledge));
-    return decision instanceof Decision.Fetch ? once(line, knowledge) : line;
+    var planned = node.stop().asked() || node.handover().isPresent();
+    var line = WorkLines.decided(decision, node.self(), planned, isElecting(node));
+    return decision instanceof Decision.Fetch ? once(line, node) : line;
   }
 
-  public void ended(OperationResult result, NodeState knowledge) {
-    lines(result, knowledge).forEach(Journal::write);
+  public void ended(OperationResult result, NodeState node) {
+    lines(result, node).forEach(Journal::write);
   }
 
-  List<Line> lines(OperationResult result, NodeState knowledge) {
+  List<Line> lines(OperationResult result, NodeState node) {
     var line = WorkLines.ended(result);
     if (result.operation() == Operation.FENCE
         && result.learned() instanceof OperationResult.Learned.Measured(var end, _)
-        && !hasLeader(knowledge)) {
+        && !hasLeader(node)) {
       var fenced =
           "stopped receiving WAL for the election; the local WAL ends at %s on timeline %d"
               .formatted(end.lsn(), end.timeline());
-      return List.of(line, once(Line.info(fenced), knowledge));
+      return List.of(line, once(Line.info(fenced), node));
     }
     return List.of(line);
   }
 
-  private Line once(Line line, NodeState knowledge) {
-    return hasLeader(knowledge) || said.add(line.text())
-        ? line
-        : new Line(Level.DEBUG, line.text());
+  private Line once(Line line, NodeState node) {
+    return hasLeader(node) || said.add(line.text()) ? line : new Line(Level.DEBUG, line.text());
   }
 
   private static void write(Line line) {
     LOG.atLevel(line.level()).log("{}", line.text());
   }
 
-  private static boolean isElecting(NodeState knowledge) {
-    return knowledge.election().orders().fenceFor().isPresent();
+  private static boolean isElecting(NodeState node) {
+    return node.orders().fenceFor().isPresent();
   }
 
-  private static boolean hasLeader(NodeState knowledge) {
-    return knowledge.leader().isPresent();
+  private static boolean hasLeader(NodeState node) {
+    return node.leader().isPresent();
   }
 
   /** Says what has begun, or lasts. */
-  public void look(NodeState knowledge, NodeView view, Duration now) {
-    if (hasLeader(knowledge)) {
+  public void look(NodeState node, NodeView view, Duration now) {
+    if (hasLeader(node)) {
       said.clear();
     }
-    longWait(knowledge, now).ifPresent(Journal::write);
+    longWait(node, now).ifPresent(Journal::write);
     members.news(view, now).forEach(Journal::write);
-    news(knowledge, view, now).forEach(LOG::warn);
+    news(node, view, now).forEach(LOG::warn);
   }
 
   /** An operation has its own lines, and so has an election that lasts. */
-  Optional<Line> longWait(NodeState knowledge, Duration now) {
-    var isIdle = knowledge.work().busy().isEmpty() && !isElecting(knowledge);
+  Optional<Line> longWait(NodeState node, Duration now) {
+    var isIdle = node.work().isIdle() && !isElecting(node);
     var isLong = waiting.isNews(isIdle, now);
-    return waitsFor.filter(_ -> isLong).map(it -> once(Line.info(it), knowledge));
+    return waitsFor.filter(_ -> isLong).map(it -> once(Line.info(it), node));
   }
 
   /**
@@ -148,9 +148,9 @@ public final class Journal {
    *
    * @param view what the others and REST are told
    */
-  List<String> news(NodeState knowledge, NodeView view, Duration now) {
-    var majority = Majority.of(knowledge).filter(_ -> !view.pause());
-    if (knowledge.tasks().isStopping()) {
+  List<String> news(NodeState node, NodeView view, Duration now) {
+    var majority = Majority.of(node).filter(_ -> !view.pause());
+    if (node.stop().asked()) {
       var first = !stopping;
       stopping = true;
       return majority.filter(it -> first && it.isNarrow()).stream()
@@ -160,10 +160,10 @@ public final class Journal {
           .toList();
     }
     var enough = majority.filter(Majority::isThere).isPresent();
-    answered = knowledge.election().lease() instanceof LeaseView.Mine && (answered || enough);
+    answered = node.holdsLease() && (answered || enough);
     var isLost = lost.isNews(answered && !enough, now);
     var isNarrow =
-        narrow.isNews(hasLeader(knowledge) && majority.filter(Majority::isNarrow).isPresent(), now);
+        narrow.isNews(hasLeader(node) && majority.filter(Majority::isNarrow).isPresent(), now);
     return Stream.of(
             majority
                 .filter(_ -> isLost)
@@ -175,23 +175,23 @@ public final class Journal {
                 .map(it ->
                     "only %s members are reachable: if one more fails, quorum is lost and the primary stops"
                         .formatted(it)),
-            leaderless(knowledge, view, now),
-            aboutOthers(knowledge, view))
+            leaderless(node, view, now),
+            aboutOthers(node, view))
         .flatMap(Optional::stream)
         .toList();
   }
 
-  private Optional<String> aboutOthers(NodeState knowledge, NodeView view) {
+  private Optional<String> aboutOthers(NodeState node, NodeView view) {
     var before = warning;
     warning =
-        knowledge.election().lease() instanceof LeaseView.Mine
-            ? OlderPatroni.warning(view, knowledge.dynamic().synchronous().mode())
+        node.holdsLease()
+            ? OlderPatroni.warning(view, node.dynamic().synchronous().mode())
             : Optional.empty();
     return warning.filter(_ -> !warning.equals(before));
   }
 
-  private Optional<String> leaderless(NodeState knowledge, NodeView view, Duration now) {
-    if (!(knowledge.election().lease() instanceof LeaseView.Vacant)) {
+  private Optional<String> leaderless(NodeState node, NodeView view, Duration now) {
+    if (!(node.lease() instanceof LeaseView.Vacant)) {
       leaderlessSince = Optional.empty();
       toldAt = Optional.empty();
       return Optional.empty();
@@ -202,7 +202,7 @@ public final class Journal {
     if (quiet.compareTo(toldAt.isEmpty() ? BEFORE_FIRST : BETWEEN_CHANGES) < 0) {
       return Optional.empty();
     }
-    var dynamic = knowledge.dynamic();
+    var dynamic = node.dynamic();
     var limits = new Explanation.Limits(dynamic.maximumLagOnFailoverBytes(), dynamic.synchronous());
     var reason = Outage.reason(view, limits, now);
     if (toldAt.isPresent() && reason.equals(told) && quiet.compareTo(AGAIN) < 0) {
@@ -213,7 +213,7 @@ public final class Journal {
     return Optional.of("no leader: " + reason);
   }
 
-  public void changed(ElectionEffect.Verdict verdict) {
+  public static void changed(ElectionEffect.Verdict verdict) {
     switch (verdict) {
       case ElectionEffect.Verdict.Chosen _ -> {}
       case ElectionEffect.Verdict.Refused(var reason) ->

@@ -1,7 +1,6 @@
 package dev.matriarch.actors.journal;
 
-import dev.matriarch.actors.state.NodeState;
-import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.record.ClusterRecord;
 import java.util.Optional;
 
@@ -13,22 +12,17 @@ import java.util.Optional;
  */
 record Majority(long heard, int voters, int needed) {
   /** Empty: there is no record yet, or nobody votes. */
-  static Optional<Majority> of(NodeState knowledge) {
-    return knowledge
-        .election()
-        .lease()
-        .known()
+  static Optional<Majority> of(NodeState node) {
+    return node.record()
         .filter(ClusterRecord::isElected)
         .map(record -> {
           // A leader is answered with each heartbeat, and knows sooner than others.
           var present =
-              knowledge.election().lease() instanceof LeaseView.Mine
-                  ? knowledge.election().present().nodes()
-                  : knowledge.members().all().keySet();
+              node.holdsLease() ? node.election().present().nodes() : node.members().all().keySet();
           var voters = record.voters();
           var heard =
               voters.stores().keySet().stream()
-                  .filter(it -> it.equals(knowledge.self()) || present.contains(it))
+                  .filter(it -> it.equals(node.self()) || present.contains(it))
                   .count();
           return new Majority(heard, voters.stores().size(), voters.majority());
         });

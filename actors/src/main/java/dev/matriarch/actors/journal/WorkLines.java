@@ -1,7 +1,7 @@
 package dev.matriarch.actors.journal;
 
-import dev.matriarch.actors.state.OperationResult;
-import dev.matriarch.actors.state.OperationResult.Learned;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.postgres.Outcome;

@@ -7,7 +7,6 @@ import dev.matriarch.actors.postgres.data.ReplicaScript;
 import dev.matriarch.actors.postgres.guardian.Guardian;
 import dev.matriarch.actors.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.actors.postgres.process.RunningPostmaster;
-import dev.matriarch.actors.state.FollowGate;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.timeline.RestoreLimit;
@@ -38,7 +37,7 @@ record CloneFromBackup(
        WHERE backend_type = 'startup' AND wait_event = 'RecoveryRetrieveRetryInterval'\
       """;
 
-  Outcome run(FollowGate gate, Consumer<Guardian> watching) {
+  Outcome run(BooleanSupplier mayFollow, Consumer<Guardian> watching) {
     return host.withTools(tools -> {
       var moved = new Remains(host.dataDir()).moveAside("replaced");
       var filled = moved instanceof Outcome.Failed ? moved : fill(tools);
@@ -46,7 +45,7 @@ record CloneFromBackup(
         return filled;
       }
       var started =
-          gate.mayFollow()
+          mayFollow.getAsBoolean()
               ? host.standbyOfArchive(tools, dynamic, limit, watching)
               : host.startStandby(dynamic, Optional.empty(), watching);
       var replayed = started instanceof Outcome.Failed ? started : awaitReplay();

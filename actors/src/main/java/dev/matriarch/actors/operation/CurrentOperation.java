@@ -1,62 +1,67 @@
 package dev.matriarch.actors.operation;
 
-import dev.matriarch.actors.state.OperationResult;
+import dev.matriarch.actors.postgres.os.NodeInbox;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.node.state.Operation;
+import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 
-/** The one operation on PostgreSQL that may be under way. Touched by the supervisor only. */
+/** The one operation on PostgreSQL that may be in progress. */
 public final class CurrentOperation {
   private final ActorContext<?> context;
-  private final ActorRef<OperationResult> results;
+  private final NodeInbox inbox;
+  private final BiFunction<OperationResult, Duration, NodeInput> ended;
   private Optional<ActorRef<OperationRunner.Command>> running = Optional.empty();
-  private long epoch;
+  private volatile CompletableFuture<Boolean> mayFollow = new CompletableFuture<>();
+  private int count;
 
-  /** The epoch of the last operation that was cancelled; each is cancelled once. */
-  private long cancelled = -1;
-
-  private int lives;
-
-  public CurrentOperation(ActorContext<?> context, ActorRef<OperationResult> results) {
+  /** {@code ended} is called in the supervisor. */
+  public CurrentOperation(
+      ActorContext<?> context,
+      NodeInbox inbox,
+      BiFunction<OperationResult, Duration, NodeInput> ended) {
     this.context = context;
-    this.results = results;
-  }
-
-  /** How often what PostgreSQL is has changed; what was seen in an earlier one is out of date. */
-  public long epoch() {
-    return epoch;
-  }
-
-  public void newEpoch() {
-    epoch++;
+    this.inbox = inbox;
+    this.ended = ended;
   }
 
   public void begin(Operation operation, Supplier<OperationResult> work) {
-    running =
-        Optional.of(
-            context.spawn(
-                OperationRunner.create(
-                    operation,
-                    work,
-                    failure -> OperationResult.broken(operation, failure),
-                    results),
-                "%s-%d".formatted(operation, ++lives)));
+    var runner =
+        OperationRunner.create(
+            operation,
+            work,
+            failure -> OperationResult.broken(operation, failure),
+            result -> inbox.send(now -> ended.apply(result, now)));
+    running = Optional.of(context.spawn(runner, "%s-%d".formatted(operation, ++count)));
   }
 
-  public void ended() {
-    epoch++;
-    running = Optional.empty();
-  }
-
-  /** Once only: a second interrupt would hit what the operation does to clean up. */
-  public boolean cancel() {
-    if (cancelled == epoch) {
-      return false;
-    }
-    cancelled = epoch;
+  public void cancel() {
     running.ifPresent(it -> it.tell(new OperationRunner.Cancel()));
-    return true;
+  }
+
+  /** Asks the node machine, on the operation's thread. A canceled operation follows no member. */
+  public boolean mayFollow() {
+    var answer = new CompletableFuture<Boolean>();
+    mayFollow = answer;
+    inbox.send(NodeInput.AboutToFollow::new);
+    try {
+      return answer.get();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    } catch (ExecutionException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  public void answer(boolean allowed) {
+    mayFollow.complete(allowed);
   }
 }

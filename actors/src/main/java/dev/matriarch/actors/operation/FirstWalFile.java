@@ -1,18 +1,16 @@
 package dev.matriarch.actors.operation;
 
-import dev.matriarch.actors.postgres.Observation;
 import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.ServerFiles;
 import dev.matriarch.actors.postgres.conf.ConfPlace;
 import dev.matriarch.actors.postgres.conf.PgConf;
 import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.actors.postgres.process.PgReload;
-import dev.matriarch.actors.state.NodeState;
 import dev.matriarch.config.dynamic.EffectiveParameters;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.HaView.Seal;
 import dev.matriarch.protocol.node.state.Operation;
-import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.time.Duration;
@@ -46,33 +44,26 @@ final class FirstWalFile {
   }
 
   /** Whether a standby that is to follow {@code leader} gets to a timeline that just begins. */
-  static boolean isToCome(NodeState knowledge, NodeId leader) {
-    return !knowledge.leader().equals(Optional.of(leader))
-        || knowledge
-            .postgres()
-            .observed()
-            .filter(it ->
-                it.seen() instanceof Observation.Seen.Up(var status, _)
-                    && status.role() instanceof InstanceStatus.Standby standby
-                    && standby.timeline() < knowledge.timeline())
-            .isPresent();
+  static boolean isToCome(NodeState node, NodeId leader) {
+    return !node.leader().equals(Optional.of(leader))
+        || node.postgres().standby().filter(it -> it.timeline() < node.timeline()).isPresent();
   }
 
   /**
    * Called at every turn. A server that is fenced must not read its configuration again, nor one
    * that something else is done with.
    */
-  void look(NodeState knowledge, Duration now) {
-    if (knowledge.work().busy().equals(Optional.of(Operation.FOLLOW))) {
+  void look(NodeState node, Duration now) {
+    if (node.work().is(Operation.FOLLOW)) {
       due = Optional.of(now.plus(MADE_BY));
-    } else if (knowledge.work().busy().equals(Optional.of(Operation.PROMOTE))) {
+    } else if (node.work().is(Operation.PROMOTE)) {
       due = due.map(_ -> now.plus(AFTER_PROMOTION));
-    } else if (knowledge.work().busy().isEmpty()
+    } else if (node.work().isIdle()
         && due.filter(it -> now.compareTo(it) >= 0).isPresent()
-        && knowledge.walFence().seal() == Seal.OPEN
-        && knowledge.election().orders().fenceFor().isEmpty()) {
+        && node.walFence().seal() == Seal.OPEN
+        && node.orders().fenceFor().isEmpty()) {
       due = Optional.empty();
-      if (!isConfigured(knowledge.dynamic())) {
+      if (!isConfigured(node.dynamic())) {
         Thread.ofVirtual().name("settle-wal-files").start(this::settle);
       }
     }

@@ -3,9 +3,9 @@ package dev.matriarch.actors.operation;
 import dev.matriarch.actors.postgres.os.BlockingWork;
 import dev.matriarch.protocol.node.state.Operation;
 import java.time.Duration;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -38,7 +38,7 @@ final class OperationRunner {
    * @param failed makes a result of an exception: a bug in the operation must not lose the answer
    */
   static <R> Behavior<Command> create(
-      Operation operation, Supplier<R> work, Function<Throwable, R> failed, ActorRef<R> replyTo) {
+      Operation operation, Supplier<R> work, Function<Throwable, R> failed, Consumer<R> ended) {
     return Behaviors.setup(context -> {
       var self = context.getSelf();
       var thread =
@@ -47,12 +47,12 @@ final class OperationRunner {
               work::get,
               it -> self.tell(new Finished<>(it)),
               e -> self.tell(new Finished<>(failed.apply(e))));
-      return running(thread, replyTo);
+      return running(thread, ended);
     });
   }
 
   @SuppressWarnings("unchecked") // Finished comes only from the thread above, with an R
-  private static <R> Behavior<Command> running(Thread thread, ActorRef<R> replyTo) {
+  private static <R> Behavior<Command> running(Thread thread, Consumer<R> ended) {
     return Behaviors.receive(Command.class)
         .onMessage(
             Cancel.class,
@@ -63,7 +63,7 @@ final class OperationRunner {
         .onMessage(
             Finished.class,
             finished -> {
-              replyTo.tell((R) finished.result());
+              ended.accept((R) finished.result());
               return Behaviors.stopped();
             })
         .onSignal(

@@ -14,7 +14,6 @@ import dev.matriarch.actors.postgres.process.ControlData;
 import dev.matriarch.actors.postgres.process.PostgresInstallation;
 import dev.matriarch.actors.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.actors.postgres.process.RunningPostmaster;
-import dev.matriarch.actors.state.FollowGate;
 import dev.matriarch.config.settings.ReplicaMethod;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.SourceRules;
@@ -25,6 +24,7 @@ import dev.matriarch.protocol.status.Rebuilding;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -55,7 +55,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
       Upstream leader,
       int timeline,
       Supplier<Optional<NodeId>> leads,
-      FollowGate gate,
+      BooleanSupplier mayFollow,
       Consumer<Guardian> watching) {
     return switch (host.site().tools().find()) {
       case PostgresInstallation.Search.Missing(var reason) -> new Rewind.Result.TryAgain(reason);
@@ -78,7 +78,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
         var source = new Rewind.Source(leader.postgres(), role, timeline);
         var result = rewind.from(source, watch("pg_rewind from", leader, leader, leads));
         yield result instanceof Rewind.Result.Done
-                && rebuilt(tools, dynamic, leader, leads, gate, watching)
+                && rebuilt(tools, dynamic, leader, leads, mayFollow, watching)
                     instanceof Outcome.Failed(var reason)
             ? new Rewind.Result.Broken(reason)
             : result;
@@ -124,7 +124,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
       DynamicSettings dynamic,
       List<Upstream> sources,
       Supplier<Optional<NodeId>> leads,
-      FollowGate gate,
+      BooleanSupplier mayFollow,
       Consumer<Guardian> watching) {
     var leader = sources.getLast();
     return host.withTools(tools -> {
@@ -146,7 +146,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
           if (copied instanceof Outcome.Done || Thread.currentThread().isInterrupted()) {
             return copied instanceof Outcome.Failed
                 ? copied
-                : rebuilt(tools, dynamic, leader, leads, gate, watching);
+                : rebuilt(tools, dynamic, leader, leads, mayFollow, watching);
           }
           LOG.warn(
               "could not create a replica with this method: {}",
@@ -208,9 +208,9 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
       DynamicSettings dynamic,
       Upstream leader,
       Supplier<Optional<NodeId>> leads,
-      FollowGate gate,
+      BooleanSupplier mayFollow,
       Consumer<Guardian> watching) {
-    var upstream = Optional.of(leader).filter(_ -> gate.mayFollow());
+    var upstream = Optional.of(leader).filter(_ -> mayFollow.getAsBoolean());
     var name = host.agent().name().value();
     var started =
         watch("start as a standby of", leader, leader, leads)

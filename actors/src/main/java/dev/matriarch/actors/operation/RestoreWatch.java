@@ -5,7 +5,7 @@ import dev.matriarch.actors.postgres.os.ProcessId;
 import dev.matriarch.actors.postgres.process.ArchiveCommands;
 import dev.matriarch.actors.postgres.process.RunningPostmaster;
 import dev.matriarch.actors.postgres.process.ServerProcesses;
-import dev.matriarch.actors.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.PgState;
 import java.time.Duration;
@@ -26,7 +26,7 @@ final class RestoreWatch {
   /** The leader has the WAL that the standby needs, as a rule. */
   private static final Duration FOLLOW_PATIENCE = Duration.ofSeconds(1);
 
-  /** In synchronous mode the standby has every acknowledged commit in {@code pg_wal}. */
+  /** In synchronous mode the standby has every acnoded commit in {@code pg_wal}. */
   private static final Duration SYNCHRONOUS_PATIENCE = Duration.ofMillis(500);
 
   /** In asynchronous mode the archive may have commits that the standby did not receive. */
@@ -47,15 +47,14 @@ final class RestoreWatch {
   }
 
   /** Called at every turn. */
-  void look(NodeState knowledge, Duration now) {
+  void look(NodeState node, Duration now) {
     var leaderRuns =
-        knowledge
-            .leaderStatus()
-            .filter(it -> !it.node().equals(knowledge.self()) && it.state() == PgState.RUNNING)
+        node.leaderStatus()
+            .filter(it -> !it.node().equals(node.self()) && it.state() == PgState.RUNNING)
             .isPresent();
     var streams =
-        knowledge.instance(now) instanceof Instance.Standby standby && standby.source().isPresent();
-    var wanted = leaderRuns && !streams && !knowledge.dynamic().pause();
+        node.instance(now) instanceof Instance.Standby standby && standby.source().isPresent();
+    var wanted = leaderRuns && !streams && !node.dynamic().pause();
     followUntil = System.nanoTime() + (wanted ? RENEWED_FOR.toNanos() : 0);
     if (wanted && following.filter(Thread::isAlive).isEmpty()) {
       following = Optional.of(Thread.ofVirtual().name("restore-watch").start(this::follow));

@@ -1,20 +1,17 @@
 package dev.matriarch.actors.operation;
 
-import dev.matriarch.actors.postgres.Observation;
-import dev.matriarch.actors.postgres.Observation.Seen;
 import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.Upstream;
 import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.process.ControlData;
 import dev.matriarch.actors.postgres.sql.RemovedWal;
 import dev.matriarch.actors.postgres.sql.ReplicationProtocol;
-import dev.matriarch.actors.state.NodeState;
-import dev.matriarch.actors.state.OperationResult;
-import dev.matriarch.actors.state.OperationResult.Learned;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Operation;
-import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.timeline.Divergence;
@@ -30,19 +27,16 @@ import java.util.function.Supplier;
 record WalComparison(PostgresHost host) {
 
   /** The blocking work of {@link Operation#JUDGE}. */
-  Supplier<OperationResult> with(NodeId leader, NodeState knowledge, DynamicSettings dynamic) {
-    var upstream = knowledge.upstreamOf(leader);
-    var timeline = knowledge.election().lease().known().map(it -> it.timeline()).orElse(0);
-    var against = new OperationResult.Against(leader, knowledge.term());
-    var measured = knowledge.walFence().measured();
-    var isNewCopy = knowledge.postgres().stream().isNewCopy();
+  Supplier<OperationResult> with(NodeId leader, NodeState node, DynamicSettings dynamic) {
+    var upstream = Upstream.of(node, leader);
+    var timeline = node.timeline();
+    var against = new OperationResult.Against(leader, node.term());
+    var measured = node.walFence().measured();
+    var isNewCopy = node.rejoining().isNewCopy();
     var running =
-        knowledge
-            .postgres()
-            .observed()
-            .map(Observation::seen)
-            .flatMap(WalComparison::runningStandby)
-            .map(it -> measured.map(end -> new LocalWal(Origin.REPLICA, end)).orElse(it));
+        node.postgres()
+            .standby()
+            .map(it -> new LocalWal(Origin.REPLICA, measured.orElse(it.position())));
     return () -> {
       if (upstream.isEmpty()) {
         return OperationResult.of(Operation.JUDGE, OperationResult.unheard(leader));
@@ -71,13 +65,6 @@ record WalComparison(PostgresHost host) {
         }
       };
     };
-  }
-
-  private static Optional<LocalWal> runningStandby(Seen seen) {
-    return seen instanceof Seen.Up(var status, _)
-            && status.role() instanceof InstanceStatus.Standby standby
-        ? Optional.of(new LocalWal(Origin.REPLICA, standby.position()))
-        : Optional.empty();
   }
 
   private static LocalWal stopped(ControlData control) {

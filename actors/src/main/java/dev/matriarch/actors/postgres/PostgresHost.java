@@ -24,6 +24,7 @@ import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.slot.SlotNames;
+import dev.matriarch.protocol.sync.IncarnationName;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import java.io.IOException;
@@ -241,7 +242,7 @@ public record PostgresHost(Supplier<AgentSettings> source, Site site) {
         incarnationFile().read() instanceof IncarnationFile.Reading.Found(var found)
             ? Optional.of(found)
             : Optional.<Long>empty();
-    return IncarnationFile.standbyName(agent().name(), dynamic, number);
+    return IncarnationName.ofStandby(agent().name(), dynamic.synchronous().mode(), number);
   }
 
   Outcome start(

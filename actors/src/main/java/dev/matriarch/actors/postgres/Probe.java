@@ -1,6 +1,5 @@
 package dev.matriarch.actors.postgres;
 
-import dev.matriarch.actors.postgres.Observation.Seen;
 import dev.matriarch.actors.postgres.file.PidFile;
 import dev.matriarch.actors.postgres.file.RebuildMark;
 import dev.matriarch.actors.postgres.process.ControlData;
@@ -9,6 +8,8 @@ import dev.matriarch.actors.postgres.sql.StatusQuery;
 import dev.matriarch.config.settings.FoundingMethod;
 import dev.matriarch.protocol.postgres.Instance.Shutdown;
 import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.Observation;
+import dev.matriarch.protocol.postgres.Observation.Seen;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.timeline.TimelineOwnership;
@@ -17,7 +18,7 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import org.apache.pekko.actor.typed.ActorRef;
+import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -54,11 +55,11 @@ public final class Probe {
     query = new StatusQuery(host::local, QUERY_TIMEOUT);
   }
 
-  public static Behavior<Command> create(PostgresHost host, ActorRef<Observation> watcher) {
+  public static Behavior<Command> create(PostgresHost host, Consumer<Observation> watcher) {
     return Behaviors.setup(context -> new Probe(host).idle(watcher));
   }
 
-  private Behavior<Command> idle(ActorRef<Observation> watcher) {
+  private Behavior<Command> idle(Consumer<Observation> watcher) {
     return Behaviors.receive(Command.class)
         .onMessage(Look.class, look -> begin(look, watcher))
         .onMessage(Looked.class, _ -> Behaviors.same())
@@ -66,7 +67,7 @@ public final class Probe {
         .build();
   }
 
-  private Behavior<Command> begin(Look look, ActorRef<Observation> watcher) {
+  private Behavior<Command> begin(Look look, Consumer<Observation> watcher) {
     return Behaviors.setup(context -> {
       var self = context.getSelf();
       Thread.ofVirtual().name("probe").start(() -> self.tell(new Looked(look(look))));
@@ -75,13 +76,13 @@ public final class Probe {
   }
 
   /** Of the requests that come meanwhile the newest is enough. */
-  private Behavior<Command> looking(ActorRef<Observation> watcher, Optional<Look> next) {
+  private Behavior<Command> looking(Consumer<Observation> watcher, Optional<Look> next) {
     return Behaviors.receive(Command.class)
         .onMessage(Look.class, look -> looking(watcher, Optional.of(look)))
         .onMessage(
             Looked.class,
             looked -> {
-              watcher.tell(looked.observation());
+              watcher.accept(looked.observation());
               return next.map(it -> begin(it, watcher)).orElseGet(() -> idle(watcher));
             })
         .onSignal(PostStop.class, _ -> closed())
@@ -128,7 +129,8 @@ public final class Probe {
     return new Observation(
         look.epoch(),
         seen,
-        running.map(RunningPostmaster::process),
+        running.map(
+            it -> new Observation.Postmaster(it.process().pid(), it.process().startTicks())),
         running.filter(it -> it.file().status() == PidFile.Status.STOPPING).isPresent(),
         host.incarnationFile().read().report());
   }

@@ -1,9 +1,10 @@
 package dev.matriarch.actors.postgres;
 
-import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.timeline.RestoreLimit;
+import java.util.Optional;
 
 /**
  * A member to stream, rewind or clone from.
@@ -11,7 +12,10 @@ import dev.matriarch.protocol.timeline.RestoreLimit;
  * @param limit of what may come from the archive besides
  */
 public record Upstream(NodeId node, Endpoint postgres, RestoreLimit limit) {
-  public static Upstream of(NodeId node, Endpoint postgres, LeaseView lease) {
-    return new Upstream(node, postgres, RestoreLimit.behind(lease.known()));
+  /** Empty if the member has not reported its address. */
+  public static Optional<Upstream> of(NodeState node, NodeId member) {
+    return node.members()
+        .addressOf(member)
+        .map(it -> new Upstream(member, it, RestoreLimit.behind(node.record())));
   }
 }

@@ -1,6 +1,5 @@
 package dev.matriarch.actors.upkeep;
 
-import dev.matriarch.actors.postgres.Observation.Seen;
 import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.file.ArchiveQueue;
@@ -8,10 +7,8 @@ import dev.matriarch.actors.postgres.os.Latest;
 import dev.matriarch.actors.postgres.process.ArchiveCommands;
 import dev.matriarch.actors.postgres.process.RunningPostmaster;
 import dev.matriarch.actors.postgres.sql.Archiver;
-import dev.matriarch.actors.state.NodeState;
-import dev.matriarch.actors.state.Problems;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Position;
-import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.status.ArchiveBacklog;
 import java.io.IOException;
@@ -39,50 +36,55 @@ public final class ArchiveWatch {
   private record Primary(Instant startedAt, Position flushed) {}
 
   private final PostgresHost host;
+  private final Problems problems;
   private final Latest<Optional<Server>> server = new Latest<>(Optional.empty());
   private final Latest<Optional<ArchiveBacklog>> own = new Latest<>(Optional.empty());
   private Optional<Thread> running = Optional.empty();
   private Duration nextAt = Duration.ZERO;
+  private Optional<ArchiveBacklog> backlog = Optional.empty();
 
-  public ArchiveWatch(PostgresHost host) {
+  public ArchiveWatch(PostgresHost host, Problems problems) {
     this.host = host;
+    this.problems = problems;
   }
 
-  /** Called by the supervisor at every turn. */
-  public void look(NodeState knowledge, Duration now) {
-    var primary = primary(knowledge);
+  /** What the most recent primary, this node or another, had not archived; empty if unknown. */
+  public Optional<ArchiveBacklog> backlog() {
+    return backlog;
+  }
+
+  /** Called after each decision. */
+  public void look(NodeState node, Duration now) {
+    var primary = primary(node);
     if (primary.isPresent()) {
-      own.get().ifPresent(it -> knowledge.archiveBacklogIs(Optional.of(it)));
+      backlog = own.get().or(() -> backlog);
     } else {
       own.set(Optional.empty());
-      knowledge
-          .leaderStatus()
+      node.leaderStatus()
           .filter(it -> it.role() == PgRole.PRIMARY && it.location().isPresent())
-          .ifPresent(it -> knowledge.archiveBacklogIs(it.archiveBacklog()));
+          .ifPresent(it -> backlog = it.archiveBacklog());
     }
-    var isIdle = knowledge.work().busy().isEmpty() && running.filter(Thread::isAlive).isEmpty();
-    if (isIdle && now.compareTo(nextAt) >= 0 && !knowledge.awaitsFirstStandby(now)) {
+    var isIdle = node.work().isIdle() && running.filter(Thread::isAlive).isEmpty();
+    if (isIdle && now.compareTo(nextAt) >= 0 && !node.awaitsFirstStandby(now)) {
       nextAt = now.plus(EVERY);
-      var problems = knowledge.problems();
+
       // On a hung disk a virtual thread would hold one of the few carriers.
       running =
-          Optional.of(
-              Thread.ofPlatform().daemon().name("archive").start(() -> check(primary, problems)));
+          Optional.of(Thread.ofPlatform().daemon().name("archive").start(() -> check(primary)));
     }
   }
 
-  private static Optional<Primary> primary(NodeState knowledge) {
-    return knowledge
-        .postgres()
-        .observed()
-        .flatMap(it ->
-            it.seen() instanceof Seen.Up(var status, _)
-                    && status.role() instanceof InstanceStatus.Primary(var timeline, _, var flushed)
-                ? Optional.of(new Primary(status.startedAt(), new Position(timeline, flushed)))
-                : Optional.empty());
+  private static Optional<Primary> primary(NodeState node) {
+    return node.postgres()
+        .status()
+        .flatMap(status ->
+            node.postgres()
+                .primary()
+                .map(it ->
+                    new Primary(status.startedAt(), new Position(it.timeline(), it.flushed()))));
   }
 
-  private void check(Optional<Primary> primary, Problems problems) {
+  private void check(Optional<Primary> primary) {
     try {
       problems.report("archive", host.archiveGap().problem());
       if (primary.isPresent()) {
@@ -105,10 +107,10 @@ public final class ArchiveWatch {
     }
     var queue = new ArchiveQueue(host.dataDir());
     var timeline = primary.flushed().timeline();
-    var backlog = queue.backlog(primary.flushed(), settings.segmentBytes());
-    own.set(Optional.of(backlog));
+    var current = queue.backlog(primary.flushed(), settings.segmentBytes());
+    own.set(Optional.of(current));
     if (queue.queueHistoryFiles(timeline)
-        || (queue.hasInheritedFiles(timeline, backlog) && skipDuplicate(queue, timeline))) {
+        || (queue.hasInheritedFiles(timeline, current) && skipDuplicate(queue, timeline))) {
       RunningPostmaster.find(host.dataDir())
           .ifPresent(it -> ArchiveCommands.wakeArchiver(it.process()));
     }

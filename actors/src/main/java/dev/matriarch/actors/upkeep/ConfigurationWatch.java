@@ -1,13 +1,12 @@
 package dev.matriarch.actors.upkeep;
 
 import dev.matriarch.actors.postgres.ConfigurationReview;
-import dev.matriarch.actors.postgres.Observation;
 import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.conf.ConfPlace;
 import dev.matriarch.actors.postgres.os.Latest;
-import dev.matriarch.actors.state.NodeState;
-import dev.matriarch.actors.state.Problems;
 import dev.matriarch.config.settings.PostgresSettings;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -38,35 +37,37 @@ public final class ConfigurationWatch {
   private record Reviewed(Subject subject, List<Long> modified, Duration at, List<String> found) {}
 
   private final PostgresHost host;
+  private final Problems problems;
   private final ConfigurationReview review;
   private final Latest<Optional<Reviewed>> last = new Latest<>(Optional.empty());
   private Optional<Thread> running = Optional.empty();
   private Duration nextAt = Duration.ZERO;
 
-  public ConfigurationWatch(PostgresHost host) {
+  public ConfigurationWatch(PostgresHost host, Problems problems) {
     this.host = host;
+    this.problems = problems;
     review = new ConfigurationReview(host);
   }
 
   /** Called by the supervisor at every turn. */
-  public void look(NodeState knowledge, Duration now) {
-    if (knowledge.work().busy().isPresent()) {
+  public void look(NodeState node, Duration now) {
+    if (node.work().busy().isPresent()) {
       nextAt = now.plus(LOOK_EVERY); // clients may be waiting for what the operation begins
     } else if (now.compareTo(nextAt) >= 0
         && running.filter(Thread::isAlive).isEmpty()
-        && knowledge.postgres().observed().map(Observation::seen).orElse(null)
+        && node.postgres().observed().map(Observation::seen).orElse(null)
             instanceof Observation.Seen.Up(var status, _)) {
       nextAt = now.plus(LOOK_EVERY);
       var pending = !status.pendingRestart().isEmpty();
-      var subject = new Subject(knowledge.dynamic(), host.settings(), status.startedAt(), pending);
-      var problems = knowledge.problems();
+      var subject = new Subject(node.dynamic(), host.settings(), status.startedAt(), pending);
+
       // On a hung disk a virtual thread would hold one of the few carriers.
       var thread = Thread.ofPlatform().daemon().name("configuration");
-      running = Optional.of(thread.start(() -> check(subject, now, problems)));
+      running = Optional.of(thread.start(() -> check(subject, now)));
     }
   }
 
-  private void check(Subject subject, Duration now, Problems problems) {
+  private void check(Subject subject, Duration now) {
     var modified =
         ConfPlace.of(subject.own()).files().stream().map(it -> it.toFile().lastModified()).toList();
     var before = last.get().map(Reviewed::found).orElse(List.of());

@@ -1,168 +1,131 @@
 package dev.matriarch.actors.upkeep;
 
-import dev.matriarch.actors.postgres.Observation;
 import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.guardian.Guardian;
 import dev.matriarch.actors.postgres.guardian.GuardianClock;
+import dev.matriarch.actors.postgres.guardian.GuardianLink;
 import dev.matriarch.actors.postgres.guardian.Watchdog;
-import dev.matriarch.actors.postgres.os.HostClock;
-import dev.matriarch.actors.state.NodeState;
+import dev.matriarch.actors.postgres.os.BlockingWork;
+import dev.matriarch.actors.postgres.os.NodeInbox;
+import dev.matriarch.actors.postgres.os.ProcessId;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.Readings;
 import dev.matriarch.protocol.node.GuardianRules;
 import dev.matriarch.protocol.node.state.HaView;
-import dev.matriarch.protocol.postgres.Instance;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The care that PostgreSQL does not run without a guardian that knows the lease: what runs without
- * one gets one, and a primary that cannot have one is stopped. Touched by the supervisor only.
- */
+/** Connects the node machine to the guardian process. Its methods run in the supervisor. */
 public final class GuardianKeeper {
   private static final Logger LOG = LoggerFactory.getLogger(GuardianKeeper.class);
 
-  private final NodeState knowledge;
-  private final Optional<Unguarded> operations;
-  private final Consumer<String> notAdopted;
-  private final Consumer<Guardian> gone;
-  private boolean adopting;
-  private boolean stoppingUnguarded;
-  private boolean endedDuringOperation;
+  private final PostgresHost host;
+  private final NodeInbox inbox;
+  private final GuardianLink link = new GuardianLink();
 
-  /**
-   * @param notAdopted gets the reason, on any thread, and is to call {@link #notAdopted}
-   * @param gone gets a guardian whose PostgreSQL has ended, on any thread, and is to call {@link
-   *     #postmasterGone}
-   */
-  public GuardianKeeper(
-      NodeState knowledge,
-      Optional<Unguarded> operations,
-      Consumer<String> notAdopted,
-      Consumer<Guardian> gone) {
-    this.knowledge = knowledge;
-    this.operations = operations;
-    this.notAdopted = notAdopted;
-    this.gone = gone;
+  /** The end of the lease while an operation makes a primary; its guardian starts with it. */
+  private Optional<Duration> startDeadline = Optional.empty();
+
+  private boolean exitIsExpected;
+
+  /** Reconnects to a guardian that an earlier agent has left. */
+  public GuardianKeeper(PostgresHost host, NodeInbox inbox, NodeState node, Duration now) {
+    this.host = host;
+    this.inbox = inbox;
+    link.use(new Watchdog(host.agent().watchdog()));
+    link.use(GuardianClock.measure());
+    Guardian.find(host.site().guardian().controlDir())
+        .ifPresent(it -> {
+          // Its deadline is unknown, and at most one lease away.
+          watch(it, Optional.of(now.plus(node.dynamic().ttl())));
+          LOG.info("reconnected to the guardian of PostgreSQL (process {})", it.postmaster().pid());
+        });
   }
 
-  /** Takes over the guardian that is there already. */
-  public void begin(PostgresHost host) {
-    knowledge.guardian().use(new Watchdog(host.agent().watchdog()));
-    knowledge.guardian().use(GuardianClock.measure());
-    Guardian.find(host.site().guardian().controlDir()).ifPresent(this::takeOver);
+  /** Gives the guardian an order, and returns its state afterwards. */
+  public Readings.Guardian tell(GuardianRules.Order order, Duration ttl, Duration now) {
+    obey(order);
+    return new Readings.Guardian(
+        link.isThere(), link.protects(), link.fence(now), link.obstacle(ttl));
   }
 
-  /** Tells the guardian what is new; false if there turned out to be none any more. */
-  public boolean tell(Duration now) {
-    var order =
-        GuardianRules.order(
-            knowledge.election().lease(),
-            knowledge.instance(now),
-            knowledge.work().busy(),
-            knowledge.mayOutliveLease(now),
-            knowledge.dynamic().detection().fenceTimeout(),
-            now);
-    if (!knowledge.guardian().obey(order)) {
+  /** Returns false if the guardian turned out to be gone. */
+  public boolean obey(GuardianRules.Order order) {
+    if (order instanceof GuardianRules.Order.StopBefore(var until, _, _)) {
+      startDeadline = startDeadline.map(_ -> until);
+    }
+    var listens = link.obey(order);
+    if (!listens) {
       LOG.warn("the guardian has exited; starting a new one");
-      knowledge.guardian().letGo();
-      return false;
+      link.letGo();
     }
-    return true;
+    return listens;
   }
 
-  /** A primary that could not be given a guardian would outlive its lease if this agent died. */
-  public void stopUnguarded(Duration now) {
-    var instance = knowledge.instance(now);
-    var primary =
-        !knowledge.isPaused()
-            && knowledge.election().lease() instanceof LeaseView.Mine
-            && (instance.runsAsPrimary() || instance instanceof Instance.Promoting);
-    if (knowledge.guardian().isUnguarded(primary, now) && !stoppingUnguarded) {
-      LOG.error("PostgreSQL is running as primary without a guardian; stopping it");
-      operations.ifPresent(it -> it.stopNow(true));
-    }
-    stoppingUnguarded = knowledge.guardian().isUnguarded(primary, now);
-  }
-
-  /** A guardian was started. */
-  public void watch(Guardian guardian) {
-    var deadline =
-        knowledge.election().lease() instanceof LeaseView.Mine(_, var until, _)
-                && knowledge.work().becoming().isPresent()
+  public void decided(NodeState node) {
+    exitIsExpected = !node.work().isIdle() || (exitIsExpected && !link.postmasterRuns());
+    startDeadline =
+        node.lease() instanceof LeaseView.Mine(_, var until, _)
+                && node.work().becoming().isPresent()
             ? Optional.of(until)
-            : Optional.<Duration>empty();
-    watch(guardian, deadline);
+            : Optional.empty();
+  }
+
+  public boolean postmasterRuns() {
+    return link.postmasterRuns();
+  }
+
+  /** A guardian has started; for any thread. */
+  public void started(Guardian guardian) {
+    inbox.send(now -> {
+      watch(guardian, startDeadline);
+      return new NodeInput.AdoptionEnded(now);
+    });
+  }
+
+  public void adopt(ProcessId postmaster, Optional<Duration> deadline) {
+    BlockingWork.start(
+        "adopt",
+        () -> Guardian.adopt(host.site().guardian(), postmaster, deadline.map(Duration::toMillis)),
+        adopted -> {
+          switch (adopted) {
+            case Guardian.Start.Watching(var guardian) -> started(guardian);
+            case Guardian.Start.NotStarted(var reason) -> notAdopted(reason);
+          }
+        },
+        e -> notAdopted("unexpected error: " + e));
+  }
+
+  private void notAdopted(String reason) {
+    LOG.warn("PostgreSQL is running without a guardian: {}", reason);
+    inbox.send(NodeInput.AdoptionEnded::new);
   }
 
   private void watch(Guardian guardian, Optional<Duration> deadline) {
-    adopting = false;
-    endedDuringOperation = false;
-    knowledge.guardian().watch(guardian, deadline);
-    var _ = guardian.postmasterExit().thenRun(() -> gone.accept(guardian));
+    link.watch(guardian, deadline);
+    var _ = guardian.postmasterExit().thenRun(() -> inbox.send(now -> exited(guardian, now)));
   }
 
-  /** An earlier life of this agent left it; what it was told then holds, one lease at the most. */
-  private void takeOver(Guardian guardian) {
-    var now = Duration.ofNanos(HostClock.bootNanos());
-    watch(guardian, Optional.of(now.plus(knowledge.dynamic().ttl())));
-    LOG.info("reconnected to the guardian of PostgreSQL (process {})", guardian.postmaster().pid());
-  }
-
-  /** The result of a stop may arrive before the notice that the postmaster has exited. */
-  public void operationEnded() {
-    endedDuringOperation = !knowledge.guardian().postmasterRuns();
-  }
-
-  /** Whether the PostgreSQL that has ended is the one that was watched. */
-  public boolean postmasterGone(Guardian guardian, Duration now) {
-    if (!knowledge.guardian().isOf(guardian)) {
-      return false;
+  private NodeInput exited(Guardian guardian, Duration now) {
+    if (!link.isOf(guardian)) {
+      return new NodeInput.Changed(now);
     }
     var byGuardian =
-        knowledge.guardian().fence(now) instanceof HaView.GuardianDeadline.In(var left)
-            && !left.isPositive();
-    knowledge.guardian().letGo();
-    var expected = knowledge.work().busy().isPresent() || endedDuringOperation;
-    knowledge.postmasterGone(byGuardian, now);
+        link.fence(now) instanceof HaView.GuardianDeadline.In(var left) && !left.isPositive();
+    link.letGo();
     var pid = guardian.postmaster().pid();
-    if (expected) {
+    // The result of a stop may arrive before this notice.
+    if (exitIsExpected) {
       LOG.debug("PostgreSQL (process {}) has exited", pid);
     } else if (byGuardian) {
       LOG.warn("the guardian stopped PostgreSQL (process {}): the leader lease has expired", pid);
     } else {
       LOG.warn("PostgreSQL (process {}) has exited unexpectedly", pid);
     }
-    return true;
-  }
-
-  /** A postmaster that runs without a guardian gets one; as primary only within a lease. */
-  public void adoptUnguarded(Duration now) {
-    var untouched = knowledge.work().busy().filter(it -> !it.keepsPostmaster()).isEmpty();
-    if (knowledge.guardian().isThere() || !untouched || adopting) {
-      return;
-    }
-    var postmaster = knowledge.postgres().observed().flatMap(Observation::postmaster);
-    var deadline =
-        knowledge.election().lease() instanceof LeaseView.Mine(_, var until, _)
-            ? Optional.of(until.toMillis())
-            : Optional.<Long>empty();
-    var instance = knowledge.instance(now);
-    if (knowledge.isForeign(instance)) {
-      return;
-    }
-    var standby = instance instanceof Instance.Standby;
-    if (postmaster.isPresent() && (standby || deadline.isPresent())) {
-      adopting = true;
-      operations.ifPresent(
-          it -> it.adopt(postmaster.get(), standby ? Optional.empty() : deadline, notAdopted));
-    }
-  }
-
-  public void notAdopted(String reason) {
-    adopting = false;
-    LOG.warn("PostgreSQL is running without a guardian: {}", reason);
+    return new NodeInput.PostmasterExited(now, byGuardian);
   }
 }

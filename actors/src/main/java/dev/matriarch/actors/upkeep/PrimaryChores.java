@@ -1,19 +1,17 @@
 package dev.matriarch.actors.upkeep;
 
-import dev.matriarch.actors.postgres.Observation;
-import dev.matriarch.actors.postgres.Observation.Seen;
 import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.file.RebuildMark;
 import dev.matriarch.actors.postgres.os.BlockingWork;
+import dev.matriarch.actors.postgres.os.NodeInbox;
 import dev.matriarch.actors.postgres.sql.Checkpoint;
 import dev.matriarch.actors.postgres.sql.MemberSlots;
-import dev.matriarch.actors.state.NodeState;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Outcome;
-import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.slot.SlotPlan;
@@ -36,8 +34,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * What is done on a running PostgreSQL beside the decisions: a checkpoint after each promotion (so
- * that others may rewind from here), the exact fork and the course for the history, and the
- * members' slots. It runs on virtual threads, one piece at a time.
+ * that others may rewind from here), the exact fork for the history, and the members' slots. It
+ * runs on virtual threads, one piece at a time.
  */
 public final class PrimaryChores {
   private static final Logger LOG = LoggerFactory.getLogger(PrimaryChores.class);
@@ -49,7 +47,7 @@ public final class PrimaryChores {
   private static final Duration EVERY = Duration.ofSeconds(2);
 
   /** How a piece of work ended. */
-  public sealed interface Report {
+  private sealed interface Report {
     /** The primary of {@code timeline} has checkpointed. */
     record Checkpointed(int timeline, boolean done) implements Report {}
 
@@ -76,12 +74,10 @@ public final class PrimaryChores {
 
   private Duration rolesAt = Duration.ZERO;
   private Duration nextCheckpointAt = Duration.ZERO;
-  private Duration forkAskedAt = Duration.ZERO;
-  private Duration courseAskedAt = Duration.ZERO;
 
-  public PrimaryChores(PostgresHost host, Consumer<Report> reports, Duration now) {
+  public PrimaryChores(PostgresHost host, NodeInbox inbox, Duration now) {
     this.host = host;
-    this.reports = reports;
+    reports = report -> inbox.run(_ -> done(report));
     notes =
         new SlotNotes(
             host.site().guardian().controlDir(),
@@ -98,7 +94,7 @@ public final class PrimaryChores {
         || (checkpointed.isPresent() && checkpointed.equals(slots.madeOn()));
   }
 
-  public void done(Report report) {
+  private void done(Report report) {
     switch (report) {
       case Report.Checkpointed(var timeline, var done) -> {
         checkpointing = false;
@@ -115,31 +111,28 @@ public final class PrimaryChores {
   }
 
   /** Begins what is due. */
-  public void look(NodeState knowledge, Proposals proposals, Duration now) {
-    slots.look(knowledge, now).ifPresent(this::apply);
-    if (!(knowledge.postgres().observed().map(Observation::seen).orElse(new Seen.NoData(false))
-        instanceof Seen.Up(var status, _))) {
+  public void look(NodeState node, Duration now) {
+    slots.look(node, now).ifPresent(this::apply);
+    var status = node.postgres().status();
+    if (status.isEmpty()) {
       checkpointed = Optional.empty();
       return;
     }
     notes.look(slots.ofMembers(), now);
-    switch (status.role()) {
+    switch (status.get().role()) {
       case InstanceStatus.Primary(var timeline, _, _) -> {
         if (!checkpointed.equals(Optional.of(timeline))) {
           checkpointed = Optional.empty();
-          if (!knowledge.awaitsFirstStandby(now)) {
+          if (!node.awaitsFirstStandby(now)) {
             checkpoint(timeline, now);
           }
         }
-        if (knowledge.election().lease() instanceof LeaseView.Mine mine
-            && mine.record().timeline() == timeline) {
+        if (node.lease() instanceof LeaseView.Mine mine && mine.record().timeline() == timeline) {
           adopting = adopting || mine.record().systemIdentifier().isEmpty();
-          if (knowledge.work().busy().isEmpty()) {
+          if (node.work().isIdle()) {
             finishFounding(now);
           }
-          rehearseStart(knowledge.dynamic());
-          tellFork(mine, proposals, now);
-          tellCourse(mine, knowledge, proposals, now);
+          rehearseStart(node.dynamic());
         }
       }
       case InstanceStatus.Standby _ -> checkpointed = Optional.empty();
@@ -234,38 +227,12 @@ public final class PrimaryChores {
     reports.accept(report);
   }
 
-  /** The history says where the timeline was to begin; the promotion tells where it did. */
-  private void tellFork(LeaseView.Mine mine, Proposals proposals, Duration now) {
-    var record = mine.record();
-    var entry =
-        record.history().stream().filter(it -> it.timeline() == record.timeline()).findFirst();
-    // A store does not remember what an earlier life of this agent was about to tell.
-    var isLost = entry.isEmpty() && !record.isElected() && record.timeline() > 1;
-    var isOpen = entry.filter(it -> it.at().isEmpty()).isPresent();
-    if (!(isOpen || isLost) || now.minus(forkAskedAt).compareTo(EVERY) < 0) {
-      return;
-    }
-    forkAskedAt = now;
-    var way = way(record.timeline());
-    var fork =
-        way.isEmpty() ? entry.map(HistoryEntry::fork) : Optional.of(way.lastEntry().getValue());
+  /** Where {@code timeline} began: by its history file, or else at {@code planned}. */
+  public Optional<RecordChange> fork(int timeline, Optional<Lsn> planned) {
+    var way = way(timeline);
+    var fork = way.isEmpty() ? planned : Optional.of(way.lastEntry().getValue());
     var at = OffsetDateTime.now(ZoneOffset.UTC).format(TIMESTAMP);
-    fork.ifPresent(
-        it -> proposals.propose(new RecordChange.Forked(record.timeline(), it, at, way)));
-  }
-
-  private void tellCourse(
-      LeaseView.Mine mine, NodeState knowledge, Proposals proposals, Duration now) {
-    if (now.minus(courseAskedAt).compareTo(EVERY) >= 0) {
-      knowledge
-          .failovers()
-          .log()
-          .untold(mine.record())
-          .ifPresent(course -> {
-            courseAskedAt = now;
-            proposals.propose(course);
-          });
-    }
+    return fork.map(it -> new RecordChange.Forked(timeline, it, at, way));
   }
 
   /** Where the timelines before this one were left; empty: PostgreSQL has not written it yet. */

@@ -2,9 +2,10 @@ package dev.matriarch.actors.upkeep;
 
 import dev.matriarch.actors.postgres.FailoverRehearsal;
 import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.state.NodeState;
-import dev.matriarch.actors.state.OperationResult;
-import dev.matriarch.actors.state.OperationResult.Learned;
+import dev.matriarch.actors.postgres.os.NodeInbox;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Operation;
@@ -21,14 +22,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Runs a {@link FailoverRehearsal} on a standby whenever one is due, and logs failures and their
- * end. Touched by the supervisor only.
+ * end.
  */
 public final class RehearsalWatch {
   private static final Logger LOG = LoggerFactory.getLogger(RehearsalWatch.class);
@@ -42,34 +42,31 @@ public final class RehearsalWatch {
   private static final Duration AFTER_FENCE = Duration.ofSeconds(1);
 
   private final PostgresHost host;
-  private final Consumer<Rehearsal> finished;
+  private final NodeInbox inbox;
   private RehearsalSchedule schedule = new RehearsalSchedule();
   private Optional<Thread> running = Optional.empty();
   private final Set<Endpoint> known = new HashSet<>();
   private List<Object> settings = List.of();
   private Optional<String> logged = Optional.empty();
 
-  /**
-   * @param finished gets each result, on any thread, and is to call {@link #finished}
-   */
-  public RehearsalWatch(PostgresHost host, Consumer<Rehearsal> finished) {
+  public RehearsalWatch(PostgresHost host, NodeInbox inbox) {
     this.host = host;
-    this.finished = finished;
+    this.inbox = inbox;
   }
 
   /** Called at every turn; returns what the member reports. */
-  public Rehearsal look(NodeState knowledge, Duration now) {
-    var instance = knowledge.instance(now);
+  public Rehearsal look(NodeState node, Duration now) {
+    var instance = node.instance(now);
     if (instance instanceof Instance.Primary) {
       running.ifPresent(Thread::interrupt);
       schedule = new RehearsalSchedule();
       logged = Optional.empty();
       return Rehearsal.PENDING;
     }
-    var standbys = otherStandbys(knowledge);
+    var standbys = otherStandbys(node);
     var isNewStandby = known.addAll(standbys.values());
-    var current = List.<Object>of(host.agent(), knowledge.dynamic());
-    if (knowledge.work().busy().filter(RehearsalWatch::disturbs).isPresent()
+    var current = List.<Object>of(host.agent(), node.dynamic());
+    if (node.work().busy().filter(RehearsalWatch::disturbs).isPresent()
         || !current.equals(settings)
         || isNewStandby) {
       settings = current;
@@ -77,17 +74,19 @@ public final class RehearsalWatch {
     } else if (running.isEmpty()
         && schedule.isDue(now)
         && isStandby(instance)
-        && !knowledge.isForeign(instance)) {
-      start(knowledge, standbys, now);
+        && !node.isForeign(instance)) {
+      start(node, standbys, now);
     }
     var status = schedule.status(now);
     log(status.failure());
     return status;
   }
 
-  public void finished(Rehearsal result, Duration now) {
-    running = Optional.empty();
-    schedule.finished(result, now);
+  private void finished(Rehearsal result) {
+    inbox.run(now -> {
+      running = Optional.empty();
+      schedule.finished(result, now);
+    });
   }
 
   /** An operation has ended. */
@@ -122,14 +121,14 @@ public final class RehearsalWatch {
         || (instance instanceof Instance.Silent silent && !silent.primary());
   }
 
-  private static Map<NodeId, Endpoint> otherStandbys(NodeState knowledge) {
+  private static Map<NodeId, Endpoint> otherStandbys(NodeState node) {
     var standbys = new TreeMap<NodeId, Endpoint>();
-    for (var member : knowledge.members().all().values()) {
+    for (var member : node.members().all().values()) {
       if (member.role() == PgRole.REPLICA && member.state() == PgState.RUNNING) {
         member.postgres().ifPresent(it -> standbys.put(member.node(), it));
       }
     }
-    standbys.remove(knowledge.self());
+    standbys.remove(node.self());
     return standbys;
   }
 
@@ -139,16 +138,16 @@ public final class RehearsalWatch {
   }
 
   /** On a platform thread: on a hung disk a virtual one would hold one of the few carriers. */
-  private void start(NodeState knowledge, Map<NodeId, Endpoint> standbys, Duration now) {
-    var rehearsal = new FailoverRehearsal(host, knowledge.dynamic(), standbys);
-    var guarded = knowledge.guardian().isThere();
+  private void start(NodeState node, Map<NodeId, Endpoint> standbys, Duration now) {
+    var rehearsal = new FailoverRehearsal(host, node.dynamic(), standbys);
+    var guarded = node.readings().guardian().present();
     schedule.started(now);
     running =
         Optional.of(
             Thread.ofPlatform()
                 .daemon()
                 .name("rehearsal")
-                .start(() -> finished.accept(run(rehearsal, guarded))));
+                .start(() -> finished(run(rehearsal, guarded))));
   }
 
   private static Rehearsal run(FailoverRehearsal rehearsal, boolean guarded) {

@@ -1,10 +1,8 @@
 package dev.matriarch.actors.upkeep;
 
-import dev.matriarch.actors.postgres.Observation;
-import dev.matriarch.actors.postgres.Observation.Seen;
-import dev.matriarch.actors.state.NodeState;
-import dev.matriarch.actors.state.PrimaryNeeds;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.PrimaryNeeds;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.slot.SlotPlan;
 import java.time.Duration;
@@ -17,7 +15,7 @@ import java.util.function.Consumer;
 
 /**
  * Has the members' slots planned again and again, and remembers what the next plan depends on. One
- * plan is carried out at a time. Touched by the supervisor only.
+ * plan is carried out at a time.
  */
 public final class SlotKeeper {
   private static final Duration EVERY = Duration.ofSeconds(2);
@@ -62,44 +60,38 @@ public final class SlotKeeper {
   }
 
   /** What is to be carried out now; {@link #done} has to follow. */
-  public Optional<SlotPlan> look(NodeState knowledge, Duration now) {
+  public Optional<SlotPlan> look(NodeState node, Duration now) {
     leadsNext = false;
-    if (!(knowledge.postgres().observed().map(Observation::seen).orElse(new Seen.NoData(false))
-        instanceof Seen.Up(var status, _))) {
+    if (node.postgres().status().isEmpty()) {
       madeOn = Optional.empty();
       return Optional.empty();
     }
+    var status = node.postgres().status().get();
     return switch (status.role()) {
       case InstanceStatus.Primary(var timeline, _, _) ->
-          knowledge.election().lease() instanceof LeaseView.Mine mine
-                  && mine.record().timeline() == timeline
-              ? plan(status, knowledge, SlotPlan.Place.PRIMARY, Optional.of(timeline), now)
+          node.lease() instanceof LeaseView.Mine mine && mine.record().timeline() == timeline
+              ? plan(status, node, SlotPlan.Place.PRIMARY, Optional.of(timeline), now)
               : Optional.empty();
       case InstanceStatus.Standby standby -> {
-        var place = placeOfStandby(knowledge);
-        leadsNext = knowledge.isNamedSuccessor();
+        var place = placeOfStandby(node);
+        leadsNext = node.isNamedSuccessor();
         var usedOn = Optional.of(standby.timeline()).filter(_ -> place == SlotPlan.Place.SUCCESSOR);
         madeOn = madeOn.filter(_ -> usedOn.isPresent());
-        yield plan(status, knowledge, place, usedOn, now);
+        yield plan(status, node, place, usedOn, now);
       }
     };
   }
 
-  private static SlotPlan.Place placeOfStandby(NodeState knowledge) {
-    if (knowledge.work().becoming().isPresent() || isCandidate(knowledge)) {
+  private static SlotPlan.Place placeOfStandby(NodeState node) {
+    if (node.work().becoming().isPresent() || isCandidate(node)) {
       return SlotPlan.Place.PROMOTED_NOW;
     }
-    return knowledge.isNamedSuccessor() ? SlotPlan.Place.SUCCESSOR : SlotPlan.Place.STANDBY;
+    return node.isNamedSuccessor() ? SlotPlan.Place.SUCCESSOR : SlotPlan.Place.STANDBY;
   }
 
   /** Whether this node is fenced to be elected itself: its promotion makes the slots. */
-  private static boolean isCandidate(NodeState knowledge) {
-    return knowledge
-        .election()
-        .orders()
-        .fenceFor()
-        .filter(it -> it.candidate().equals(knowledge.self()))
-        .isPresent();
+  private static boolean isCandidate(NodeState node) {
+    return node.orders().fenceFor().filter(it -> it.candidate().equals(node.self())).isPresent();
   }
 
   public void done() {
@@ -110,7 +102,7 @@ public final class SlotKeeper {
   /** On a new primary at once: the others stream by them from the first moment on. */
   private Optional<SlotPlan> plan(
       InstanceStatus status,
-      NodeState knowledge,
+      NodeState node,
       SlotPlan.Place place,
       Optional<Integer> usedOn,
       Duration now) {
@@ -119,11 +111,11 @@ public final class SlotKeeper {
     }
     plannedAt = now;
     plannedOn = usedOn;
-    var dynamic = knowledge.dynamic();
+    var dynamic = node.dynamic();
     var plan =
         SlotPlan.of(
             new SlotPlan.View(
-                PrimaryNeeds.slotMembers(knowledge),
+                PrimaryNeeds.slotMembers(node),
                 place,
                 dynamic.useSlots(),
                 dynamic.memberSlotsTtl(),

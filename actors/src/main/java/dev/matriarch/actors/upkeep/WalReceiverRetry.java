@@ -1,13 +1,10 @@
 package dev.matriarch.actors.upkeep;
 
 import dev.matriarch.actors.link.LeaderProbe;
-import dev.matriarch.actors.postgres.Observation;
-import dev.matriarch.actors.postgres.Observation.Seen;
 import dev.matriarch.actors.postgres.os.ProcessId;
 import dev.matriarch.actors.postgres.process.WalReceiverWakeUp;
-import dev.matriarch.actors.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.node.state.HaView.Seal;
-import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.PgState;
 import java.time.Duration;
 import java.util.Optional;
@@ -35,16 +32,15 @@ public final class WalReceiverRetry {
    */
   public record CareFor(Optional<ProcessId> standby) implements Command {
     /** The local standby, if it is to stream from a leader whose server runs. */
-    public static CareFor of(NodeState knowledge) {
+    public static CareFor of(NodeState node) {
       return new CareFor(
-          knowledge
-              .leaderStatus()
-              .filter(it -> !it.node().equals(knowledge.self()) && it.state() == PgState.RUNNING)
+          node.leaderStatus()
+              .filter(it -> !it.node().equals(node.self()) && it.state() == PgState.RUNNING)
               // A fenced one has no upstream, or for a moment one that must not be read again.
-              .filter(_ -> knowledge.walFence().seal() == Seal.OPEN)
-              .flatMap(_ -> knowledge.postgres().observed())
-              .filter(WalReceiverRetry::isStandby)
-              .flatMap(Observation::postmaster));
+              .filter(_ -> node.walFence().seal() == Seal.OPEN)
+              .flatMap(_ -> node.postgres().standby())
+              .flatMap(_ -> node.postgres().postmaster())
+              .map(ProcessId::of));
     }
   }
 
@@ -63,11 +59,6 @@ public final class WalReceiverRetry {
     return Behaviors.setup(context ->
         Behaviors.withTimers(timers ->
             new WalReceiverRetry(context, timers).caringFor(new CareFor(Optional.empty()))));
-  }
-
-  private static boolean isStandby(Observation observation) {
-    return observation.seen() instanceof Seen.Up(var status, _)
-        && status.role() instanceof InstanceStatus.Standby;
   }
 
   private Behavior<Command> caringFor(CareFor care) {

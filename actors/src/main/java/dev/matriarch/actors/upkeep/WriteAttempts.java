@@ -1,87 +1,84 @@
 package dev.matriarch.actors.upkeep;
 
 import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.actors.postgres.file.WalDirectory;
 import dev.matriarch.actors.postgres.os.BlockingWork;
+import dev.matriarch.actors.postgres.os.Latest;
+import dev.matriarch.actors.postgres.os.NodeInbox;
 import dev.matriarch.actors.postgres.os.ProcessId;
-import dev.matriarch.actors.postgres.sql.WalSpace;
 import dev.matriarch.actors.postgres.sql.WriteProbe;
-import dev.matriarch.actors.postgres.sql.WriteProbe.Answer;
-import dev.matriarch.actors.upkeep.WriteWatch.Report;
-import dev.matriarch.protocol.model.Lsn;
-import java.time.Duration;
+import dev.matriarch.protocol.lifecycle.state.NodeEffect;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.postgres.CommitAnswer;
+import dev.matriarch.protocol.postgres.WalSpace;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.Consumer;
-import java.util.function.IntConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** What a {@link WriteWatch} has tried. Each ends with a report, or hangs and never does. */
-public interface WriteAttempts {
-  /**
-   * What a client would do.
-   *
-   * @param number comes back with the answer
-   * @param patience after which it is given up
-   * @param last where the WAL on disk ended after the last one; empty: not known
-   * @param due whether an idle server is to commit
-   * @param connected is given the pid of the backend, on any thread
-   */
-  record Commit(
-      long number, Duration patience, Optional<Lsn> last, boolean due, IntConsumer connected) {}
+/** Performs the node machine's checks of whether the primary can write. Each may hang. */
+public final class WriteAttempts {
+  private static final Logger LOG = LoggerFactory.getLogger(WriteAttempts.class);
 
-  void begin(Commit commit);
+  private final PostgresHost host;
+  private final NodeInbox inbox;
 
-  /** Asks {@link WriteProbe#waitsForCpu}, which reads the state of every server process. */
-  void checkLoad(ProcessId postmaster, OptionalInt backend, Duration age);
+  /** Of the current attempt; empty until its connection is open. */
+  private volatile OptionalInt backend = OptionalInt.empty();
 
-  /** Asks how much room there is for WAL. */
-  void measure();
+  public WriteAttempts(PostgresHost host, NodeInbox inbox) {
+    this.host = host;
+    this.inbox = inbox;
+  }
 
-  /**
-   * On the local server, each on a thread of its own: one that hangs in the kernel must not hold a
-   * thread that others need.
-   *
-   * @param reports gets what is to be handed to the watch, from any thread
-   */
-  record OnHost(PostgresHost host, Consumer<Report> reports) implements WriteAttempts {
-    @Override
-    public void begin(Commit commit) {
-      var probe = new WriteProbe(host.local(), commit.patience());
-      Thread.ofPlatform()
-          .daemon()
-          .name("write-probe")
-          .start(() -> {
-            Answer answer;
-            try {
-              answer = probe.attempt(commit.last(), commit.due(), commit.connected());
-            } catch (RuntimeException | Error e) {
-              answer = new Answer.Refused("unexpected error: " + e);
-            }
-            reports.accept(new Report.Tried(commit.number(), answer));
-          });
+  public boolean isConnected() {
+    return backend.isPresent();
+  }
+
+  public void perform(NodeEffect.OnWrites effect) {
+    switch (effect) {
+      case NodeEffect.TryCommit commit -> {
+        backend = OptionalInt.empty();
+        var probe = new WriteProbe(host.local(), commit.timeout());
+        // A virtual thread that hangs in the kernel would hold one of the few carriers.
+        Thread.ofPlatform().daemon().name("write-probe").start(() -> attempt(probe, commit));
+      }
+      case NodeEffect.MeasureSpace() ->
+          Thread.ofPlatform().daemon().name("wal-space").start(this::measure);
+      case NodeEffect.CheckLoad(var postmaster, var age) -> {
+        Consumer<Boolean> found = waits -> inbox.send(now -> new NodeInput.LoadChecked(now, waits));
+        BlockingWork.start(
+            "server-load",
+            () -> WriteProbe.waitsForCpu(ProcessId.of(postmaster), backend, age),
+            found,
+            _ -> found.accept(false));
+      }
     }
+  }
 
-    @Override
-    public void checkLoad(ProcessId postmaster, OptionalInt backend, Duration age) {
-      BlockingWork.start(
-          "server-load",
-          () -> new Report.Load(WriteProbe.waitsForCpu(postmaster, backend, age)),
-          reports,
-          _ -> reports.accept(new Report.Load(false)));
+  private void attempt(WriteProbe probe, NodeEffect.TryCommit commit) {
+    var answer = answer(probe, commit);
+    if (answer instanceof CommitAnswer.Refused(var why)) {
+      LOG.debug("could not determine whether commits succeed: {}", why);
     }
+    inbox.send(now -> new NodeInput.CommitTried(now, commit.attempt(), answer));
+  }
 
-    @Override
-    public void measure() {
-      Thread.ofPlatform()
-          .daemon()
-          .name("wal-space")
-          .start(() -> {
-            Optional<WalSpace> found = Optional.empty();
-            try {
-              found = WalSpace.of(host.dataDir());
-            } finally {
-              reports.accept(new Report.Measured(found));
-            }
-          });
+  private CommitAnswer answer(WriteProbe probe, NodeEffect.TryCommit commit) {
+    try {
+      return probe.attempt(commit.flushed(), commit.due(), pid -> backend = OptionalInt.of(pid));
+    } catch (RuntimeException | Error e) {
+      return new CommitAnswer.Refused("unexpected error: " + e);
+    }
+  }
+
+  private void measure() {
+    var found = new Latest<>(Optional.<WalSpace>empty());
+    try {
+      found.set(WalDirectory.space(host.dataDir()));
+    } finally {
+      inbox.send(now -> new NodeInput.SpaceMeasured(now, found.get()));
     }
   }
 }

@@ -2,7 +2,7 @@ package dev.matriarch.actors.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.state.OperationResult;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Operation;

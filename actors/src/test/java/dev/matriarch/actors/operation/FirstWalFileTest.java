@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.TestHost;
 import dev.matriarch.actors.postgres.Upstream;
-import dev.matriarch.actors.state.NodeState;
-import dev.matriarch.actors.state.OperationResult;
-import dev.matriarch.actors.state.OperationResult.Learned;
-import dev.matriarch.actors.state.OperationRules;
+import dev.matriarch.protocol.lifecycle.OperationRules;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Outcome;

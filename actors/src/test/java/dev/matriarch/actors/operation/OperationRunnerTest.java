@@ -3,7 +3,7 @@ package dev.matriarch.actors.operation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.TestSystem;
-import dev.matriarch.actors.state.OperationResult;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.util.concurrent.CountDownLatch;

@@ -3,11 +3,11 @@ package dev.matriarch.actors.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.Statuses;
-import dev.matriarch.actors.postgres.Observation;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.node.state.Goal;
+import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
@@ -36,14 +36,12 @@ class LeavingTest {
     state.stops();
     state.turns(NOW);
     var view = state.view(NOW);
-    assertThat(view.goal()).as("it has to leave the set first").isNotInstanceOf(Goal.Down.class);
+    assertThat(view.stopping()).as("it has to leave the set first").isFalse();
     assertThat(state.view(NOW)).isEqualTo(view);
     var later = NOW.plusSeconds(2);
-    assertThat(state.view(later).goal()).isNotInstanceOf(Goal.Down.class);
+    assertThat(state.view(later).stopping()).isFalse();
     state.turns(later);
-    assertThat(state.view(later).goal())
-        .as("it has waited for long enough")
-        .isInstanceOf(Goal.Down.class);
+    assertThat(state.view(later).stopping()).as("it has waited for long enough").isTrue();
   }
 
   @Test

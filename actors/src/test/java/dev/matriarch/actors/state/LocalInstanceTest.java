@@ -2,15 +2,17 @@ package dev.matriarch.actors.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.postgres.Observation;
-import dev.matriarch.actors.postgres.Observation.Seen;
 import dev.matriarch.actors.postgres.process.ControlData;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.postgres.Observation;
+import dev.matriarch.protocol.postgres.Observation.Seen;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.time.Duration;
 import java.util.Map;

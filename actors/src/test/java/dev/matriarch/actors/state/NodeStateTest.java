@@ -3,26 +3,27 @@ package dev.matriarch.actors.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.Statuses;
-import dev.matriarch.actors.postgres.Observation;
-import dev.matriarch.actors.postgres.Observation.Seen;
 import dev.matriarch.actors.postgres.Upstream;
 import dev.matriarch.actors.postgres.guardian.Watchdog;
-import dev.matriarch.actors.state.OperationResult.Against;
-import dev.matriarch.actors.state.OperationResult.Learned;
 import dev.matriarch.config.settings.WatchdogSettings;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.election.state.LocalPostgres;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Against;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.node.state.Decision;
-import dev.matriarch.protocol.node.state.Goal;
 import dev.matriarch.protocol.node.state.HaView;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.Observation;
+import dev.matriarch.protocol.postgres.Observation.Seen;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -305,16 +306,13 @@ public class NodeStateTest {
   void theAddressOfASilentLeaderIsKept() {
     var address = new Endpoint("10.0.0.2", 5432);
     Hears.lease(knowledge, new LeaseView.Theirs(OTHER, record(TIMELINE)));
-    assertThat(source().addressed()).isFalse();
+    assertThat(knowledge.view(now).leaderAddressed()).isFalse();
     knowledge.heard(new TreeMap<>(Map.of(OTHER, Statuses.primary(OTHER, address, TIMELINE))));
     knowledge.heard(new TreeMap<>());
     assertThat(knowledge.upstreamOf(OTHER))
         .contains(new Upstream(OTHER, address, RestoreLimit.NONE));
-    assertThat(source()).isEqualTo(new Goal.Source(OTHER, false, true));
-  }
-
-  private Goal.Source source() {
-    return ((Goal.Standby) knowledge.view(now).goal()).source();
+    assertThat(knowledge.view(now).leaderAddressed()).isTrue();
+    assertThat(knowledge.view(now).leaderReady()).isFalse();
   }
 
   @Test

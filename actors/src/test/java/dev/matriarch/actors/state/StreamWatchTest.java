@@ -4,7 +4,7 @@ import static dev.matriarch.actors.state.NodeStateTest.standby;
 import static dev.matriarch.actors.state.NodeStateTest.streaming;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.postgres.Observation.Seen;
+import dev.matriarch.protocol.postgres.Observation.Seen;
 import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

@@ -2,8 +2,10 @@ package dev.matriarch.actors.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.state.OperationResult.Against;
-import dev.matriarch.actors.state.OperationResult.Learned;
+import dev.matriarch.actors.upkeep.Problems;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Against;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
+import dev.matriarch.protocol.lifecycle.state.server.Work;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Operation;

@@ -8,7 +8,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import dev.matriarch.actors.postgres.TestInstance;
 import dev.matriarch.actors.postgres.os.PosixCalls;
-import dev.matriarch.actors.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.NodeId;
 import java.time.Duration;
 import java.util.Map;

@@ -11,6 +11,7 @@ import java.time.Duration;
  * @param text for the operator
  */
 public record OperatorAnswer(Result result, String text) {
+  private static final Duration PATIENCE_AT_LEAST = Duration.ofSeconds(20);
 
   public enum Result {
     /** As it was asked for. */
@@ -72,5 +73,11 @@ public record OperatorAnswer(Result result, String text) {
         Result.UNKNOWN,
         "%s status unknown after %d seconds; operation may still be in progress"
             .formatted(SwitchoverRequest.Kind.capital(what), waited.toSeconds()));
+  }
+
+  /** How long an operator waits for an answer. */
+  public static Duration patience(Duration loopWait) {
+    var twoLoops = loopWait.multipliedBy(2);
+    return twoLoops.compareTo(PATIENCE_AT_LEAST) > 0 ? twoLoops : PATIENCE_AT_LEAST;
   }
 }

@@ -1,10 +1,10 @@
 package dev.matriarch.protocol.operator;
 
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest.Kind;
 import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.SuccessorRules;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.util.Comparator;
@@ -52,18 +52,10 @@ public final class SwitchoverPolicy {
   }
 
   /** On the candidate, while nobody leads. */
-  public static Optional<OperatorAnswer> obstacleToForce(NodeId candidate, NodeView view) {
-    if (view.leader().isPresent()) {
-      return Optional.of(
-          OperatorAnswer.notPossible("the cluster already has a leader, " + view.leader().get()));
-    }
-    var status = Optional.ofNullable(view.members().get(candidate));
-    if (status.isEmpty()) {
-      return Optional.of(OperatorAnswer.notPossible("candidate does not exists"));
-    }
-    return status
-        .filter(it -> !it.tags().mayLead())
-        .map(it -> OperatorAnswer.notPossible(noGood(Kind.FAILOVER, barred(it))));
+  public static Optional<OperatorAnswer> obstacleToForce(NodeId candidate, Tags tags) {
+    return tags.mayLead()
+        ? Optional.empty()
+        : Optional.of(OperatorAnswer.notPossible(noGood(Kind.FAILOVER, barred(candidate, tags))));
   }
 
   private static Verdict named(Kind kind, NodeId candidate, SwitchoverView view) {
@@ -117,7 +109,7 @@ public final class SwitchoverPolicy {
   private static Optional<String> objection(MemberStatus member, SwitchoverView view) {
     var node = member.node();
     if (!member.tags().mayLead()) {
-      return Optional.of(barred(member));
+      return Optional.of(barred(node, member.tags()));
     }
     if (member.postgres().isEmpty()) {
       return Optional.of("%s is a witness".formatted(node));
@@ -138,11 +130,10 @@ public final class SwitchoverPolicy {
         : Optional.empty();
   }
 
-  private static String barred(MemberStatus member) {
+  private static String barred(NodeId member, Tags tags) {
     return "%s must not be promoted%s"
         .formatted(
-            member.node(),
-            member.tags().imposedBecause().map(": "::concat).orElse(", according to its tags"));
+            member, tags.imposedBecause().map(": "::concat).orElse(", according to its tags"));
   }
 
   private static String noGood(Kind kind, String why) {

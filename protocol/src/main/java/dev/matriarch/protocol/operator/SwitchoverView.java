@@ -2,21 +2,12 @@ package dev.matriarch.protocol.operator;
 
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.postgres.PgRole;
-import dev.matriarch.protocol.postgres.PgState;
-import dev.matriarch.protocol.postgres.ReplicationRow;
-import dev.matriarch.protocol.record.ClusterRecord;
-import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.protocol.status.NodeView;
-import dev.matriarch.protocol.status.StoreReport;
-import dev.matriarch.protocol.sync.IncarnationName;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.TreeMap;
 
 /**
  * What the leader knows when it is asked to hand over.
@@ -43,38 +34,6 @@ public record SwitchoverView(
     long lagMaxBytes,
     boolean paused,
     Optional<String> storeFailure) {
-
-  public static SwitchoverView of(NodeView view, SyncMode mode, long lagMaxBytes) {
-    var self = view.self();
-    var others = new TreeMap<>(view.members());
-    others.remove(self.node());
-    var confirmed = new TreeMap<NodeId, Lsn>();
-    for (var row : view.detail().replication()) {
-      if (row.state().equals("streaming")) {
-        row.flushed().ifPresent(it -> confirmed.put(nodeOf(row), it));
-      }
-    }
-    return new SwitchoverView(
-        self.node(),
-        view.holdsLease()
-            && self.state() == PgState.RUNNING
-            && self.role() == PgRole.PRIMARY
-            && self.timeline().equals(view.record().map(ClusterRecord::timeline)),
-        self.location(),
-        others,
-        confirmed,
-        view.record().flatMap(ClusterRecord::sync),
-        mode,
-        lagMaxBytes,
-        view.pause(),
-        view.store().flatMap(StoreReport::failure));
-  }
-
-  private static NodeId nodeOf(ReplicationRow row) {
-    return IncarnationName.parse(row.applicationName())
-        .map(Incarnation::node)
-        .orElseGet(() -> new NodeId(row.applicationName().isBlank() ? "-" : row.applicationName()));
-  }
 
   boolean isSynchronous(MemberStatus member) {
     return sync.filter(member::isIn).isPresent();

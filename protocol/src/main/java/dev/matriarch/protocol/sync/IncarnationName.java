@@ -46,6 +46,13 @@ public final class IncarnationName {
         : incarnation.node() + "_" + HexFormat.of().toHexDigits(incarnation.number());
   }
 
+  /** The name under which a standby connects: that of its member if its data has no ID. */
+  public static String ofStandby(NodeId node, SyncMode mode, Optional<Long> id) {
+    return id.filter(it -> it != 0 && mode != SyncMode.OFF && canName(node))
+        .map(it -> format(new Incarnation(node, it)))
+        .orElse(node.value());
+  }
+
   /** Whose data stream under {@code name}; empty: nobody's. */
   public static Optional<Incarnation> parse(String name) {
     return numbered(name)

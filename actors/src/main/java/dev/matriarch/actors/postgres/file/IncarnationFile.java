@@ -2,10 +2,6 @@ package dev.matriarch.actors.postgres.file;
 
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.Outcome;
-import dev.matriarch.protocol.record.Incarnation;
-import dev.matriarch.protocol.settings.DynamicSettings;
-import dev.matriarch.protocol.sync.IncarnationName;
-import dev.matriarch.protocol.sync.SyncMode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -46,15 +42,6 @@ public record IncarnationFile(Path dataDir, NodeId node) {
         case Unreadable _ -> Optional.empty();
       };
     }
-  }
-
-  /** The name under which a standby is to stream, whose data have this number. */
-  public static String standbyName(NodeId node, DynamicSettings dynamic, Optional<Long> number) {
-    return number
-        .filter(it -> it != NONE)
-        .filter(_ -> dynamic.synchronous().mode() != SyncMode.OFF && IncarnationName.canName(node))
-        .map(it -> IncarnationName.format(new Incarnation(node, it)))
-        .orElse(node.value());
   }
 
   public Reading read() {

@@ -24,9 +24,6 @@ public final class GuardianLink {
   /** A guardian that nobody has spoken to for so long is asked whether it still reads. */
   private static final Duration SILENCE = Duration.ofSeconds(1);
 
-  /** A primary that is left without a guardian for so long has to be stopped. */
-  private static final Duration UNGUARDED_AT_MOST = Duration.ofSeconds(2);
-
   /** What the guardian was last told. */
   private sealed interface Told {
     record Nothing() implements Told {}
@@ -41,7 +38,6 @@ public final class GuardianLink {
   private Duration spokenAt = Duration.ZERO;
   private GuardianClock clock = new GuardianClock.Related(0);
   private Optional<Watchdog> watchdog = Optional.empty();
-  private Optional<Duration> unguardedSince = Optional.empty();
 
   /** Has each guardian hold the host's watchdog device while it has a deadline. */
   public void use(Watchdog device) {
@@ -58,17 +54,9 @@ public final class GuardianLink {
     return clock.obstacle().or(() -> watchdog.flatMap(it -> it.obstacle(ttl)));
   }
 
-  /**
-   * Whether a primary has run without a guardian, or without the watchdog that is required, for
-   * longer than it takes to put one over it: it would outlive its lease if the agent went away now.
-   *
-   * @param primary whether PostgreSQL runs and is or may be a primary under the own lease
-   */
-  public boolean isUnguarded(boolean primary, Duration now) {
-    var guarded = guardian.isPresent() && watchdog.map(Watchdog::allowsPrimary).orElse(true);
-    unguardedSince =
-        primary && !guarded ? unguardedSince.or(() -> Optional.of(now)) : Optional.empty();
-    return unguardedSince.filter(it -> now.minus(it).compareTo(UNGUARDED_AT_MOST) >= 0).isPresent();
+  /** Whether a guardian is present, and holds the watchdog device if one is required. */
+  public boolean protects() {
+    return guardian.isPresent() && watchdog.map(Watchdog::allowsPrimary).orElse(true);
   }
 
   public boolean isThere() {

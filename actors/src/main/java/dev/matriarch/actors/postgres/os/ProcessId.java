@@ -1,5 +1,6 @@
 package dev.matriarch.actors.postgres.os;
 
+import dev.matriarch.protocol.postgres.Observation;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -33,6 +34,10 @@ public record ProcessId(int pid, long startTicks) {
     boolean runs() {
       return state != 'Z' && state != 'X';
     }
+  }
+
+  public static ProcessId of(Observation.Postmaster postmaster) {
+    return new ProcessId(postmaster.pid(), postmaster.startTicks());
   }
 
   /** The running process that has this pid now. */

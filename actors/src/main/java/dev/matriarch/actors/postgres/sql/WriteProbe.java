@@ -4,6 +4,7 @@ import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.os.ProcessId;
 import dev.matriarch.actors.postgres.process.ServerProcesses;
 import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.postgres.CommitAnswer;
 import dev.matriarch.protocol.postgres.WritePath.Fault;
 import java.net.SocketTimeoutException;
 import java.sql.Connection;
@@ -44,47 +45,6 @@ public record WriteProbe(PgConnection server, Duration patience) {
 
   private static final int REASON_MAX = 200;
 
-  /** What came of an attempt. */
-  public sealed interface Answer {
-    /** WAL has reached the disk, by this attempt or since the one before; it ends there now. */
-    record Written(Lsn flushed) implements Answer {}
-
-    /** There is a server to connect to, and nobody who waits for the disk. */
-    record Idle(Lsn flushed) implements Answer {}
-
-    /** The server is starting, ending, recovering from a crash, or no primary. */
-    record NotServing(String why) implements Answer {}
-
-    /** The server refuses for a reason that has nothing to do with commits. */
-    record Refused(String why) implements Answer {}
-
-    record Failed(Fault fault, String why) implements Answer {}
-  }
-
-  /** What an attempt is at. */
-  public enum Stage {
-    CONNECTING("a new connection gets no response", Fault.SILENT),
-    COMMITTING("a commit does not return", Fault.HANGING);
-
-    private final String text;
-    private final Fault fault;
-
-    Stage(String text, Fault fault) {
-      this.text = text;
-      this.fault = fault;
-    }
-
-    /** What is wrong if it goes no further. */
-    public Fault fault() {
-      return fault;
-    }
-
-    /** What is wrong if it goes no further; for people. */
-    public String text() {
-      return text;
-    }
-  }
-
   /**
    * Makes an attempt.
    *
@@ -92,7 +52,7 @@ public record WriteProbe(PgConnection server, Duration patience) {
    * @param due whether an idle server is to commit
    * @param connected is given the pid of the backend once the connection is open
    */
-  public Answer attempt(Optional<Lsn> last, boolean due, IntConsumer connected) {
+  public CommitAnswer attempt(Optional<Lsn> last, boolean due, IntConsumer connected) {
     try (var connection = server.open(NAME, patience)) {
       connected.accept(connection.unwrap(PGConnection.class).getBackendPID());
       return committed(connection, last, due);
@@ -123,17 +83,17 @@ public record WriteProbe(PgConnection server, Duration patience) {
             && all.stream().noneMatch(ProcessId::isBlocked));
   }
 
-  private static Answer committed(Connection connection, Optional<Lsn> last, boolean due) {
+  private static CommitAnswer committed(Connection connection, Optional<Lsn> last, boolean due) {
     try {
       return look(connection, last, due);
     } catch (SQLException e) {
-      return classify(e) instanceof Answer.Failed(var fault, var why)
-          ? new Answer.Failed(fault == Fault.SILENT ? Stage.COMMITTING.fault : fault, why)
+      return classify(e) instanceof CommitAnswer.Failed(var fault, var why)
+          ? new CommitAnswer.Failed(fault == Fault.SILENT ? Fault.HANGING : fault, why)
           : classify(e);
     }
   }
 
-  private static Answer look(Connection connection, Optional<Lsn> last, boolean due)
+  private static CommitAnswer look(Connection connection, Optional<Lsn> last, boolean due)
       throws SQLException {
     Lsn flushed;
     boolean waiting;
@@ -142,25 +102,25 @@ public record WriteProbe(PgConnection server, Duration patience) {
         var row = statement.executeQuery(POSITIONS)) {
       row.next();
       if (row.getBoolean(1)) {
-        return new Answer.NotServing("PostgreSQL is running as a standby");
+        return new CommitAnswer.NotServing("PostgreSQL is running as a standby");
       }
       flushed = Lsn.parse(row.getString(2));
       waiting = row.getBoolean(3);
       costly = row.getBoolean(4);
     }
     if (last.isPresent() && flushed.compareTo(last.get()) > 0) {
-      return new Answer.Written(flushed);
+      return new CommitAnswer.Written(flushed);
     }
-    return waiting || (due && !costly) ? commit(connection) : new Answer.Idle(flushed);
+    return waiting || (due && !costly) ? commit(connection) : new CommitAnswer.Idle(flushed);
   }
 
-  private static Answer commit(Connection connection) throws SQLException {
+  private static CommitAnswer commit(Connection connection) throws SQLException {
     try (var statement = connection.createStatement()) {
       statement.execute("SET synchronous_commit = local");
       statement.execute("SELECT pg_logical_emit_message(true, 'matriarch', '')");
       try (var row = statement.executeQuery("SELECT pg_current_wal_flush_lsn()::text")) {
         row.next();
-        return new Answer.Written(Lsn.parse(row.getString(1)));
+        return new CommitAnswer.Written(Lsn.parse(row.getString(1)));
       }
     }
   }
@@ -169,25 +129,25 @@ public record WriteProbe(PgConnection server, Duration patience) {
    * What an error says of commits (PostgreSQL documentation, "PostgreSQL Error Codes"). One that
    * ends the connection is the server's end, which others see.
    */
-  static Answer classify(SQLException e) {
+  static CommitAnswer classify(SQLException e) {
     var why = Objects.requireNonNullElse(e.getMessage(), e.toString()).lines().findFirst();
     var shown = why.orElse("").substring(0, Math.min(REASON_MAX, why.orElse("").length()));
     for (Throwable cause = e; cause != null; cause = cause.getCause()) {
       if (cause instanceof SocketTimeoutException) {
-        return new Answer.Failed(Fault.SILENT, "PostgreSQL does not respond");
+        return new CommitAnswer.Failed(Fault.SILENT, "PostgreSQL does not respond");
       }
     }
     var state = Objects.requireNonNullElse(e.getSQLState(), "");
     if (state.equals("53100")) {
-      return new Answer.Failed(Fault.FULL, shown);
+      return new CommitAnswer.Failed(Fault.FULL, shown);
     }
     if (state.equals("57014")) {
-      return new Answer.Failed(Fault.SILENT, "PostgreSQL does not respond");
+      return new CommitAnswer.Failed(Fault.SILENT, "PostgreSQL does not respond");
     }
     return switch (state.length() < 2 ? "" : state.substring(0, 2)) {
-      case "58", "XX" -> new Answer.Failed(Fault.BROKEN, shown);
-      case "57", "08" -> new Answer.NotServing(shown);
-      default -> new Answer.Refused(shown);
+      case "58", "XX" -> new CommitAnswer.Failed(Fault.BROKEN, shown);
+      case "57", "08" -> new CommitAnswer.NotServing(shown);
+      default -> new CommitAnswer.Refused(shown);
     };
   }
 }

@@ -10,6 +10,7 @@ import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.sync.ActiveStandbyNames;
 import dev.matriarch.protocol.sync.StandbyNames;
+import dev.matriarch.protocol.sync.SyncState;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -8,6 +8,7 @@ import dev.matriarch.actors.postgres.process.PostgresInstallation;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.sync.StandbyNames;
+import dev.matriarch.protocol.sync.SyncState;
 import dev.matriarch.protocol.sync.SyncView;
 import java.nio.file.Path;
 import java.sql.Connection;

@@ -2,17 +2,17 @@ package dev.matriarch.actors.postgres.guardian;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.postgres.Observation;
 import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.actors.postgres.os.OsUser;
 import dev.matriarch.actors.postgres.os.ProcessId;
-import dev.matriarch.actors.state.NodeState;
 import dev.matriarch.actors.state.NodeStateTest;
 import dev.matriarch.actors.upkeep.GuardianKeeper;
 import dev.matriarch.config.settings.WatchdogSettings;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.GuardianRules;
 import dev.matriarch.protocol.node.state.HaView;
+import dev.matriarch.protocol.postgres.Observation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

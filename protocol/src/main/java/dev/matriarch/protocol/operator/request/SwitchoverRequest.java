@@ -11,6 +11,10 @@ import java.util.Optional;
  */
 public record SwitchoverRequest(Kind kind, Optional<NodeId> leader, Optional<NodeId> candidate)
     implements OperatorRequest {
+  /** The member that a manual failover makes the leader if the cluster has none. */
+  public Optional<NodeId> forced() {
+    return candidate.filter(_ -> kind == Kind.FAILOVER);
+  }
 
   /** What was asked for, with the words that Patroni has for it. */
   public enum Kind {

@@ -1,0 +1,170 @@
+package dev.matriarch.actors;
+
+import dev.matriarch.actors.operation.CurrentOperation;
+import dev.matriarch.actors.operation.Operations;
+import dev.matriarch.actors.operation.SwitchoverCheckpoint;
+import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.actors.postgres.Probe;
+import dev.matriarch.actors.postgres.os.NodeInbox;
+import dev.matriarch.actors.postgres.os.ProcessId;
+import dev.matriarch.actors.postgres.sql.ArrivingWal;
+import dev.matriarch.actors.upkeep.ArchiveWatch;
+import dev.matriarch.actors.upkeep.ConfigurationWatch;
+import dev.matriarch.actors.upkeep.GuardianKeeper;
+import dev.matriarch.actors.upkeep.PrimaryChores;
+import dev.matriarch.actors.upkeep.Problems;
+import dev.matriarch.actors.upkeep.RehearsalWatch;
+import dev.matriarch.actors.upkeep.SyncKeeper;
+import dev.matriarch.actors.upkeep.WalReceiverRetry;
+import dev.matriarch.actors.upkeep.WriteAttempts;
+import dev.matriarch.protocol.lifecycle.state.NodeEffect;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
+import dev.matriarch.protocol.node.GuardianRules;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.status.ArchiveBacklog;
+import dev.matriarch.protocol.status.Rebuilding;
+import dev.matriarch.protocol.status.Rehearsal;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+
+/** Performs the node machine's effects on the local PostgreSQL, and runs its background jobs. */
+final class LocalServer {
+  /** What the background jobs add to the member's status. */
+  record Upkeep(
+      boolean ready,
+      Rebuilding.Amount copied,
+      Optional<Rehearsal> rehearsal,
+      List<String> problems,
+      Optional<ArchiveBacklog> archiveBacklog) {
+    static final Upkeep NONE =
+        new Upkeep(false, Rebuilding.Amount.UNKNOWN, Optional.empty(), List.of(), Optional.empty());
+  }
+
+  private final PostgresHost host;
+  private final NodeInbox inbox;
+  private final ActorRef<Probe.Command> probe;
+  private final ActorRef<WalReceiverRetry.Command> streamRetry;
+  private final ArrivingWal arriving;
+  private final GuardianKeeper guardian;
+  private final CurrentOperation current;
+  private final Operations operations;
+  private final SyncKeeper sync;
+  private final WriteAttempts writes;
+  private final PrimaryChores chores;
+  private final RehearsalWatch rehearsals;
+  private final Problems problems = new Problems();
+  private final ArchiveWatch archive;
+  private final ConfigurationWatch configuration;
+
+  LocalServer(
+      ActorContext<?> context, PostgresHost host, NodeInbox inbox, NodeState node, Duration now) {
+    this.host = host;
+    this.inbox = inbox;
+    guardian = new GuardianKeeper(host, inbox, node, now);
+    probe =
+        context.spawn(
+            Probe.create(
+                host,
+                look ->
+                    inbox.send(at -> new NodeInput.Observed(at, look, guardian.postmasterRuns()))),
+            "probe");
+    streamRetry = context.spawn(WalReceiverRetry.create(), "stream-retry");
+    arriving =
+        new ArrivingWal(host::local, end -> inbox.send(at -> new NodeInput.WalReceived(at, end)));
+    rehearsals = new RehearsalWatch(host, inbox);
+    current = new CurrentOperation(context, inbox, this::ended);
+    operations = new Operations(host, inbox, guardian::started, current::mayFollow);
+    sync = new SyncKeeper(host, inbox);
+    writes = new WriteAttempts(host, inbox);
+    chores = new PrimaryChores(host, inbox, now);
+    archive = new ArchiveWatch(host, problems);
+    configuration = new ConfigurationWatch(host, problems);
+  }
+
+  GuardianKeeper guardian() {
+    return guardian;
+  }
+
+  SyncKeeper sync() {
+    return sync;
+  }
+
+  WriteAttempts writes() {
+    return writes;
+  }
+
+  Duration stopTimeout() {
+    return host.settings().pgCtlTimeout();
+  }
+
+  void observe(long epoch, NodeState node) {
+    probe.tell(new Probe.Look(epoch, node.record().map(ClusterRecord::history).orElse(List.of())));
+  }
+
+  void leadershipChanged(NodeState node) {
+    operations.heard(node);
+  }
+
+  void renew(GuardianRules.Order order) {
+    if (!guardian.obey(order)) {
+      inbox.send(NodeInput.Changed::new);
+    }
+  }
+
+  /** An operation may follow, which a wake-up of the WAL receiver would disturb. */
+  void beforeOperation(NodeState node) {
+    streamRetry.tell(WalReceiverRetry.CareFor.of(node));
+    arriving.await(node.isNamedSuccessor(), node.election().view().heir());
+  }
+
+  void perform(NodeEffect.OnOperation effect, NodeState node) {
+    switch (effect) {
+      case NodeEffect.Begin(var decision) ->
+          begin(node, operations.prepare(decision, node, archive.backlog()));
+      case NodeEffect.BeginStop(var mode) -> begin(node, operations.stop(mode, node));
+      case NodeEffect.Cancel() -> current.cancel();
+      case NodeEffect.MayFollow(var allowed) -> current.answer(allowed);
+      case NodeEffect.StopNow(var immediate) ->
+          Thread.ofVirtual().name("stop-now").start(() -> host.stop(immediate));
+      case NodeEffect.Adopt(var postmaster, var deadline) ->
+          guardian.adopt(ProcessId.of(postmaster), deadline);
+      case NodeEffect.RunCheckpoint() -> SwitchoverCheckpoint.begin(host, inbox);
+    }
+  }
+
+  private void begin(NodeState node, Supplier<OperationResult> work) {
+    current.begin(node.work().busy().orElseThrow(), work);
+  }
+
+  private NodeInput ended(OperationResult result, Duration now) {
+
+    rehearsals.ended(result, now);
+    return new NodeInput.OperationEnded(now, result, guardian.postmasterRuns());
+  }
+
+  Optional<RecordChange> fork(NodeEffect.RecordFork fork) {
+    return chores.fork(fork.timeline(), fork.planned());
+  }
+
+  /** Begins the background jobs that are due. Called after each decision. */
+  Upkeep keepUp(NodeState node, Duration now) {
+    guardian.decided(node);
+    chores.look(node, now);
+    operations.turn(node, now);
+    archive.look(node, now);
+    configuration.look(node, now);
+    return new Upkeep(
+        chores.isReady(),
+        operations.copied(),
+        Optional.of(rehearsals.look(node, now)),
+        problems.with(node.failures()),
+        archive.backlog());
+  }
+}

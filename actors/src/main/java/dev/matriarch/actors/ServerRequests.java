@@ -1,0 +1,99 @@
+package dev.matriarch.actors;
+
+import dev.matriarch.actors.postgres.CopySpace;
+import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.actors.postgres.StartCheck;
+import dev.matriarch.actors.postgres.os.BlockingWork;
+import dev.matriarch.protocol.node.state.NodeTask;
+import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.operator.RestartPolicy;
+import dev.matriarch.protocol.operator.request.RebuildRequest;
+import dev.matriarch.protocol.operator.request.RestartRequest;
+import dev.matriarch.protocol.postgres.PgState;
+import dev.matriarch.protocol.status.NodeView;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/** Checks an operator's restart or reinitialization, and passes it to the supervisor. */
+record ServerRequests(Optional<PostgresHost> host, ActorRef<Supervisor.Command> supervisor) {
+  private static final Duration RESTART_TIMEOUT = Duration.ofMinutes(5);
+
+  /** {@code reply} is called on any thread. */
+  void restart(RestartRequest request, NodeView view, Consumer<OperatorAnswer> reply) {
+    var obstacle =
+        RestartPolicy.obstacle(request.conditions(), view.self(), view.self().serverVersion());
+    if (obstacle.isPresent()) {
+      reply.accept(failed(obstacle.get()));
+      return;
+    }
+    check(
+        "start-check",
+        it ->
+            view.self().state() == PgState.RUNNING
+                ? new StartCheck(it).ofRestart(view.settings())
+                : Optional.<String>empty(),
+        failure ->
+            failure.ifPresentOrElse(
+                it ->
+                    reply.accept(
+                        failed(
+                            "PostgreSQL was not restarted, because it would fail to start: " + it)),
+                () ->
+                    supervisor.tell(
+                        new Supervisor.Restart(request.timeout().orElse(RESTART_TIMEOUT), reply))));
+  }
+
+  /** Answers after the check of the disk space, because the copy may take hours. */
+  void rebuild(RebuildRequest request, NodeView view, Consumer<OperatorAnswer> reply) {
+    var self = view.self();
+    var leader = view.leader().flatMap(it -> Optional.ofNullable(view.members().get(it)));
+    var obstacle =
+        RestartPolicy.obstacleToRebuild(
+            self, leader, self.state() == PgState.CREATING_REPLICA, request.force());
+    if (obstacle.isPresent()) {
+      reply.accept(failed(obstacle.get()));
+      return;
+    }
+    // A canceled copy is removed, not kept.
+    var isCopying = self.rebuilding().filter(it -> !it.rewinds()).isPresent();
+    check(
+        "copy-space",
+        it -> isCopying ? Optional.<CopySpace>empty() : CopySpace.of(it.dataDir()),
+        space -> reply.accept(rebuild(request, space)));
+  }
+
+  private OperatorAnswer rebuild(RebuildRequest request, Optional<CopySpace> space) {
+    var shortage = space.flatMap(CopySpace::shortage);
+    if (shortage.isPresent()) {
+      return failed(shortage.get());
+    }
+    supervisor.tell(new Supervisor.Task(NodeTask.REBUILD));
+    var details = space.filter(_ -> request.details()).map(it -> "\n" + it.kept());
+    return new OperatorAnswer(
+        OperatorAnswer.Result.DONE, "reinitialize started" + details.orElse(""));
+  }
+
+  private interface Check<T> {
+    Optional<T> on(PostgresHost host) throws IOException;
+  }
+
+  /** A check that fails, or hangs with the disk, finds nothing and does not hold up the request. */
+  private <T> void check(String name, Check<T> check, Consumer<Optional<T>> then) {
+    var found = new CompletableFuture<Optional<T>>();
+    BlockingWork.start(
+        name,
+        () -> host.isPresent() ? check.on(host.get()) : Optional.<T>empty(),
+        found::complete,
+        _ -> found.complete(Optional.empty()));
+    var _ = found.completeOnTimeout(Optional.empty(), 15, TimeUnit.SECONDS).thenAccept(then);
+  }
+
+  private static OperatorAnswer failed(String why) {
+    return new OperatorAnswer(OperatorAnswer.Result.FAILED, why);
+  }
+}

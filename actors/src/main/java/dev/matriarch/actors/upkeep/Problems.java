@@ -1,0 +1,42 @@
+package dev.matriarch.actors.upkeep;
+
+import dev.matriarch.protocol.lifecycle.state.server.Failures;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+
+/**
+ * What has failed on this member and needs an operator's attention. {@code matriarch list}, the
+ * REST API and the web UI show it on every member. For any thread.
+ */
+public final class Problems {
+  /** A member's status is sent with each change, and a program's output can be long. */
+  private static final int LENGTH_MAX = 600;
+
+  private final SortedMap<String, String> bySubject = new ConcurrentSkipListMap<>();
+
+  /**
+   * Replaces what was reported about a subject.
+   *
+   * @param problem a sentence whose subject is the member and is left out, such as "could not
+   *     promote PostgreSQL: ..."; empty: it is resolved
+   */
+  public void report(String subject, Optional<String> problem) {
+    problem.ifPresentOrElse(it -> bySubject.put(subject, it), () -> bySubject.remove(subject));
+  }
+
+  /** These problems and the failed operations, ordered by subject. */
+  public List<String> with(Failures failures) {
+    var all = new TreeMap<>(bySubject);
+    failures.problems().forEach((operation, text) -> all.put(operation.name(), text));
+    return all.values().stream().map(Problems::shortened).toList();
+  }
+
+  private static String shortened(String text) {
+    return text.codePointCount(0, text.length()) > LENGTH_MAX
+        ? text.substring(0, text.offsetByCodePoints(0, LENGTH_MAX)) + "..."
+        : text;
+  }
+}

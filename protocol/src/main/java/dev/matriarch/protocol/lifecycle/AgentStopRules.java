@@ -1,0 +1,83 @@
+package dev.matriarch.protocol.lifecycle;
+
+import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.state.NodeEffect;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.request.AgentStop;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.node.state.Operation;
+import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.status.SuccessorRules;
+import dev.matriarch.protocol.sync.SyncSetExit;
+import java.time.Duration;
+import java.util.Optional;
+
+/** The shutdown of the agent: leave the synchronous set, stop PostgreSQL, release the lease. */
+final class AgentStopRules {
+  /** Half a rewind costs a whole clone, so a rewind gets time to finish. */
+  private static final Duration REWIND_MAY_END = Duration.ofSeconds(60);
+
+  private AgentStopRules() {}
+
+  static void asked(NodeTurn turn) {
+    turn.stop =
+        new AgentStop(true, turn.stop.since(), turn.stop.mayProceed(), turn.members.streaming());
+    // A canceled stop would become an immediate one.
+    if (!turn.work.is(Operation.REWIND) && !turn.work.is(Operation.STOP)) {
+      OperationRules.cancel(turn);
+    }
+  }
+
+  static void advance(NodeTurn turn) {
+    var stop = turn.stop;
+    if (!stop.asked()) {
+      return;
+    }
+    var since = stop.since().orElse(turn.now);
+    if (turn.work.is(Operation.REWIND) && turn.hasCome(since.plus(REWIND_MAY_END))) {
+      OperationRules.cancel(turn);
+    }
+    if (stop.mayProceed()) {
+      return;
+    }
+    var node = turn.node();
+    var streams =
+        node.lease() instanceof LeaseView.Theirs
+            && node.postgres().standby().filter(InstanceStatus.Standby::isStreaming).isPresent();
+    var me = new Incarnation(node.self(), node.postgres().incarnation().orElse(0L));
+    var verdict =
+        SyncSetExit.judge(
+            node.syncSet().filter(_ -> streams), me, stop.since().map(turn.now::minus));
+    turn.stop =
+        new AgentStop(
+            true, Optional.of(since), verdict != SyncSetExit.Verdict.WAIT, stop.streamed());
+    switch (verdict) {
+      case FREE, WAIT -> {}
+      case OUT -> turn.info("this member is no longer a synchronous standby; stopping PostgreSQL");
+      case OVERDUE ->
+          turn.info("this member is still a synchronous standby; stopping PostgreSQL anyway");
+    }
+  }
+
+  /** The member that would lead best in place of this one. */
+  static Optional<NodeId> successor(NodeState node) {
+    return SuccessorRules.atShutdown(
+        node.self(), node.members().all().values(), node.stop().streamed(), node.syncSet());
+  }
+
+  /** The agent may exit once PostgreSQL was observed to be down and the lease is gone. */
+  static void finish(NodeTurn turn, Instance instance) {
+    if (!turn.stop.asked()) {
+      return;
+    }
+    var node = turn.node();
+    if ((instance.isDown() || node.isForeign(instance))
+        && node.work().isIdle()
+        && (node.member().witness() || node.postgres().observed().isPresent())
+        && !node.holdsLease()) {
+      turn.emitLast(new NodeEffect.Stopped(false));
+    }
+  }
+}

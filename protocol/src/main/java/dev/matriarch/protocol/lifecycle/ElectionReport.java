@@ -1,0 +1,174 @@
+package dev.matriarch.protocol.lifecycle;
+
+import dev.matriarch.protocol.election.state.LocalPostgres;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.node.WalFenceRules;
+import dev.matriarch.protocol.node.state.HaView;
+import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.record.SyncSet;
+import dev.matriarch.protocol.sync.SyncView;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Optional;
+
+/**
+ * What the election is told about the local PostgreSQL.
+ *
+ * <p>The timeline is reported whenever PostgreSQL is, or may be about to become, a primary. A
+ * position is reported only for data that was observed and has not been replaced since.
+ */
+record ElectionReport(NodeState node, Instance instance, LocalPostgres before, Duration now) {
+  static LocalPostgres of(NodeState node, Duration now) {
+    return new ElectionReport(
+            node, node.instance(now), node.reported().local().orElse(LocalPostgres.NOTHING), now)
+        .local();
+  }
+
+  /** Why this node must not lead, whatever its data. */
+  static Optional<String> obstacle(NodeState node, Duration now) {
+    return node.readings().guardian().obstacle().or(() -> node.eligibility().refusal(now));
+  }
+
+  private LocalPostgres local() {
+    var tags = MemberReport.tags(node);
+    var rebuilding = node.work().remakesData();
+    var position = rebuilding ? Optional.<Position>empty() : position();
+    // Data with an unknown end may be ahead of the other members or behind them.
+    var able =
+        tags.mayLead()
+            && (instance instanceof Instance.Empty || (position.isPresent() && !instance.isDown()))
+            && !node.stop().asked()
+            && node.postgres().endingSince().isEmpty()
+            && !rebuilding
+            && !node.eligibility().isBackingOff(now)
+            && obstacle(node, now).isEmpty();
+    var primaryOn = primaryOn();
+    return new LocalPostgres(
+        able,
+        hasData(),
+        primaryOn,
+        position,
+        rebuilding ? Optional.empty() : systemIdentifier(),
+        tags.failoverPriority(),
+        node.dynamic().maximumLagOnFailoverBytes(),
+        replication(),
+        node.orders().guardFor().filter(_ -> primaryOn.isEmpty() || endsWithLease()));
+  }
+
+  private boolean endsWithLease() {
+    return node.readings().guardian().deadline() instanceof HaView.GuardianDeadline.In(var left)
+        && left.isPositive();
+  }
+
+  private LocalPostgres.Replication replication() {
+    var work = node.work();
+    var waitsFor = node.sync().waitsFor().filter(_ -> instance instanceof Instance.Primary);
+    var settings = new HashSet<Optional<SyncSet>>();
+    waitsFor
+        .filter(it -> !it.inUse().isEmpty())
+        .ifPresent(it -> {
+          it.inUse().forEach(setting -> settings.add(setting.waitsFor()));
+          settings.add(it.asked().waitsFor());
+        });
+    return new LocalPostgres.Replication(
+        work.remakesData() ? Optional.empty() : node.postgres().incarnation(),
+        node.orders()
+            .fenceFor()
+            .filter(_ ->
+                node.isForeign(instance)
+                    || WalFenceRules.isKept(instance, node.walFence().seal(), work.busy())),
+        work.isIdle() && instance instanceof Instance.Standby standby
+            ? standby.source()
+            : Optional.empty(),
+        work.isIdle() && receives(),
+        settings,
+        waitsFor.flatMap(SyncView.Postgres::proven));
+  }
+
+  /** Messages from the leader's PostgreSQL distinguish a dead agent from a dead host. */
+  private boolean receives() {
+    var recently = Duration.ofNanos(node.dynamic().detection().suspicion().toNanos() / 4);
+    return node.postgres()
+        .standby()
+        .flatMap(InstanceStatus.Standby::walReceiver)
+        .flatMap(InstanceStatus.WalReceiver::silence)
+        .filter(it -> it.compareTo(recently) < 0)
+        .isPresent();
+  }
+
+  /** An unreadable directory may contain data. */
+  private Optional<Boolean> hasData() {
+    return switch (instance) {
+      case Instance.Absent _, Instance.Empty _ -> Optional.of(false);
+      case Instance.Unseen _ -> before.hasData();
+      case Instance.Unusable _,
+          Instance.Stopped _,
+          Instance.Killed _,
+          Instance.Starting _,
+          Instance.Promoting _,
+          Instance.Primary _,
+          Instance.Standby _,
+          Instance.Silent _ ->
+          Optional.of(true);
+    };
+  }
+
+  private Optional<Integer> primaryOn() {
+    return node.work()
+        .becoming()
+        .or(() ->
+            switch (instance) {
+              case Instance.Absent _,
+                  Instance.Empty _,
+                  Instance.Unusable _,
+                  Instance.Stopped _,
+                  Instance.Killed _,
+                  Instance.Standby _ ->
+                  Optional.empty();
+              case Instance.Primary(_, var position) -> Optional.of(position.timeline());
+              case Instance.Promoting(var timeline) -> Optional.of(timeline);
+              case Instance.Starting _, Instance.Silent _ ->
+                  lastTimeline().filter(_ -> instance.runsAsPrimary());
+              case Instance.Unseen _ -> lastTimeline().filter(_ -> node.postgres().wasPrimary());
+            });
+  }
+
+  private Optional<Integer> lastTimeline() {
+    return before.primaryOn().or(() -> Optional.of(node.timeline()).filter(it -> it > 0));
+  }
+
+  private Optional<Position> position() {
+    var synchronous = node.isSynchronous();
+    var fence = node.walFence();
+    // Behind a fence only the measured position counts: a lower one would hide WAL.
+    var sealed = synchronous && fence.seal() != HaView.Seal.OPEN;
+    return switch (instance) {
+      case Instance.Absent _, Instance.Unusable _, Instance.Empty _, Instance.Killed _ ->
+          Optional.empty();
+      // Only the shutdown checkpoint lies beyond this position, and no commit waits for it.
+      case Instance.Stopped _ -> node.postgres().shutDownAt().filter(_ -> synchronous);
+      case Instance.Primary(_, var position) -> Optional.of(position);
+      // Without a position, no standby follows before the promotion has ended.
+      case Instance.Promoting _ -> before.position().filter(_ -> !synchronous || fence.whole());
+      case Instance.Unseen _, Instance.Starting _, Instance.Silent _ ->
+          sealed ? fence.measured() : before.position();
+      case Instance.Standby(_, var position, var read, _, _, _) ->
+          sealed ? fence.measured() : Optional.of(position).filter(_ -> read || !synchronous);
+    };
+  }
+
+  private Optional<String> systemIdentifier() {
+    return switch (instance) {
+      case Instance.Absent _, Instance.Unusable _, Instance.Empty _ -> Optional.empty();
+      case Instance.Unseen _,
+          Instance.Killed _,
+          Instance.Starting _,
+          Instance.Promoting _,
+          Instance.Silent _ ->
+          before.systemIdentifier();
+      case Instance.Stopped _, Instance.Primary _, Instance.Standby _ -> instance.dataOf();
+    };
+  }
+}

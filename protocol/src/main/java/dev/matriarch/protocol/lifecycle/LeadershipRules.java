@@ -1,0 +1,128 @@
+package dev.matriarch.protocol.lifecycle;
+
+import dev.matriarch.protocol.election.state.Departure;
+import dev.matriarch.protocol.election.state.ElectionView;
+import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.state.NodeEffect;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
+import dev.matriarch.protocol.node.state.Decision;
+import dev.matriarch.protocol.node.state.Operation;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.HistoryEntry;
+import dev.matriarch.protocol.status.DisplayText;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** What the node does when the leadership changes, and what the leader asks of the election. */
+final class LeadershipRules {
+  private static final Duration ASK_AGAIN = Duration.ofSeconds(2);
+
+  /**
+   * The old primary waits this long before it rejoins. The successor has all WAL, and the work
+   * would slow it down if the two share a CPU or a disk.
+   */
+  private static final Duration SUCCESSOR_FIRST = Duration.ofMillis(400);
+
+  private static final List<Operation> REJOINING =
+      List.of(Operation.JUDGE, Operation.REWIND, Operation.START_STANDBY);
+
+  private LeadershipRules() {}
+
+  /** Returns whether a decision is due. */
+  static boolean heard(NodeTurn turn, ElectionView view) {
+    var before = turn.node();
+    turn.election = turn.election.heard(view, turn.now);
+    var node = turn.node();
+    if (before.election().isRenewedBy(view)) {
+      turn.emit(new NodeEffect.Renewed(GuardianWatchRules.order(node, turn.now)));
+      return false;
+    }
+    if (!config(node).equals(config(before))) {
+      turn.dynamic = turn.machine.settings().apply(config(node));
+    }
+    turn.handover = turn.handover.filter(_ -> node.holdsLease());
+    if (!before.leader().equals(node.leader())) {
+      turn.eligibility = turn.eligibility.withCrashes(0);
+      turn.retries = turn.retries.allow(Operation.FOLLOW).allowCopy();
+      turn.requests = turn.requests.releasing(Duration.ZERO);
+      // In synchronous mode a fence or a promotion follows, which reads the position itself.
+      if (!node.isSynchronous()) {
+        turn.observe();
+      }
+    }
+    // An election may follow, and needs a recent position. A named successor is told of WAL as it
+    // arrives.
+    var was = before.election().view();
+    if (!was.quiet()
+        && !was.heir()
+        && (view.quiet() || (view.heir() && !node.isNamedSuccessor()))) {
+      turn.observe();
+    }
+    return true;
+  }
+
+  private static Map<String, Object> config(NodeState node) {
+    return node.record().map(ClusterRecord::config).orElse(node.member().foundingConfig());
+  }
+
+  /** While the lease is being released, nothing begins that the release could overtake. */
+  static boolean isReleasing(NodeTurn turn) {
+    return !turn.hasCome(turn.requests.releasingUntil()) && turn.node().holdsLease();
+  }
+
+  static void release(NodeTurn turn, Decision.GiveUp decision) {
+    var failure = turn.writes.verdict().reasonToLeave();
+    if (decision.successor().isPresent()) {
+      REJOINING.forEach(it -> turn.retries = turn.retries.delay(it, turn.after(SUCCESSOR_FIRST)));
+    }
+    beginRelease(turn, failure.isPresent());
+    var requested = turn.handover.filter(SwitchoverOrder::isDue).isPresent();
+    turn.emit(
+        new NodeEffect.ReleaseLease(
+            decision.successor(),
+            turn.postgres.shutDownAt(),
+            failure.map(DisplayText::stored),
+            Optional.of(requested ? Departure.REQUESTED : decision.because()),
+            turn.work.stopBegan().map(turn.now::minus)));
+  }
+
+  static void resign(NodeTurn turn) {
+    beginRelease(turn, true);
+    turn.emit(new NodeEffect.Resign());
+  }
+
+  private static void beginRelease(NodeTurn turn, boolean backsOff) {
+    turn.requests = turn.requests.releasing(turn.now.plus(ASK_AGAIN));
+    if (backsOff) {
+      turn.eligibility = turn.eligibility.backOff(turn.endOfBackOff());
+    }
+    turn.report();
+  }
+
+  static void identify(NodeTurn turn, Decision.Identify decision) {
+    if (turn.hasCome(turn.requests.identifyAfter())) {
+      turn.requests = turn.requests.identified(turn.after(ASK_AGAIN));
+      turn.emit(new NodeEffect.Identify(decision.change()));
+    }
+  }
+
+  /** The election records where a timeline is to begin; the promotion shows where it did. */
+  static void recordFork(NodeTurn turn) {
+    if (!turn.hasCome(turn.requests.forkAfter())
+        || !(turn.node().lease() instanceof LeaseView.Mine(_, _, var record))
+        || turn.postgres.primary().filter(it -> it.timeline() == record.timeline()).isEmpty()) {
+      return;
+    }
+    var entry =
+        record.history().stream().filter(it -> it.timeline() == record.timeline()).findFirst();
+    // With etcd, the entry is lost if the agent restarted before it recorded the fork.
+    var isLost = entry.isEmpty() && !record.isElected() && record.timeline() > 1;
+    if (isLost || entry.filter(it -> it.at().isEmpty()).isPresent()) {
+      turn.requests = turn.requests.forkRecorded(turn.after(ASK_AGAIN));
+      turn.emit(new NodeEffect.RecordFork(record.timeline(), entry.map(HistoryEntry::fork)));
+    }
+  }
+}

@@ -1,0 +1,218 @@
+package dev.matriarch.protocol.lifecycle;
+
+import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.formation.FormationView;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.Reported;
+import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
+import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.Tags;
+import dev.matriarch.protocol.node.state.Operation;
+import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.Observation;
+import dev.matriarch.protocol.postgres.PgRole;
+import dev.matriarch.protocol.postgres.PgState;
+import dev.matriarch.protocol.postgres.WalSource;
+import dev.matriarch.protocol.record.Ballot;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.status.Ability;
+import dev.matriarch.protocol.status.ArchiveBacklog;
+import dev.matriarch.protocol.status.Hindrance;
+import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.Rebuilding;
+import dev.matriarch.protocol.status.Rehearsal;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** What this member reports about itself to the other members and to operators. */
+public final class MemberReport {
+  /** With etcd, only Patroni can lead a cluster that has one of these settings. */
+  private static final List<String> UNSUPPORTED = List.of("slots", "standby_cluster");
+
+  private MemberReport() {}
+
+  /**
+   * The parts of a {@link MemberStatus} that the node machine does not know.
+   *
+   * @param copied the progress of a clone or rewind
+   */
+  public record Agent(
+      String version,
+      String apiUrl,
+      Optional<Endpoint> postgres,
+      FormationView.Life life,
+      boolean ready,
+      Rebuilding.Amount copied,
+      Optional<Map<String, Object>> scheduledRestart,
+      Optional<Rehearsal> rehearsal,
+      Optional<String> replacedAlive,
+      List<String> problems,
+      Optional<ArchiveBacklog> archiveBacklog) {}
+
+  public static MemberStatus of(NodeState node, Agent agent, Duration now) {
+    var status = node.postgres().status();
+    var standby = node.postgres().standby();
+    var primary = node.postgres().primary();
+    var pending = status.map(InstanceStatus::pendingRestart).filter(it -> !it.isEmpty());
+    return new MemberStatus(
+        node.self(),
+        agent.version(),
+        agent.apiUrl(),
+        agent.postgres(),
+        node.reported().state(),
+        node.reported().role(),
+        node.work().rebuilding().map(it -> it.with(agent.copied())),
+        primary
+            .map(InstanceStatus.Primary::timeline)
+            .or(() -> standby.map(InstanceStatus.Standby::timeline)),
+        primary.map(InstanceStatus.Primary::flushed),
+        standby.map(it -> it.position().lsn()).filter(it -> !it.equals(Lsn.ZERO)),
+        standby.flatMap(InstanceStatus.Standby::replayed),
+        standby.filter(InstanceStatus.Standby::isStreaming).map(_ -> "streaming"),
+        status.map(InstanceStatus::systemIdentifier),
+        node.record().flatMap(ClusterRecord::systemIdentifier),
+        status.map(InstanceStatus::serverVersion),
+        tags(node),
+        pending.isPresent(),
+        node.dynamic().pause(),
+        agent.ready(),
+        agent.life().id(),
+        agent.life().joinedWith(),
+        node.reported().local().flatMap(it -> it.replication().incarnation()),
+        Optional.of(ability(node, now)),
+        WriteRules.status(node, now).trouble().or(() -> trouble(node)),
+        node.instance(now) instanceof Instance.Standby it
+            ? it.source().map(WalSource::node)
+            : Optional.empty(),
+        node.reported().earlyFollowers(),
+        standby.flatMap(it -> leaderEnd(node, it)),
+        pending,
+        agent.scheduledRestart(),
+        agent.rehearsal(),
+        agent.replacedAlive(),
+        Optional.of(agent.problems()).filter(it -> !it.isEmpty()),
+        primary.flatMap(_ -> agent.archiveBacklog()));
+  }
+
+  /**
+   * The configured tags, restricted by maintenance or by a setting that this agent cannot honor.
+   */
+  static Tags tags(NodeState node) {
+    var own = node.readings().tags();
+    if (node.isInMaintenance()) {
+      return own.inMaintenance();
+    }
+    return node.record()
+        .filter(it -> !it.isElected())
+        .flatMap(it -> UNSUPPORTED.stream().filter(it.config()::containsKey).findFirst())
+        .map(own::asBystander)
+        .orElse(own);
+  }
+
+  /** Why this node could not lead, as far as other members cannot see it. */
+  static Ability ability(NodeState node, Duration now) {
+    var instance = node.instance(now);
+    var hindrances = EnumSet.noneOf(Hindrance.class);
+    if (node.stop().asked() || node.postgres().endingSince().isPresent()) {
+      hindrances.add(Hindrance.STOPPING);
+    }
+    if (node.work().remakesData()) {
+      hindrances.add(Hindrance.REBUILDING);
+    } else if (instance instanceof Instance.Unusable) {
+      hindrances.add(Hindrance.UNREADABLE);
+    } else if (instance instanceof Instance.Stopped
+        || instance instanceof Instance.Killed
+        || instance instanceof Instance.Starting) {
+      hindrances.add(Hindrance.UNKNOWN_POSITION);
+    }
+    if (node.eligibility().isBackingOff(now)) {
+      hindrances.add(Hindrance.CRASHED);
+    }
+    if (node.lease() instanceof LeaseView.Mute) {
+      hindrances.add(Hindrance.MUTE);
+    }
+    return new Ability(
+        hindrances,
+        node.orders().fenceFor().map(Ballot::toString),
+        node.writes().disk().isRoomy(),
+        ElectionReport.obstacle(node, now));
+  }
+
+  /** Why the server is down, or why the standby does not stream. */
+  private static Optional<String> trouble(NodeState node) {
+    return node.postgres()
+        .observed()
+        .flatMap(it ->
+            switch (it.seen()) {
+              case Observation.Seen.Up _ ->
+                  node.postgres()
+                      .standby()
+                      .filter(standby -> !standby.isStreaming())
+                      .flatMap(_ -> node.rejoining().obstacle());
+              case Observation.Seen.Unusable(var reason) -> Optional.of(reason);
+              default -> node.failures().last();
+            });
+  }
+
+  /** As the leader's agent or server reported it before the standby was observed. */
+  private static Optional<Lsn> leaderEnd(NodeState node, InstanceStatus.Standby standby) {
+    var streamed =
+        standby
+            .walReceiver()
+            .filter(_ -> standby.isStreaming())
+            .flatMap(InstanceStatus.WalReceiver::latestEnd);
+    return Stream.concat(node.leader().flatMap(node.members()::endOf).stream(), streamed.stream())
+        .max(Lsn::compareTo);
+  }
+
+  /** The state and role to report after a decision. An unobserved server keeps the last ones. */
+  static Reported next(NodeState node, Duration now) {
+    var before = node.reported();
+    var instance = node.instance(now);
+    var followers =
+        node.holdsLease()
+            ? node.handover().flatMap(SwitchoverOrder::standbys)
+            : before
+                .earlyFollowers()
+                .filter(
+                    _ -> node.leaderStatus().filter(it -> it.role() == PgRole.PRIMARY).isEmpty());
+    var state =
+        node.work()
+            .busy()
+            .flatMap(Operation::state)
+            .orElseGet(() -> state(instance, before.state()));
+    return new Reported(before.local(), state, role(instance, before.role()), followers);
+  }
+
+  private static PgState state(Instance instance, PgState last) {
+    return switch (instance) {
+      case Instance.Absent _, Instance.Empty _, Instance.Unusable _ -> PgState.STOPPED;
+      case Instance.Stopped(_, _, var how) ->
+          how == Instance.Shutdown.PRIMARY_UNCLEAN ? PgState.CRASHED : PgState.STOPPED;
+      case Instance.Killed _ -> PgState.STOP_FAILED;
+      case Instance.Starting _ -> PgState.STARTING;
+      case Instance.Unseen _ -> last;
+      case Instance.Promoting _, Instance.Primary _, Instance.Standby _, Instance.Silent _ ->
+          PgState.RUNNING;
+    };
+  }
+
+  private static PgRole role(Instance instance, PgRole last) {
+    return switch (instance) {
+      case Instance.Absent _, Instance.Empty _ -> PgRole.UNINITIALIZED;
+      case Instance.Primary _, Instance.Silent _, Instance.Starting _ ->
+          instance.runsAsPrimary() ? PgRole.PRIMARY : PgRole.REPLICA;
+      case Instance.Stopped(_, _, var how) ->
+          how == Instance.Shutdown.STANDBY ? PgRole.REPLICA : PgRole.DEMOTED;
+      case Instance.Promoting _, Instance.Standby _, Instance.Unusable _ -> PgRole.REPLICA;
+      case Instance.Killed _ -> last == PgRole.PRIMARY ? PgRole.DEMOTED : last;
+      case Instance.Unseen _ -> last;
+    };
+  }
+}

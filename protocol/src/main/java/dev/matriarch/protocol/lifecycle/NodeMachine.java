@@ -1,0 +1,130 @@
+package dev.matriarch.protocol.lifecycle;
+
+import dev.matriarch.protocol.lifecycle.state.LocalMember;
+import dev.matriarch.protocol.lifecycle.state.NodeEffect;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.NodeStep;
+import dev.matriarch.protocol.lifecycle.state.Readings;
+import dev.matriarch.protocol.node.HaPolicy;
+import dev.matriarch.protocol.node.HandsOffRules;
+import dev.matriarch.protocol.node.state.Decision;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import java.time.Duration;
+import java.util.Map;
+import java.util.function.Function;
+
+/**
+ * Makes every decision about the local PostgreSQL. The agent and the simulator run it.
+ *
+ * <p>An input updates the state and, as a rule, ends with {@link NodeEffect.PrepareDecision}. The
+ * caller gives the guardian its order and answers with {@link NodeInput.Decide}, so every decision
+ * rests on what the guardian has actually been told.
+ *
+ * @param settings reads the dynamic configuration of a cluster record; must be pure
+ * @param timeScale 1 in the agent. The simulator has short leases, and shortens waits to match
+ */
+public record NodeMachine(
+    Function<Map<String, Object>, DynamicSettings> settings, double timeScale) {
+  public NodeState started(LocalMember member) {
+    return NodeState.initial(member, settings.apply(member.foundingConfig()));
+  }
+
+  public NodeStep step(NodeState state, NodeInput input) {
+    var turn = new NodeTurn(this, state, input.now());
+    if (take(turn, input)) {
+      turn.emit(new NodeEffect.PrepareDecision(GuardianWatchRules.order(turn.node(), turn.now)));
+    }
+    return turn.result();
+  }
+
+  /** Whether the agent may restart now without interrupting work on PostgreSQL. */
+  public boolean isIdle(NodeState state, Duration now) {
+    return HandsOffRules.isIdle(PolicyView.of(new NodeTurn(this, state, now)));
+  }
+
+  /** Returns whether a decision is due. */
+  private static boolean take(NodeTurn turn, NodeInput input) {
+    switch (input) {
+      case NodeInput.Decide(_, var readings) -> {
+        decide(turn, readings);
+        return false;
+      }
+      case NodeInput.Leadership(_, var view) -> {
+        return LeadershipRules.heard(turn, view);
+      }
+      case NodeInput.MembersHeard(_, var members) -> {
+        turn.members = turn.members.heard(members);
+        return turn.work.isIdle(); // a decision would only delay the operation in progress
+      }
+      case NodeInput.WalReceived(_, var end) -> {
+        turn.postgres = turn.postgres.with(turn.postgres.observed().map(it -> it.received(end)));
+        turn.report(); // the election waits for this, and for nothing else
+        return false;
+      }
+      case NodeInput.Poll _ -> turn.observe();
+      case NodeInput.Changed _ -> {}
+      case NodeInput.Observed(_, var look, var runs) -> ObservationRules.observed(turn, look, runs);
+      case NodeInput.ShutDown(_, var id, var checkpoint) ->
+          ObservationRules.shutDown(turn, id, checkpoint);
+      case NodeInput.PostmasterExited(_, var byGuardian) ->
+          ObservationRules.exited(turn, byGuardian);
+      case NodeInput.AdoptionEnded _ -> turn.guardian = turn.guardian.adoptionEnded();
+      case NodeInput.AboutToFollow _ -> OperationRules.aboutToFollow(turn);
+      case NodeInput.OperationEnded(_, var result, var runs) ->
+          OperationResultRules.ended(turn, result, runs);
+      case NodeInput.SyncWorkEnded(_, var failed) -> SyncRules.workEnded(turn, failed);
+      case NodeInput.SyncSetDecided(_, var verdict) -> SyncRules.decided(turn, verdict);
+      case NodeInput.CommitTried(_, var attempt, var answer) ->
+          CommitRules.tried(turn, attempt, answer);
+      case NodeInput.LoadChecked(_, var waits) -> CommitRules.loadChecked(turn, waits);
+      case NodeInput.SpaceMeasured(_, var space) ->
+          turn.writes = turn.writes.with(turn.writes.disk().measured(space));
+      case NodeInput.CheckpointEnded(_, var done) -> SwitchoverRules.checkpointEnded(turn, done);
+      case NodeInput.StopAsked _ -> AgentStopRules.asked(turn);
+      case NodeInput.TaskAsked(_, var task) -> OperationRules.asked(turn, task);
+      case NodeInput.RestartAsked asked -> RestartRules.asked(turn, asked);
+      case NodeInput.SwitchoverAsked asked -> SwitchoverRules.asked(turn, asked);
+    }
+    return true;
+  }
+
+  private static void decide(NodeTurn turn, Readings readings) {
+    GuardianWatchRules.read(turn, readings);
+    if (turn.election.view().orders().fenceFor().isPresent()) {
+      turn.walFence = turn.walFence.closeGate();
+    }
+    AgentStopRules.advance(turn);
+    SwitchoverRules.advance(turn);
+    WriteRules.judge(turn);
+
+    var view = PolicyView.of(turn);
+    if (turn.stop.asked() && HandsOffRules.leavesRunning(view)) {
+      turn.emit(new NodeEffect.Stopped(true));
+      return;
+    }
+    var decision = HaPolicy.decide(view);
+    SyncRules.read(turn);
+    turn.report(); // before a change of the synchronous set that relies on it
+    turn.emit(new NodeEffect.Decided(decision, turn.node()));
+    if (decision instanceof Decision.Stop || !LeadershipRules.isReleasing(turn)) {
+      carryOut(turn, decision);
+    }
+
+    LeadershipRules.recordFork(turn);
+    SyncRules.advance(turn);
+    turn.reported = MemberReport.next(turn.node(), turn.now);
+    RestartRules.advance(turn);
+    turn.emit(new NodeEffect.Publish(decision, PollInterval.next(turn, decision)));
+    AgentStopRules.finish(turn, view.instance());
+  }
+
+  private static void carryOut(NodeTurn turn, Decision decision) {
+    switch (decision) {
+      case Decision.Identify identify -> LeadershipRules.identify(turn, identify);
+      case Decision.GiveUp giveUp -> LeadershipRules.release(turn, giveUp);
+      case Decision.Resign _ -> LeadershipRules.resign(turn);
+      default -> OperationRules.begin(turn, decision);
+    }
+  }
+}

@@ -1,0 +1,182 @@
+package dev.matriarch.protocol.lifecycle;
+
+import dev.matriarch.protocol.lifecycle.state.ElectionRequests;
+import dev.matriarch.protocol.lifecycle.state.LocalMember;
+import dev.matriarch.protocol.lifecycle.state.NodeEffect;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.NodeStep;
+import dev.matriarch.protocol.lifecycle.state.Readings;
+import dev.matriarch.protocol.lifecycle.state.Reported;
+import dev.matriarch.protocol.lifecycle.state.commit.CommitWatch;
+import dev.matriarch.protocol.lifecycle.state.commit.SyncProgress;
+import dev.matriarch.protocol.lifecycle.state.commit.Writes;
+import dev.matriarch.protocol.lifecycle.state.heard.HeardElection;
+import dev.matriarch.protocol.lifecycle.state.heard.HeardMembers;
+import dev.matriarch.protocol.lifecycle.state.request.AgentStop;
+import dev.matriarch.protocol.lifecycle.state.request.Restart;
+import dev.matriarch.protocol.lifecycle.state.request.Switchover;
+import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
+import dev.matriarch.protocol.lifecycle.state.request.Tasks;
+import dev.matriarch.protocol.lifecycle.state.server.Eligibility;
+import dev.matriarch.protocol.lifecycle.state.server.Failures;
+import dev.matriarch.protocol.lifecycle.state.server.GuardianWatch;
+import dev.matriarch.protocol.lifecycle.state.server.Rejoining;
+import dev.matriarch.protocol.lifecycle.state.server.Retries;
+import dev.matriarch.protocol.lifecycle.state.server.SeenPostgres;
+import dev.matriarch.protocol.lifecycle.state.server.WalFence;
+import dev.matriarch.protocol.lifecycle.state.server.Work;
+import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** The draft of one step. Rules replace its parts; nothing outside the step sees it. */
+final class NodeTurn {
+  /** Added to the lease, so that another member is elected before this one is a candidate again. */
+  private static final Duration BACK_OFF = Duration.ofSeconds(5);
+
+  final NodeMachine machine;
+  final Duration now;
+  final LocalMember member;
+  Readings readings;
+  HeardElection election;
+  DynamicSettings dynamic;
+  HeardMembers members;
+  SeenPostgres postgres;
+  Work work;
+  Retries retries;
+  Eligibility eligibility;
+  Rejoining rejoining;
+  Failures failures;
+  WalFence walFence;
+  GuardianWatch guardian;
+  Tasks tasks;
+  AgentStop stop;
+  Optional<Switchover> switchover;
+  Optional<SwitchoverOrder> handover;
+  Optional<Restart> restart;
+  SyncProgress sync;
+  CommitWatch commits;
+  Writes writes;
+  ElectionRequests requests;
+  Reported reported;
+
+  private final List<NodeEffect> effects = new ArrayList<>();
+  private final List<NodeEffect> last = new ArrayList<>();
+
+  NodeTurn(NodeMachine machine, NodeState state, Duration now) {
+    this.machine = machine;
+    this.now = now;
+    member = state.member();
+    readings = state.readings();
+    election = state.election();
+    dynamic = state.dynamic();
+    members = state.members();
+    postgres = state.postgres();
+    work = state.work();
+    retries = state.retries();
+    eligibility = state.eligibility();
+    rejoining = state.rejoining();
+    failures = state.failures();
+    walFence = state.walFence();
+    guardian = state.guardian();
+    tasks = state.tasks();
+    stop = state.stop();
+    switchover = state.switchover();
+    handover = state.handover();
+    restart = state.restart();
+    sync = state.sync();
+    commits = state.commits();
+    writes = state.writes();
+    requests = state.requests();
+    reported = state.reported();
+  }
+
+  /** The state as it is at this point of the step. */
+  NodeState node() {
+    return new NodeState(
+        member,
+        readings,
+        election,
+        dynamic,
+        members,
+        postgres,
+        work,
+        retries,
+        eligibility,
+        rejoining,
+        failures,
+        walFence,
+        guardian,
+        tasks,
+        stop,
+        switchover,
+        handover,
+        restart,
+        sync,
+        commits,
+        writes,
+        requests,
+        reported);
+  }
+
+  NodeStep result() {
+    effects.addAll(last);
+    return new NodeStep(node(), List.copyOf(effects));
+  }
+
+  Instance instance() {
+    return node().instance(now);
+  }
+
+  Duration scaled(Duration wait) {
+    return Duration.ofNanos(Math.round((double) wait.toNanos() * machine.timeScale()));
+  }
+
+  Duration after(Duration wait) {
+    return now.plus(scaled(wait));
+  }
+
+  boolean hasCome(Duration time) {
+    return now.compareTo(time) >= 0;
+  }
+
+  Duration endOfBackOff() {
+    return after(BACK_OFF).plus(dynamic.ttl());
+  }
+
+  void emit(NodeEffect effect) {
+    effects.add(effect);
+  }
+
+  /** After the status is published, so that an operator who has an answer can see its result. */
+  void emitLast(NodeEffect effect) {
+    last.add(effect);
+  }
+
+  void info(String text) {
+    emit(new NodeEffect.Log(NodeEffect.Log.Level.INFO, text));
+  }
+
+  void warn(String text) {
+    emit(new NodeEffect.Log(NodeEffect.Log.Level.WARN, text));
+  }
+
+  void observe() {
+    if (!member.witness()) {
+      emit(new NodeEffect.Observe(work.epoch()));
+      guardian = guardian.checkDue();
+    }
+  }
+
+  /** Tells the election what has changed. */
+  void report() {
+    var local = ElectionReport.of(node(), now);
+    if (!reported.local().equals(Optional.of(local))) {
+      reported = reported.with(local);
+      emit(new NodeEffect.Report(local));
+    }
+  }
+}

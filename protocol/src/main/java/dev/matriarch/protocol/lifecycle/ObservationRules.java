@@ -1,0 +1,118 @@
+package dev.matriarch.protocol.lifecycle;
+
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.node.state.HaView;
+import dev.matriarch.protocol.node.state.Operation;
+import dev.matriarch.protocol.node.writepath.WritePathRules;
+import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.Observation;
+import java.util.Optional;
+
+/** What follows from observing PostgreSQL and its processes. */
+final class ObservationRules {
+  private ObservationRules() {}
+
+  /**
+   * Takes in an observation.
+   *
+   * @param runs the guardian's postmaster exists, so PostgreSQL runs whatever its files say
+   */
+  static void observed(NodeTurn turn, Observation look, boolean runs) {
+    if (look.epoch() < turn.work.epoch()) {
+      if (turn.work.isIdle()) {
+        turn.observe(); // otherwise the operation ends with one
+      }
+      return;
+    }
+    var node = turn.node();
+    var newest = turn.postgres.observed().map(look::notBehind).orElse(look);
+    var observation = runs ? newest.with(running(node, newest.seen())) : newest;
+    var streaming = streams(observation, node.timeline());
+    turn.members = turn.members.looked(node.leaderStatus());
+    turn.postgres = turn.postgres.with(observation, turn.work.isIdle(), streaming, turn.now);
+    if (streaming) {
+      turn.failures = turn.failures.roleReached();
+      turn.rejoining = turn.rejoining.streaming();
+    }
+    switch (observation.seen()) {
+      case Observation.Seen.Up _ -> {
+        turn.work = turn.work.settled(true);
+        if (turn.postgres.isSteady(turn.now)) {
+          turn.eligibility = turn.eligibility.withCrashes(0);
+        }
+      }
+      case Observation.Seen.Down _,
+          Observation.Seen.NoData _,
+          Observation.Seen.Unusable _,
+          Observation.Seen.Killed _ -> {
+        turn.work = turn.work.settled(false);
+        foundDown(turn, false);
+      }
+      case Observation.Seen.Starting(_, var asPrimary) ->
+          turn.work = asPrimary ? turn.work : turn.work.settled(false);
+      case Observation.Seen.Promoting _, Observation.Seen.Silent _ -> {}
+    }
+  }
+
+  private static Observation.Seen running(NodeState node, Observation.Seen seen) {
+    return switch (seen) {
+      case Observation.Seen.Down _, Observation.Seen.NoData _, Observation.Seen.Unusable _ ->
+          new Observation.Seen.Silent(
+              Optional.empty(),
+              "the postmaster is running, but the data directory does not show it",
+              node.postgres().wasPrimary() || node.work().becoming().isPresent());
+      case Observation.Seen.Up _,
+          Observation.Seen.Starting _,
+          Observation.Seen.Promoting _,
+          Observation.Seen.Silent _,
+          Observation.Seen.Killed _ ->
+          seen;
+    };
+  }
+
+  /** A diverged standby streams an earlier timeline up to the fork each time that it retries. */
+  private static boolean streams(Observation observation, int timeline) {
+    return observation.seen() instanceof Observation.Seen.Up(var status, _)
+        && status.role() instanceof InstanceStatus.Standby standby
+        && standby.isStreaming()
+        && standby.walReceiver().filter(it -> it.timeline() >= timeline).isPresent();
+  }
+
+  static void shutDown(NodeTurn turn, String systemIdentifier, Position checkpoint) {
+    if (turn.work.is(Operation.STOP)) {
+      turn.postgres =
+          turn.postgres.shutDown(
+              new Observation.Seen.Down(
+                  systemIdentifier, checkpoint, Instance.Shutdown.PRIMARY_CLEAN));
+    }
+  }
+
+  static void exited(NodeTurn turn, boolean byGuardian) {
+    foundDown(turn, byGuardian);
+    turn.postgres = turn.postgres.with(Optional.empty());
+    turn.work = turn.work.nextEpoch();
+    turn.observe();
+  }
+
+  /** A primary has crashed unless an operation or the end of the lease stopped it. */
+  private static void foundDown(NodeTurn turn, boolean byGuardian) {
+    if (turn.work.isIdle() && turn.postgres.wasPrimary()) {
+      turn.postgres = turn.postgres.exited();
+      if (!byGuardian) {
+        countCrash(turn);
+      }
+    }
+  }
+
+  static void countCrash(NodeTurn turn) {
+    var crashes = turn.eligibility.crashes();
+    if (crashes + 1 >= HaView.CRASHES_MAX) {
+      turn.eligibility = turn.eligibility.backOff(turn.endOfBackOff());
+    }
+    turn.eligibility =
+        turn.eligibility.withCrashes(
+            WritePathRules.crashesAfter(crashes, turn.writes.isDiskFull()));
+  }
+}

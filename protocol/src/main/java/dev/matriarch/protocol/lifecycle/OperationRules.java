@@ -1,0 +1,100 @@
+package dev.matriarch.protocol.lifecycle;
+
+import dev.matriarch.protocol.lifecycle.state.NodeEffect;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
+import dev.matriarch.protocol.lifecycle.state.server.StopMode;
+import dev.matriarch.protocol.lifecycle.state.server.WalFence;
+import dev.matriarch.protocol.node.SourceRules;
+import dev.matriarch.protocol.node.state.Decision;
+import dev.matriarch.protocol.node.state.NodeTask;
+import dev.matriarch.protocol.node.state.WritePathVerdict;
+import dev.matriarch.protocol.status.Rebuilding;
+import java.util.Optional;
+
+/** Begins and cancels operations on PostgreSQL. */
+final class OperationRules {
+  private OperationRules() {}
+
+  static void begin(NodeTurn turn, Decision decision) {
+    if (decision instanceof Decision.Stop(var immediate, _) && !turn.work.isIdle()) {
+      // The operation may be starting PostgreSQL, so the stop does not wait for its end.
+      if (cancel(turn)) {
+        turn.emit(new NodeEffect.StopNow(immediate));
+      }
+      return;
+    }
+    decision
+        .operation()
+        .ifPresent(operation -> {
+          turn.walFence = turn.walFence.begun(decision);
+          turn.work = turn.work.begun(decision, rebuilding(turn.node(), decision), turn.now);
+          turn.tasks = turn.tasks.begun(operation, turn.dynamic);
+          if (decision instanceof Decision.Follow(var upstream, _)) {
+            turn.retries = turn.retries.following(upstream);
+          }
+          turn.report(); // the election relies on hearing of an operation before it begins
+          turn.emit(
+              decision instanceof Decision.Stop stop
+                  ? new NodeEffect.BeginStop(stopMode(turn, stop))
+                  : new NodeEffect.Begin(decision));
+        });
+  }
+
+  private static StopMode stopMode(NodeTurn turn, Decision.Stop stop) {
+    if (stop.immediate()) {
+      return StopMode.IMMEDIATE;
+    }
+    return turn.handover
+        .flatMap(SwitchoverOrder::stop)
+        .orElseGet(() ->
+            switch (turn.writes.verdict()) {
+              case WritePathVerdict.Leave _ -> StopMode.FAILING;
+              case WritePathVerdict.Restart _ -> StopMode.DRAINING;
+              case WritePathVerdict.Fine _, WritePathVerdict.Look _, WritePathVerdict.Endure _ ->
+                  StopMode.FAST;
+            });
+  }
+
+  private static Optional<Rebuilding> rebuilding(NodeState node, Decision decision) {
+    var why = node.rejoining().obstacle().orElse(decision.because());
+    return switch (decision) {
+      case Decision.Clone(var leader, var ofLeader, _) -> {
+        var source =
+            SourceRules.copied(node.self(), node.timeline(), node.members().all().values())
+                .filter(it -> !ofLeader && node.members().addressOf(it).isPresent())
+                .orElse(leader);
+        yield Optional.of(new Rebuilding(false, source, why, Rebuilding.Amount.UNKNOWN));
+      }
+      case Decision.Rewind(var leader, _) ->
+          Optional.of(new Rebuilding(true, leader, why, Rebuilding.Amount.UNKNOWN));
+      default -> Optional.empty();
+    };
+  }
+
+  /** Only once, because a second interrupt would hit the operation's cleanup. */
+  static boolean cancel(NodeTurn turn) {
+    if (turn.work.isIdle() || turn.work.canceled()) {
+      return false;
+    }
+    turn.work = turn.work.cancel();
+    turn.emit(new NodeEffect.Cancel());
+    return true;
+  }
+
+  static void asked(NodeTurn turn, NodeTask task) {
+    turn.tasks = turn.tasks.ask(task);
+    if (task == NodeTask.REBUILD) {
+      turn.retries = turn.retries.allowCopy();
+      cancel(turn);
+    }
+  }
+
+  static void aboutToFollow(NodeTurn turn) {
+    var allowed = turn.walFence.gate() != WalFence.Gate.CLOSED;
+    if (allowed) {
+      turn.walFence = turn.walFence.with(WalFence.Gate.PASSED);
+    }
+    turn.emit(new NodeEffect.MayFollow(allowed));
+  }
+}

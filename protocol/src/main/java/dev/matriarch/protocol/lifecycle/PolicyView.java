@@ -1,0 +1,95 @@
+package dev.matriarch.protocol.lifecycle;
+
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.node.GoalRules;
+import dev.matriarch.protocol.node.state.HaView;
+import dev.matriarch.protocol.node.writepath.WritePathRules;
+import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.postgres.Observation;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.status.MemberStatus;
+import java.time.Duration;
+import java.util.Optional;
+
+/** Reduces the node's state to what {@link HaPolicy} decides on. */
+final class PolicyView {
+  private static final Duration BROKEN_STREAM = Duration.ofSeconds(3);
+
+  /** A promotion begins only if the guardian lets PostgreSQL run for at least this long. */
+  private static final Duration PROMOTION_NEEDS = Duration.ofSeconds(1);
+
+  private PolicyView() {}
+
+  static HaView of(NodeTurn turn) {
+    var node = turn.node();
+    var now = turn.now;
+    var handover = node.handover().filter(SwitchoverOrder::isDue).map(SwitchoverOrder::successor);
+    var goal =
+        GoalRules.of(
+            node.self(),
+            node.lease(),
+            node.orders(),
+            node.members().all(),
+            node.members().addresses(),
+            node.stop().mayProceed(),
+            handover);
+    var instance = node.instance(now);
+    var incarnation = node.postgres().incarnation();
+    var registered = node.election().view().incarnation();
+    return new HaView(
+        node.self(),
+        goal,
+        instance,
+        node.lease(),
+        node.readings().guardian().deadline(),
+        node.orders().forData(incarnation, registered),
+        node.walFence().seal(),
+        node.walFence().upstream(),
+        incarnation.isPresent()
+            && registered.equals(incarnation)
+            && node.orders().incarnation().isEmpty(),
+        node.work().busy(),
+        node.retries().waiting(goal.nextLeader().or(node::leader), now),
+        node.leader()
+            .flatMap(
+                it -> node.rejoining().against(new OperationResult.Against(it, node.term()), now)),
+        node.eligibility().crashes(),
+        node.postgres().observed().filter(Observation::isTooSmall).isPresent(),
+        isUnfounded(node),
+        ElectionReport.obstacle(node, now),
+        node.postgres().endingSince().map(now::minus),
+        node.holdsLease() ? AgentStopRules.successor(node) : Optional.empty(),
+        node.holdsLease() ? predecessor(node, now) : Optional.empty(),
+        node.tasks().next(node.dynamic(), isStuck(node, instance)),
+        node.writes().verdict(),
+        WritePathRules.patience(
+            node.dynamic(), turn.scaled(BROKEN_STREAM), turn.scaled(PROMOTION_NEEDS)),
+        node.isPaused() || node.isInMaintenance()
+            ? Optional.of(new HaView.Pause(node.isPaused(), node.work().stoppedByAgent()))
+            : Optional.empty());
+  }
+
+  private static boolean isStuck(NodeState node, Instance instance) {
+    return instance instanceof Instance.Silent
+        || instance instanceof Instance.Starting
+        || (instance instanceof Instance.Standby && node.leader().isEmpty());
+  }
+
+  private static boolean isUnfounded(NodeState node) {
+    return node.record().flatMap(ClusterRecord::systemIdentifier).isEmpty()
+        && node.members().knowNoCluster(node.self(), node.member().configured());
+  }
+
+  /** The member that gets the lease back if this node cannot be promoted. */
+  private static Optional<NodeId> predecessor(NodeState node, Duration now) {
+    return node.election()
+        .predecessor()
+        .filter(it -> !node.isLost(it, now))
+        .flatMap(node.members()::of)
+        .filter(WritePathRules::takesBack)
+        .map(MemberStatus::node);
+  }
+}

@@ -1,0 +1,67 @@
+package dev.matriarch.protocol.lifecycle;
+
+import dev.matriarch.protocol.lifecycle.state.NodeEffect;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.lifecycle.state.request.Restart;
+import dev.matriarch.protocol.node.state.NodeTask;
+import dev.matriarch.protocol.node.state.Operation;
+import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.PgState;
+import java.util.Optional;
+
+/** Answers an operator's restart from the results of its operations. */
+final class RestartRules {
+  private RestartRules() {}
+
+  static void asked(NodeTurn turn, NodeInput.RestartAsked asked) {
+
+    var started = turn.postgres.status().map(InstanceStatus::startedAt);
+    turn.restart =
+        Optional.of(
+            new Restart(asked.id(), turn.now.plus(asked.timeout()), started, Optional.empty()));
+    OperationRules.asked(turn, NodeTask.RESTART);
+  }
+
+  static void advance(NodeTurn turn) {
+    turn.restart.ifPresent(restart ->
+        answer(turn, restart)
+            .ifPresent(answer -> {
+              turn.restart = Optional.empty();
+              turn.emitLast(new NodeEffect.Answer(restart.id(), answer));
+            }));
+  }
+
+  private static Optional<OperatorAnswer> answer(NodeTurn turn, Restart restart) {
+    var started = turn.postgres.status().map(InstanceStatus::startedAt);
+    var isPending = turn.tasks.asked().equals(Optional.of(NodeTask.RESTART));
+    if (!isPending
+        && turn.reported.state() == PgState.RUNNING
+        && started.isPresent()
+        && !started.equals(restart.startedBefore())) {
+      return Optional.of(new OperatorAnswer(OperatorAnswer.Result.DONE, "restarted successfully"));
+    }
+    var instance = turn.instance();
+    var failure = turn.failures.last().filter(_ -> restart.failed().isPresent());
+    if (restart.failed().equals(Optional.of(Operation.STOP))) {
+      return failed("could not restart PostgreSQL: " + failure.orElse("shutdown failed"));
+    }
+    if (instance instanceof Instance.Unusable(var reason)) {
+      return failed("could not start PostgreSQL again: " + reason);
+    }
+    // A start that has timed out may still succeed, as long as the server runs.
+    if (failure.isPresent() && instance.isDown()) {
+      return failed("could not start PostgreSQL again: " + failure.get());
+    }
+    return Optional.of(
+            new OperatorAnswer(
+                OperatorAnswer.Result.UNKNOWN,
+                "PostgreSQL has not started again yet. See the agent's log."))
+        .filter(_ -> turn.hasCome(restart.until()));
+  }
+
+  private static Optional<OperatorAnswer> failed(String text) {
+    return Optional.of(new OperatorAnswer(OperatorAnswer.Result.FAILED, text));
+  }
+}

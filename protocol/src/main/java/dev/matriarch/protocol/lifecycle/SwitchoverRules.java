@@ -1,0 +1,310 @@
+package dev.matriarch.protocol.lifecycle;
+
+import dev.matriarch.protocol.lifecycle.state.NodeEffect;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.request.Switchover;
+import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
+import dev.matriarch.protocol.lifecycle.state.request.SwitchoverStep;
+import dev.matriarch.protocol.lifecycle.state.server.StopMode;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.operator.EarlyFollowing;
+import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.operator.SwitchoverPolicy;
+import dev.matriarch.protocol.operator.SwitchoverView;
+import dev.matriarch.protocol.operator.request.SwitchoverRequest;
+import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.PgRole;
+import dev.matriarch.protocol.postgres.PgState;
+import dev.matriarch.protocol.status.MemberStatus;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/** Runs the {@link SwitchoverStep steps} of a switchover, and undoes them when one fails. */
+final class SwitchoverRules {
+  /** Standbys move within a few hundred milliseconds. Without them clients wait longer. */
+  private static final Duration STANDBYS_TIMEOUT = Duration.ofSeconds(2);
+
+  private final NodeTurn turn;
+  private final Switchover current;
+  private final Switchover.Plan plan;
+  private final NodeId successor;
+
+  private SwitchoverRules(NodeTurn turn, Switchover current) {
+    this.turn = turn;
+    this.current = current;
+    plan = current.plan();
+    successor = plan.successor();
+  }
+
+  static void asked(NodeTurn turn, NodeInput.SwitchoverAsked asked) {
+    var node = turn.node();
+    var request = asked.request();
+    var self = node.self();
+    Consumer<OperatorAnswer> refuse = it -> turn.emitLast(new NodeEffect.Answer(asked.id(), it));
+    if (node.switchover().isPresent()) {
+      refuse.accept(OperatorAnswer.busy());
+    } else if (asked.elsewhere()) {
+      start(turn, asked, request.candidate().orElse(self), SwitchoverStep.THROUGH_ETCD);
+    } else if (node.leader().isEmpty() && request.forced().equals(Optional.of(self))) {
+      SwitchoverPolicy.obstacleToForce(self, MemberReport.tags(node))
+          .ifPresentOrElse(refuse, () -> start(turn, asked, self, SwitchoverStep.WITHOUT_LEADER));
+    } else {
+      switch (SwitchoverPolicy.judge(request, view(node))) {
+        case SwitchoverPolicy.Verdict.Refuse(var answer) -> {
+          turn.info("%s refused: %s".formatted(request.kind().noun(), answer.text()));
+          refuse.accept(answer);
+        }
+        case SwitchoverPolicy.Verdict.HandOver(var successor) ->
+            start(turn, asked, successor, SwitchoverStep.ON_LEADER);
+      }
+    }
+  }
+
+  private static void start(
+      NodeTurn turn,
+      NodeInput.SwitchoverAsked asked,
+      NodeId successor,
+      List<SwitchoverStep> steps) {
+    var plan =
+        new Switchover.Plan(
+            asked.id(),
+            asked.request(),
+            successor,
+            steps,
+            turn.node().term(),
+            turn.now,
+            asked.stopTimeout());
+    new SwitchoverRules(turn, new Switchover(plan, 0, turn.now, false, false)).begin();
+  }
+
+  static void checkpointEnded(NodeTurn turn, boolean done) {
+    turn.switchover
+        .filter(it -> it.step() == SwitchoverStep.CHECKPOINT)
+        .ifPresent(it -> {
+          var rules = new SwitchoverRules(turn, it);
+          if (done) {
+            rules.proceedUnlessRefused();
+          } else {
+            rules.fail("could not run a checkpoint. See the leader's log.");
+          }
+        });
+  }
+
+  static void advance(NodeTurn turn) {
+    turn.switchover.ifPresent(it -> new SwitchoverRules(turn, it).check());
+    turn.switchover.ifPresent(it -> new SwitchoverRules(turn, it).cancelIfHopeless());
+    var patience = OperatorAnswer.patience(turn.dynamic.loopWait());
+    turn.switchover
+        .filter(it -> !it.answered() && turn.hasCome(it.plan().begunAt().plus(patience)))
+        .ifPresent(it -> {
+          turn.switchover = Optional.of(it.withAnswer());
+          turn.emitLast(
+              new NodeEffect.Answer(
+                  it.plan().id(),
+                  OperatorAnswer.unknown(it.plan().request().kind().noun(), patience)));
+        });
+  }
+
+  private void begin() {
+    turn.switchover = Optional.of(current);
+    switch (current.step()) {
+      case CHECKPOINT -> {
+        turn.info(
+            "starting a %s to %s: running a checkpoint"
+                .formatted(plan.request().kind().noun(), successor));
+        turn.emit(new NodeEffect.RunCheckpoint());
+      }
+      case MOVE_STANDBYS ->
+          turn.handover =
+              EarlyFollowing.of(successor, others(turn.node()).values(), turn.node().syncSet())
+                  .map(it -> new SwitchoverOrder(successor, Optional.of(it), Optional.empty()));
+      case STEP_DOWN -> {
+        stepDown();
+        proceed();
+      }
+      case FORCE_ELECTION -> {
+        turn.warn("manual failover: forcing this member to become the leader; commits may be lost");
+        turn.emit(new NodeEffect.ForceElection("manual failover"));
+        proceed();
+      }
+      case AWAIT_PRIMARY, AWAIT_OTHER_AGENT -> {}
+    }
+  }
+
+  /** Ends the current step if it has succeeded or failed. */
+  private void check() {
+    var patience = OperatorAnswer.patience(turn.dynamic.loopWait());
+    switch (current.step()) {
+      case CHECKPOINT, STEP_DOWN, FORCE_ELECTION -> {}
+      case MOVE_STANDBYS -> {
+        if (notMoved().isEmpty() || hasLasted(STANDBYS_TIMEOUT)) {
+          proceedUnlessRefused();
+        }
+      }
+      // A stop that has begun cannot be taken back, so the wait includes it.
+      case AWAIT_PRIMARY -> awaitPrimary(patience.plus(plan.stopTimeout()));
+      case AWAIT_OTHER_AGENT -> {
+        var primary = newLeader().filter(this::isPrimary);
+        if (primary.isPresent()) {
+          end(
+              OperatorAnswer.done(
+                  plan.request().kind(),
+                  plan.request().candidate().orElse(primary.get()),
+                  primary.get()));
+        } else if (hasLasted(patience)) {
+          fail("the leader did not step down. See the leader's log.");
+        }
+      }
+    }
+  }
+
+  private void stepDown() {
+    var missing = notMoved();
+    if (!missing.isEmpty()) {
+      turn.info("switchover: %s are not replicating from %s yet".formatted(missing, successor));
+    }
+    turn.info("switchover: stepping down in favor of " + successor);
+    var standbys = turn.handover.flatMap(SwitchoverOrder::standbys);
+    var isClose =
+        missing.isEmpty() && EarlyFollowing.isClose(successor, standbys, view(turn.node()));
+    var mode = isClose ? StopMode.HAND_OVER_ONCE_WRITTEN : StopMode.HAND_OVER_ONCE_SENT;
+    turn.handover = Optional.of(new SwitchoverOrder(successor, standbys, Optional.of(mode)));
+  }
+
+  private void awaitPrimary(Duration timeout) {
+    var leader = newLeader();
+    var self = turn.member.id();
+    if (leader.equals(Optional.of(self)) && !self.equals(successor)) {
+      var why =
+          current.elected() ? "was elected but not promoted" : "did not win the election in time";
+      fail("%s %s; %s is the leader again".formatted(successor, why, self));
+    } else if (leader.filter(this::isPrimary).isPresent()) {
+      end(OperatorAnswer.done(plan.request().kind(), successor, leader.get()));
+    } else if (hasLasted(timeout)) {
+      fail("no member was promoted in time");
+    } else if (leader.equals(Optional.of(successor))) {
+      turn.switchover = Optional.of(current.withSuccessorElected());
+    }
+  }
+
+  /** A failure before the lease is released costs no more than an interruption. */
+  private void cancelIfHopeless() {
+    if (turn.handover.isEmpty() || LeadershipRules.isReleasing(turn)) {
+      return;
+    }
+    var instance = turn.instance();
+    var isUnclean =
+        instance instanceof Instance.Killed
+            || (instance instanceof Instance.Stopped(_, _, var how)
+                && how == Instance.Shutdown.PRIMARY_UNCLEAN);
+    var isLost = turn.node().isLost(successor, turn.now);
+    if (isLost || isUnclean) {
+      var why = isLost ? successor + " is unreachable" : "PostgreSQL did not shut down cleanly";
+      turn.warn("switchover canceled: " + why);
+      fail("%s; %s remains the leader".formatted(why, turn.member.id()));
+    }
+  }
+
+  /** The successor may have fallen behind or gone during the step. */
+  private void proceedUnlessRefused() {
+    var same =
+        new SwitchoverRequest(
+            plan.request().kind(), plan.request().leader(), Optional.of(successor));
+    if (SwitchoverPolicy.judge(same, view(turn.node()))
+        instanceof SwitchoverPolicy.Verdict.Refuse(var answer)) {
+      undo();
+      end(answer);
+    } else {
+      proceed();
+    }
+  }
+
+  private void proceed() {
+    new SwitchoverRules(turn, current.next(turn.now)).begin();
+  }
+
+  private void fail(String why) {
+    undo();
+    end(OperatorAnswer.failed(plan.request().kind(), why));
+  }
+
+  private void undo() {
+    for (var step : plan.steps().subList(0, current.index() + 1).reversed()) {
+      switch (step.undo()) {
+        case NOTHING -> {}
+        case WITHDRAW_ORDER -> turn.handover = Optional.empty();
+      }
+    }
+  }
+
+  private void end(OperatorAnswer answer) {
+    turn.info("%s: %s".formatted(plan.request().kind().noun(), answer.text()));
+    turn.switchover = Optional.empty();
+    if (!current.answered()) {
+      turn.emitLast(new NodeEffect.Answer(plan.id(), answer));
+    }
+  }
+
+  private boolean hasLasted(Duration timeout) {
+    return turn.hasCome(current.since().plus(timeout));
+  }
+
+  private List<NodeId> notMoved() {
+    return turn.handover.flatMap(SwitchoverOrder::standbys).stream()
+        .flatMap(it -> it.standbys().stream())
+        .filter(it ->
+            turn.members
+                .of(it)
+                .filter(status -> !status.upstream().equals(Optional.of(successor)))
+                .isPresent())
+        .toList();
+  }
+
+  private Optional<NodeId> newLeader() {
+    var node = turn.node();
+    return node.leader().filter(_ -> node.term() != plan.term());
+  }
+
+  private boolean isPrimary(NodeId leader) {
+    var node = turn.node();
+    return leader.equals(node.self())
+        ? isPrimary(node)
+        : node.members()
+            .of(leader)
+            .filter(it -> it.role() == PgRole.PRIMARY && it.state() == PgState.RUNNING)
+            .filter(it -> it.timeline().equals(Optional.of(node.timeline())))
+            .isPresent();
+  }
+
+  private static boolean isPrimary(NodeState node) {
+    return node.holdsLease()
+        && node.work().busy().filter(it -> it.state().isPresent() || it.makesPrimary()).isEmpty()
+        && node.postgres().primary().filter(it -> it.timeline() == node.timeline()).isPresent();
+  }
+
+  private static SortedMap<NodeId, MemberStatus> others(NodeState node) {
+    var others = new TreeMap<>(node.members().all());
+    others.remove(node.self());
+    return others;
+  }
+
+  private static SwitchoverView view(NodeState node) {
+    return new SwitchoverView(
+        node.self(),
+        isPrimary(node),
+        node.postgres().primary().map(InstanceStatus.Primary::flushed),
+        others(node),
+        node.members().confirmed(node.postgres().status()),
+        node.syncSet(),
+        node.dynamic().synchronous().mode(),
+        node.dynamic().maximumLagOnFailoverBytes(),
+        node.dynamic().pause(),
+        node.readings().storeFailure());
+  }
+}

@@ -1,0 +1,194 @@
+package dev.matriarch.protocol.lifecycle;
+
+import dev.matriarch.protocol.lifecycle.state.NodeEffect;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.commit.Writes;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.node.state.Operation;
+import dev.matriarch.protocol.node.state.WritePathVerdict;
+import dev.matriarch.protocol.node.writepath.RecentStandbys;
+import dev.matriarch.protocol.node.writepath.WritePathRules;
+import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.WritePath;
+import dev.matriarch.protocol.status.WritePathStatus;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+
+/** Collects what {@link WritePathRules} need to judge a leader that cannot write. */
+public final class WriteRules {
+  private static final String ENDING =
+      "PostgreSQL received a shutdown request from outside the agent";
+
+  private WriteRules() {}
+
+  static void judge(NodeTurn turn) {
+    if (turn.member.witness()) {
+      return;
+    }
+    var node = turn.node();
+    var before = node.writes();
+    var instance = node.instance(turn.now);
+    // An unobserved server may have exited, and measuring early costs nothing.
+    var disk =
+        before.disk().after(instance.isDown() || instance instanceof Instance.Unseen, turn.now);
+    if (disk.measuring() && !before.disk().measuring()) {
+      turn.emit(new NodeEffect.MeasureSpace());
+    }
+    var downtime =
+        before
+            .downtime()
+            .after(node.lease(), instance, node.work().busy(), disk.room(turn.now), turn.now);
+    if (before.downtime().hasRoomAgain(downtime.room())) {
+      turn.retries = turn.retries.allow(Operation.START_PRIMARY);
+    }
+    var tenure =
+        node.holdsLease()
+            ? Optional.of(tenure(node, instance, turn.now))
+            : Optional.<Writes.Tenure>empty();
+    CommitRules.advance(turn, instance);
+    turn.writes = new Writes(disk, downtime, tenure, before.verdict());
+    var verdict =
+        tenure
+            .map(it -> verdict(turn.node(), it, instance, turn.now))
+            .orElseGet(WritePathVerdict.Fine::new);
+    turn.writes = new Writes(disk, downtime, tenure, verdict);
+  }
+
+  private static Writes.Tenure tenure(NodeState node, Instance instance, Duration now) {
+    var before =
+        node.writes()
+            .tenure()
+            .orElseGet(
+                () -> new Writes.Tenure(now, Optional.empty(), RecentStandbys.NONE, Map.of()));
+    var streaming = new HashSet<>(node.members().streaming());
+    node.postgres()
+        .status()
+        .ifPresent(it ->
+            it.walSenders()
+                .forEach(sender -> node.members().servedBy(sender).ifPresent(streaming::add)));
+    var standbys = before.standbys().after(streaming, instance instanceof Instance.Primary, now);
+    var confirmed = new HashMap<>(before.confirmed());
+    confirmed.putAll(node.members().confirmed(node.postgres().status()));
+    confirmed.keySet().retainAll(standbys.nodes());
+    var end = node.postgres().primary().map(InstanceStatus.Primary::flushed).or(before::end);
+    return new Writes.Tenure(before.since(), end, standbys, Map.copyOf(confirmed));
+  }
+
+  private static WritePathVerdict verdict(
+      NodeState node, Writes.Tenure tenure, Instance instance, Duration now) {
+    // The decision to leave holds until PostgreSQL is down, so that it is not started in between.
+    if (node.writes().verdict() instanceof WritePathVerdict.Leave leave
+        && (!(instance instanceof Instance.Primary) || !node.work().isIdle())) {
+      return leave;
+    }
+    var dynamic = node.dynamic();
+    var downtime = node.writes().downtime();
+    var busy = node.work().busy();
+    var successor = successor(node, tenure, false);
+    var handsOverFaster =
+        node.isSynchronous()
+            && successor
+                .flatMap(node.members()::of)
+                .filter(it ->
+                    WritePathRules.handsOverFaster(
+                        instance,
+                        busy,
+                        downtime.room(),
+                        node.syncSet().orElseThrow(),
+                        tenure.standbys().nodes(),
+                        it.toReplay()))
+                .isPresent();
+    return WritePathRules.judge(
+        new WritePathRules.View(
+            dynamic.commitTimeout(),
+            dynamic.pause(),
+            dynamic.onDiskFull(),
+            dynamic.diskFullLeadsAtLeast(),
+            path(node, now),
+            downtime.room(),
+            node.eligibility().crashes(),
+            downtime.lasting(instance, busy, now),
+            WritePathRules.startTimeout(
+                dynamic.primaryStartTimeout(), node.isSynchronous(), handsOverFaster),
+            now.minus(tenure.since()),
+            successor,
+            successor(node, tenure, true)));
+  }
+
+  /** While etcd is full, no member could take over a released lease. */
+  private static Optional<NodeId> successor(
+      NodeState node, Writes.Tenure tenure, boolean needsRoom) {
+    if (node.election().view().storeFull()) {
+      return Optional.empty();
+    }
+    return WritePathRules.successor(
+        node.members().all().values(),
+        new WritePathRules.Wanted(
+            node.self(),
+            tenure.end(),
+            tenure.standbys().nodes(),
+            tenure.confirmed(),
+            node.syncSet(),
+            node.dynamic().maximumLagOnFailoverBytes(),
+            needsRoom));
+  }
+
+  private static WritePath path(NodeState node, Duration now) {
+    var health = node.commits().health();
+    var ending = endingFor(node, now).filter(it -> it.compareTo(health.notCommittedFor()) >= 0);
+    if (ending.isPresent()) {
+      return new WritePath.Failing(WritePath.Fault.ENDING, ending.get(), ENDING);
+    }
+    var cause = CommitRules.cause(node);
+    return health.failingFor().isZero()
+        ? new WritePath.Unknown()
+        : new WritePath.Failing(cause.fault(), health.notCommittedFor(), cause.why());
+  }
+
+  private static Optional<Duration> endingFor(NodeState node, Duration now) {
+    return node.postgres()
+        .endingSince()
+        .filter(_ -> node.holdsLease() && node.instance(now).runsAsPrimary())
+        .map(now::minus);
+  }
+
+  static boolean isCalm(NodeState node, Duration now) {
+    return node.commits().health().isCalm() && endingFor(node, now).isEmpty();
+  }
+
+  /** What operators are shown about the leader's commits. */
+  public static WritePathStatus status(NodeState node, Duration now) {
+    var isCalm = isCalm(node, now);
+    Optional<String> text =
+        switch (node.writes().verdict()) {
+          case WritePathVerdict.Fine() ->
+              isCalm ? Optional.empty() : Optional.of(failingText(node, now));
+          case WritePathVerdict.Look _ -> Optional.empty();
+          case WritePathVerdict.Endure(var because) -> Optional.of(because);
+          case WritePathVerdict.Restart(var because) -> Optional.of(because);
+          case WritePathVerdict.Leave(var to, var because, _) ->
+              Optional.of("%s; stepping down in favor of %s".formatted(because, to));
+        };
+    return new WritePathStatus(
+        isCalm ? Duration.ZERO : node.commits().health().notCommittedFor(), text);
+  }
+
+  private static String failingText(NodeState node, Duration now) {
+    return endingFor(node, now)
+        .map(it -> "no connection was accepted for %d s: %s".formatted(seconds(it), ENDING))
+        .orElseGet(() ->
+            "no commit has succeeded for %d s: %s"
+                .formatted(
+                    seconds(node.commits().health().notCommittedFor()),
+                    CommitRules.cause(node).why()));
+  }
+
+  /** Rounded, because each change is sent to the other members. */
+  private static long seconds(Duration lasting) {
+    return lasting.plusMillis(500).toSeconds();
+  }
+}

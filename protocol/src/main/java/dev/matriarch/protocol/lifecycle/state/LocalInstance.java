@@ -1,0 +1,70 @@
+package dev.matriarch.protocol.lifecycle.state;
+
+import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.node.state.Operation;
+import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.Observation;
+import dev.matriarch.protocol.postgres.WalSource;
+import dev.matriarch.protocol.sync.IncarnationName;
+import java.time.Duration;
+import java.util.Optional;
+
+/** Combines the last observation of PostgreSQL with what the agent is doing to it. */
+record LocalInstance(NodeState node, Duration now) {
+  Instance instance() {
+    if (node.member().witness()) {
+      return new Instance.Absent();
+    }
+    if (node.work().is(Operation.PROMOTE)) {
+      return promoting();
+    }
+    return node.postgres().seen().map(this::instance).orElseGet(Instance.Unseen::new);
+  }
+
+  private Instance instance(Observation.Seen seen) {
+    return switch (seen) {
+      case Observation.Seen.NoData(var remains, var toRestore, var hasBackup) ->
+          new Instance.Empty(remains, toRestore, hasBackup);
+      case Observation.Seen.Unusable(var reason) -> new Instance.Unusable(reason);
+      case Observation.Seen.Down(var id, var newest, var shutdown) ->
+          new Instance.Stopped(id, newest.timeline(), shutdown);
+      case Observation.Seen.Killed() -> new Instance.Killed();
+      case Observation.Seen.Starting(var id, var asPrimary) -> new Instance.Starting(id, asPrimary);
+      case Observation.Seen.Promoting _ -> promoting();
+      case Observation.Seen.Silent(var id, _, var asPrimary) ->
+          new Instance.Silent(
+              id,
+              asPrimary || node.work().becoming().isPresent(),
+              now.minus(node.postgres().silentSince().orElse(now)));
+      case Observation.Seen.Up(var status, _) ->
+          switch (status.role()) {
+            case InstanceStatus.Primary(var timeline, _, var flushed) ->
+                new Instance.Primary(status.systemIdentifier(), new Position(timeline, flushed));
+            case InstanceStatus.Standby standby -> standby(status.systemIdentifier(), standby);
+          };
+    };
+  }
+
+  private Instance promoting() {
+    return new Instance.Promoting(node.work().becoming().orElse(node.timeline()));
+  }
+
+  private Instance standby(String systemIdentifier, InstanceStatus.Standby standby) {
+    var upstream = standby.upstream().endpoint().flatMap(node.members()::nodeAt);
+    var receiver = standby.walReceiver().filter(_ -> standby.isStreaming());
+    return new Instance.Standby(
+        systemIdentifier,
+        node.walFence().position(standby.position()),
+        standby.received().isPresent(),
+        // A standby that connects under an outdated name has to follow again.
+        upstream.filter(_ -> standby.upstream().applicationName().equals(Optional.of(name()))),
+        upstream.flatMap(from -> receiver.map(it -> new WalSource(from, it.timeline()))),
+        now.minus(node.postgres().notStreamingSince().orElse(now)));
+  }
+
+  private String name() {
+    return IncarnationName.ofStandby(
+        node.self(), node.dynamic().synchronous().mode(), node.postgres().incarnation());
+  }
+}

@@ -1,0 +1,20 @@
+package dev.matriarch.protocol.lifecycle.state;
+
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.OrderedCopy;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * What the agent's configuration file says about this member.
+ *
+ * @param witness whether it has no PostgreSQL
+ * @param configured all members that the file names
+ * @param foundingConfig the dynamic configuration of a new cluster
+ */
+public record LocalMember(
+    NodeId id, boolean witness, Set<NodeId> configured, Map<String, Object> foundingConfig) {
+  public LocalMember {
+    configured = OrderedCopy.set(configured);
+  }
+}

@@ -1,0 +1,92 @@
+package dev.matriarch.protocol.lifecycle.state;
+
+import dev.matriarch.protocol.election.state.ElectionEffect;
+import dev.matriarch.protocol.election.state.ElectionView;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.node.state.NodeTask;
+import dev.matriarch.protocol.operator.request.SwitchoverRequest;
+import dev.matriarch.protocol.postgres.CommitAnswer;
+import dev.matriarch.protocol.postgres.Observation;
+import dev.matriarch.protocol.postgres.WalSpace;
+import dev.matriarch.protocol.status.MemberStatus;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.SortedMap;
+
+/** What happens to a node. {@code now} is the host's monotonic clock. */
+public sealed interface NodeInput {
+  Duration now();
+
+  /** The time of {@link NodeEffect.Publish#pollIn} has passed. */
+  record Poll(Duration now) implements NodeInput {}
+
+  /** Something has changed that is part of the {@link Readings} or of the member's status. */
+  record Changed(Duration now) implements NodeInput {}
+
+  /** The answer to {@link NodeEffect.PrepareDecision}. No other input may come between the two. */
+  record Decide(Duration now, Readings readings) implements NodeInput {}
+
+  /** The leadership or the election's orders have changed, or the lease was renewed. */
+  record Leadership(Duration now, ElectionView view) implements NodeInput {}
+
+  record MembersHeard(Duration now, SortedMap<NodeId, MemberStatus> members) implements NodeInput {}
+
+  /**
+   * The answer to {@link NodeEffect.Observe}.
+   *
+   * @param postmasterRuns whether the process that the guardian watches exists
+   */
+  record Observed(Duration now, Observation observation, boolean postmasterRuns)
+      implements NodeInput {}
+
+  /** The standby of a named successor has received WAL up to {@code end}. */
+  record WalReceived(Duration now, Position end) implements NodeInput {}
+
+  /** A primary that is being stopped has written its shutdown checkpoint. */
+  record ShutDown(Duration now, String systemIdentifier, Position checkpoint)
+      implements NodeInput {}
+
+  /** The watched postmaster has exited, {@code byGuardian} if its deadline had passed. */
+  record PostmasterExited(Duration now, boolean byGuardian) implements NodeInput {}
+
+  /** A guardian has started, or {@link NodeEffect.Adopt} has failed. */
+  record AdoptionEnded(Duration now) implements NodeInput {}
+
+  /** A clone or rewind is about to start the standby; see {@link NodeEffect.MayFollow}. */
+  record AboutToFollow(Duration now) implements NodeInput {}
+
+  record OperationEnded(Duration now, OperationResult result, boolean postmasterRuns)
+      implements NodeInput {}
+
+  record SyncWorkEnded(Duration now, boolean failed) implements NodeInput {}
+
+  record SyncSetDecided(Duration now, ElectionEffect.Verdict verdict) implements NodeInput {}
+
+  record CommitTried(Duration now, long attempt, CommitAnswer answer) implements NodeInput {}
+
+  record LoadChecked(Duration now, boolean waitsForCpu) implements NodeInput {}
+
+  record SpaceMeasured(Duration now, Optional<WalSpace> space) implements NodeInput {}
+
+  record CheckpointEnded(Duration now, boolean done) implements NodeInput {}
+
+  /** The agent is to stop, and PostgreSQL with it; answered by {@link NodeEffect.Stopped}. */
+  record StopAsked(Duration now) implements NodeInput {}
+
+  record TaskAsked(Duration now, NodeTask task) implements NodeInput {}
+
+  /** One at a time; answered within {@code timeout} by a {@link NodeEffect.Answer}. */
+  record RestartAsked(Duration now, long id, Duration timeout) implements NodeInput {}
+
+  /**
+   * Answered by a {@link NodeEffect.Answer} with the same {@code id}.
+   *
+   * @param elsewhere the request was stored in etcd for another leader; this node only waits
+   * @param stopTimeout how long PostgreSQL may take to stop
+   */
+  record SwitchoverAsked(
+      Duration now, long id, SwitchoverRequest request, boolean elsewhere, Duration stopTimeout)
+      implements NodeInput {}
+}

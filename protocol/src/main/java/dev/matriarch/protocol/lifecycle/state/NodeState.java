@@ -1,0 +1,178 @@
+package dev.matriarch.protocol.lifecycle.state;
+
+import dev.matriarch.protocol.election.state.ElectionOrders;
+import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.state.commit.CommitWatch;
+import dev.matriarch.protocol.lifecycle.state.commit.SyncProgress;
+import dev.matriarch.protocol.lifecycle.state.commit.Writes;
+import dev.matriarch.protocol.lifecycle.state.heard.HeardElection;
+import dev.matriarch.protocol.lifecycle.state.heard.HeardMembers;
+import dev.matriarch.protocol.lifecycle.state.request.AgentStop;
+import dev.matriarch.protocol.lifecycle.state.request.Restart;
+import dev.matriarch.protocol.lifecycle.state.request.Switchover;
+import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
+import dev.matriarch.protocol.lifecycle.state.request.Tasks;
+import dev.matriarch.protocol.lifecycle.state.server.Eligibility;
+import dev.matriarch.protocol.lifecycle.state.server.Failures;
+import dev.matriarch.protocol.lifecycle.state.server.GuardianWatch;
+import dev.matriarch.protocol.lifecycle.state.server.Rejoining;
+import dev.matriarch.protocol.lifecycle.state.server.Retries;
+import dev.matriarch.protocol.lifecycle.state.server.SeenPostgres;
+import dev.matriarch.protocol.lifecycle.state.server.WalFence;
+import dev.matriarch.protocol.lifecycle.state.server.Work;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.operator.EarlyFollowing;
+import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.SyncSet;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.status.MemberStatus;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * Everything that the agent knows about its own node.
+ *
+ * @param readings as of the last decision
+ * @param dynamic the settings of the cluster record, or those of the agent's file before there is
+ *     one
+ * @param handover the order that a switchover has given; only while this node holds the lease
+ */
+public record NodeState(
+    LocalMember member,
+    Readings readings,
+    HeardElection election,
+    DynamicSettings dynamic,
+    HeardMembers members,
+    SeenPostgres postgres,
+    Work work,
+    Retries retries,
+    Eligibility eligibility,
+    Rejoining rejoining,
+    Failures failures,
+    WalFence walFence,
+    GuardianWatch guardian,
+    Tasks tasks,
+    AgentStop stop,
+    Optional<Switchover> switchover,
+    Optional<SwitchoverOrder> handover,
+    Optional<Restart> restart,
+    SyncProgress sync,
+    CommitWatch commits,
+    Writes writes,
+    ElectionRequests requests,
+    Reported reported) {
+  private static final Duration ABSENT_UNTIL_LOST = Duration.ofMillis(500);
+
+  public static NodeState initial(LocalMember member, DynamicSettings dynamic) {
+    return new NodeState(
+        member,
+        Readings.NONE,
+        HeardElection.NOTHING,
+        dynamic,
+        HeardMembers.NOBODY,
+        SeenPostgres.NOTHING,
+        Work.NONE,
+        Retries.NONE,
+        Eligibility.FULL,
+        Rejoining.UNKNOWN,
+        Failures.NONE,
+        WalFence.OPEN,
+        GuardianWatch.IDLE,
+        Tasks.NONE,
+        AgentStop.NOT_ASKED,
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        SyncProgress.NONE,
+        CommitWatch.NONE,
+        Writes.UNKNOWN,
+        ElectionRequests.NONE,
+        Reported.NOTHING);
+  }
+
+  public NodeId self() {
+    return member.id();
+  }
+
+  public LeaseView lease() {
+    return election.view().lease();
+  }
+
+  public ElectionOrders orders() {
+    return election.view().orders();
+  }
+
+  public boolean holdsLease() {
+    return lease() instanceof LeaseView.Mine;
+  }
+
+  public Optional<ClusterRecord> record() {
+    return lease().known();
+  }
+
+  /** The timeline of the record, or 0 without a record. */
+  public int timeline() {
+    return record().map(ClusterRecord::timeline).orElse(0);
+  }
+
+  public long term() {
+    return record().map(ClusterRecord::term).orElse(0L);
+  }
+
+  public Optional<SyncSet> syncSet() {
+    return record().flatMap(ClusterRecord::sync);
+  }
+
+  public boolean isSynchronous() {
+    return syncSet().isPresent();
+  }
+
+  public boolean isPaused() {
+    return record().filter(ClusterRecord::isPaused).isPresent();
+  }
+
+  public boolean isInMaintenance() {
+    return dynamic.maintenance().contains(self());
+  }
+
+  public Optional<NodeId> leader() {
+    return switch (lease()) {
+      case LeaseView.Mine _ -> Optional.of(self());
+      case LeaseView.Theirs(var leader, _) -> Optional.of(leader);
+      case LeaseView.Vacant _, LeaseView.Loading _, LeaseView.Mute _ -> Optional.empty();
+    };
+  }
+
+  public Optional<MemberStatus> leaderStatus() {
+    return leader().flatMap(members::of);
+  }
+
+  /**
+   * Whether the leader has named this node as its successor. That holds after the leader has
+   * released the lease, so that the other standbys stream from here until a member leads.
+   */
+  public boolean isNamedSuccessor() {
+    return EarlyFollowing.isSuccessor(
+        self(), leader().or(election::predecessor).flatMap(members::of));
+  }
+
+  /** Whether {@code node} has left this leader's heartbeats unanswered for more than a moment. */
+  public boolean isLost(NodeId node, Duration now) {
+    return election.present().isLost(node, ABSENT_UNTIL_LOST, now);
+  }
+
+  public Instance instance(Duration now) {
+    return new LocalInstance(this, now).instance();
+  }
+
+  /** Whether the data directory belongs to another cluster. */
+  public boolean isForeign(Instance instance) {
+    return record().filter(instance::isForeignTo).isPresent();
+  }
+
+  /** Whether clients of a new primary wait for its first standby. Background work waits too. */
+  public boolean awaitsFirstStandby(Duration now) {
+    return isSynchronous() && postgres.awaitsFirstStandby(now);
+  }
+}

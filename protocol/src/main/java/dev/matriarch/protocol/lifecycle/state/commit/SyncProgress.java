@@ -1,0 +1,54 @@
+package dev.matriarch.protocol.lifecycle.state.commit;
+
+import dev.matriarch.protocol.record.Ballot;
+import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.record.SyncSet;
+import dev.matriarch.protocol.sync.SyncView;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The leader's work on the synchronous set.
+ *
+ * @param waitsFor for whom the commits of the local primary wait, if known
+ * @param proposal a change of the record that is not in it yet
+ * @param unansweredSince since when standbys have not streamed, or their agents have not answered
+ * @param settled no change is in progress, and no standby is about to leave the set
+ */
+public record SyncProgress(
+    Optional<SyncView.Postgres> waitsFor,
+    Optional<Proposal> proposal,
+    Map<Incarnation, Duration> unansweredSince,
+    boolean settled,
+    Pace pace) {
+  public static final SyncProgress NONE =
+      new SyncProgress(
+          Optional.empty(),
+          Optional.empty(),
+          Map.of(),
+          true,
+          new Pace(false, Duration.ZERO, Duration.ZERO));
+
+  /** A proposal with an unknown outcome stays open until this leadership ends. */
+  public record Proposal(Ballot by, Optional<SyncSet> set, boolean chosen) {}
+
+  /** One piece of work on the setting runs at a time, and none soon after a failure. */
+  public record Pace(boolean working, Duration beganAt, Duration notBefore) {}
+
+  public SyncProgress waitingFor(Optional<SyncView.Postgres> standbys) {
+    return new SyncProgress(standbys, proposal, unansweredSince, settled, pace);
+  }
+
+  public SyncProgress proposing(Optional<Proposal> change) {
+    return new SyncProgress(waitsFor, change, unansweredSince, settled, pace);
+  }
+
+  public SyncProgress with(Map<Incarnation, Duration> unanswered, boolean isSettled) {
+    return new SyncProgress(waitsFor, proposal, unanswered, isSettled, pace);
+  }
+
+  public SyncProgress with(Pace next) {
+    return new SyncProgress(waitsFor, proposal, unansweredSince, settled, next);
+  }
+}

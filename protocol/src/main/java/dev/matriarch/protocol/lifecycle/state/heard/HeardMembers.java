@@ -1,0 +1,118 @@
+package dev.matriarch.protocol.lifecycle.state.heard;
+
+import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.sync.IncarnationName;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * What the other members say of themselves.
+ *
+ * @param all those that are heard
+ * @param witnesses who has told that it has no PostgreSQL, also if it is silent now
+ * @param addresses where each one's PostgreSQL was said to listen last; that outlives its silence
+ * @param atLook what the leader had told when the local PostgreSQL was looked at last; empty: it
+ *     had told nothing, or there was none
+ * @param beforeLook the same, of the look before, which had ended when the last one began
+ */
+public record HeardMembers(
+    SortedMap<NodeId, MemberStatus> all,
+    Set<NodeId> witnesses,
+    Map<NodeId, Endpoint> addresses,
+    Optional<MemberStatus> atLook,
+    Optional<MemberStatus> beforeLook) {
+  public static final HeardMembers NOBODY =
+      new HeardMembers(new TreeMap<>(), Set.of(), Map.of(), Optional.empty(), Optional.empty());
+
+  public HeardMembers heard(SortedMap<NodeId, MemberStatus> now) {
+    var without = new HashSet<>(witnesses);
+    var at = new HashMap<>(addresses);
+    for (var status : now.values()) {
+      if (status.postgres().isEmpty()) {
+        without.add(status.node());
+      } else {
+        without.remove(status.node());
+        at.put(status.node(), status.postgres().get());
+      }
+    }
+    return new HeardMembers(now, without, at, atLook, beforeLook);
+  }
+
+  /** PostgreSQL was looked at; that began after the last look had ended. */
+  public HeardMembers looked(Optional<MemberStatus> leader) {
+    return new HeardMembers(all, witnesses, addresses, leader, atLook);
+  }
+
+  /**
+   * The end of the leader's WAL as it had told it before the local PostgreSQL was looked at. What
+   * it has told since is newer than the positions that were seen, and a standby would seem to lack
+   * all that was written in between. Empty as well: it comes from another leader.
+   */
+  public Optional<Lsn> endOf(NodeId leader) {
+    return beforeLook.filter(it -> it.node().equals(leader)).flatMap(MemberStatus::newest);
+  }
+
+  /** Whether a majority is heard, with this node, and no member knows of a cluster. */
+  public boolean knowNoCluster(NodeId self, Set<NodeId> configured) {
+    var heard = new HashSet<>(all.keySet());
+    heard.add(self);
+    heard.retainAll(configured);
+    return heard.size() > configured.size() / 2
+        && all.values().stream().allMatch(it -> it.cluster().isEmpty());
+  }
+
+  /** The members that report that they stream. */
+  public Set<NodeId> streaming() {
+    return all.values().stream()
+        .filter(MemberStatus::streams)
+        .map(MemberStatus::node)
+        .collect(Collectors.toSet());
+  }
+
+  /** The member that streams from this WAL sender. A backup does so under its program's name. */
+  public Optional<NodeId> servedBy(InstanceStatus.WalSender sender) {
+    var name = sender.applicationName();
+    if (name.isBlank() || !sender.state().equals("streaming")) {
+      return Optional.empty();
+    }
+    var node = IncarnationName.parse(name).map(it -> it.node()).orElseGet(() -> new NodeId(name));
+    return Optional.of(node).filter(it -> all.containsKey(it));
+  }
+
+  public Optional<MemberStatus> of(NodeId node) {
+    return Optional.ofNullable(all.get(node));
+  }
+
+  public Optional<Endpoint> addressOf(NodeId node) {
+    return Optional.ofNullable(addresses.get(node));
+  }
+
+  /** The member whose PostgreSQL listens there. */
+  public Optional<NodeId> nodeAt(Endpoint endpoint) {
+    return addresses.entrySet().stream()
+        .filter(it -> it.getValue().equals(endpoint))
+        .map(Map.Entry::getKey)
+        .min(Comparator.naturalOrder());
+  }
+
+  /** The flushed positions of the members that stream from a server with this status. */
+  public Map<NodeId, Lsn> confirmed(Optional<InstanceStatus> status) {
+    var confirmed = new HashMap<NodeId, Lsn>();
+    for (var sender : status.map(InstanceStatus::walSenders).orElse(List.of())) {
+      servedBy(sender).ifPresent(node -> sender.flushed().ifPresent(it -> confirmed.put(node, it)));
+    }
+    return confirmed;
+  }
+}

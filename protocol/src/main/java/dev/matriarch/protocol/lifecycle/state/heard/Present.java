@@ -1,0 +1,31 @@
+package dev.matriarch.protocol.lifecycle.state.heard;
+
+import dev.matriarch.protocol.model.NodeId;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Who has answered this node's beats as leader.
+ *
+ * @param nodes those that have answered the last beats; whoever is slow may be missing a moment
+ * @param before when those that are missing now were there last
+ */
+public record Present(Set<NodeId> nodes, Map<NodeId, Duration> before) {
+  static final Present NOBODY = new Present(Set.of(), Map.of());
+
+  Present heard(Set<NodeId> now, Duration at) {
+    var left = new HashMap<>(before);
+    nodes.forEach(it -> left.put(it, at));
+    return new Present(now, left);
+  }
+
+  public boolean isLost(NodeId node, Duration silence, Duration now) {
+    return !nodes.contains(node)
+        && Optional.ofNullable(before.get(node))
+            .filter(it -> now.minus(it).compareTo(silence) < 0)
+            .isEmpty();
+  }
+}

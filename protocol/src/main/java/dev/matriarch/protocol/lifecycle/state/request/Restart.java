@@ -1,0 +1,19 @@
+package dev.matriarch.protocol.lifecycle.state.request;
+
+import dev.matriarch.protocol.node.state.Operation;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * An operator's restart of PostgreSQL, until it is answered.
+ *
+ * @param startedBefore the start time of the server that is being replaced
+ * @param failed the last operation that failed since the request
+ */
+public record Restart(
+    long id, Duration until, Optional<Instant> startedBefore, Optional<Operation> failed) {
+  public Restart failed(Operation operation) {
+    return new Restart(id, until, startedBefore, Optional.of(operation));
+  }
+}

@@ -1,0 +1,48 @@
+package dev.matriarch.protocol.lifecycle.state.request;
+
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.operator.request.SwitchoverRequest;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * A switchover or manual failover in progress.
+ *
+ * @param index of the current step in the plan
+ * @param since when the current step began
+ * @param answered the operator was told that the outcome is not known yet
+ * @param elected the successor has held the lease, though perhaps not been promoted
+ */
+public record Switchover(Plan plan, int index, Duration since, boolean answered, boolean elected) {
+  /**
+   * What was decided at the request.
+   *
+   * @param id of the operator's request
+   * @param term of the leadership that is to end
+   * @param stopTimeout how long PostgreSQL may take to stop
+   */
+  public record Plan(
+      long id,
+      SwitchoverRequest request,
+      NodeId successor,
+      List<SwitchoverStep> steps,
+      long term,
+      Duration begunAt,
+      Duration stopTimeout) {}
+
+  public SwitchoverStep step() {
+    return plan.steps().get(index);
+  }
+
+  public Switchover next(Duration now) {
+    return new Switchover(plan, index + 1, now, answered, elected);
+  }
+
+  public Switchover withAnswer() {
+    return new Switchover(plan, index, since, true, elected);
+  }
+
+  public Switchover withSuccessorElected() {
+    return new Switchover(plan, index, since, answered, true);
+  }
+}

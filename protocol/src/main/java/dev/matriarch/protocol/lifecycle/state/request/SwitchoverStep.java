@@ -1,0 +1,41 @@
+package dev.matriarch.protocol.lifecycle.state.request;
+
+import java.util.List;
+
+/** One step of a switchover. When a step fails, it and all earlier ones are undone, last first. */
+public enum SwitchoverStep {
+  /** Checkpoint while clients still write, so that the shutdown is short. */
+  CHECKPOINT(Undo.NOTHING),
+  /** Have the other standbys follow the successor. */
+  MOVE_STANDBYS(Undo.WITHDRAW_ORDER),
+  /** Stop PostgreSQL, and release the lease to the successor. */
+  STEP_DOWN(Undo.WITHDRAW_ORDER),
+  /** Without a leader, have this member elected even if commits are lost. */
+  FORCE_ELECTION(Undo.NOTHING),
+  /** Wait until a new leader runs as primary. */
+  AWAIT_PRIMARY(Undo.NOTHING),
+  /** The same, while another agent carries out the switchover. */
+  AWAIT_OTHER_AGENT(Undo.NOTHING);
+
+  public static final List<SwitchoverStep> ON_LEADER =
+      List.of(CHECKPOINT, MOVE_STANDBYS, STEP_DOWN, AWAIT_PRIMARY);
+  public static final List<SwitchoverStep> WITHOUT_LEADER = List.of(FORCE_ELECTION, AWAIT_PRIMARY);
+  public static final List<SwitchoverStep> THROUGH_ETCD = List.of(AWAIT_OTHER_AGENT);
+
+  /** What takes a step back. */
+  public enum Undo {
+    NOTHING,
+    /** The standbys return to this leader, and its PostgreSQL continues or starts as primary. */
+    WITHDRAW_ORDER
+  }
+
+  private final Undo undo;
+
+  SwitchoverStep(Undo undo) {
+    this.undo = undo;
+  }
+
+  public Undo undo() {
+    return undo;
+  }
+}

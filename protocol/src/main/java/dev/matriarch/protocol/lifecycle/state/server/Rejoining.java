@@ -1,0 +1,56 @@
+package dev.matriarch.protocol.lifecycle.state.server;
+
+import dev.matriarch.protocol.timeline.Rejoin;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * The result of comparing the local WAL with a leader's.
+ *
+ * @param obstacle why the data directory cannot follow as it is, for operators
+ * @param isNewCopy the data was cloned and has not streamed since, so another clone would not help
+ */
+public record Rejoining(
+    Optional<Judgement> judgement, Optional<String> obstacle, boolean isNewCopy) {
+  public static final Rejoining UNKNOWN = new Rejoining(Optional.empty(), Optional.empty(), false);
+
+  private static final Duration FOLLOW_HOLDS = Duration.ofSeconds(10);
+
+  /** How the local WAL gets behind that of one leadership. */
+  public record Judgement(OperationResult.Against against, Rejoin rejoin, Duration at) {}
+
+  /** "Can follow" expires; "cannot follow" holds until the data changes. */
+  public Optional<Rejoin> against(OperationResult.Against leadership, Duration now) {
+    return judgement
+        .filter(it -> it.against().equals(leadership))
+        .filter(
+            it -> it.rejoin() != Rejoin.FOLLOW || now.minus(it.at()).compareTo(FOLLOW_HOLDS) < 0)
+        .map(Judgement::rejoin);
+  }
+
+  public Rejoining judged(OperationResult.Learned.Judged result, Duration now) {
+    return new Rejoining(
+        Optional.of(new Judgement(result.against(), result.rejoin(), now)),
+        result.obstacle(),
+        isNewCopy);
+  }
+
+  public Rejoining dataChanged() {
+    return new Rejoining(Optional.empty(), Optional.empty(), isNewCopy);
+  }
+
+  public Rejoining copied() {
+    return new Rejoining(judgement, obstacle, true);
+  }
+
+  /** The fence may have found more WAL than was compared. */
+  public Rejoining measured() {
+    return new Rejoining(judgement.filter(it -> it.rejoin() != Rejoin.FOLLOW), obstacle, isNewCopy);
+  }
+
+  /** The standby streams, which refutes any judgement that it cannot. */
+  public Rejoining streaming() {
+    return new Rejoining(
+        judgement.filter(it -> it.rejoin() == Rejoin.FOLLOW), Optional.empty(), false);
+  }
+}

@@ -1,0 +1,64 @@
+package dev.matriarch.protocol.lifecycle.state.server;
+
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.node.state.Operation;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Operations that must not begin yet, because they have just failed or have to wait for others.
+ *
+ * @param followed the last upstream; following a different one does not wait
+ */
+public record Retries(
+    Map<Operation, Duration> notBefore,
+    Optional<NodeId> followed,
+    int failedCopies,
+    int failedRecoveries) {
+  public static final Retries NONE = new Retries(Map.of(), Optional.empty(), 0, 0);
+
+  /** The operations that have to wait, for a standby that is to follow {@code upstream}. */
+  public Set<Operation> waiting(Optional<NodeId> upstream, Duration now) {
+    var waiting = EnumSet.noneOf(Operation.class);
+    notBefore.forEach((operation, until) -> {
+      if (now.compareTo(until) < 0
+          && (operation != Operation.FOLLOW || followed.equals(upstream))) {
+        waiting.add(operation);
+      }
+    });
+    return waiting;
+  }
+
+  public Retries delay(Operation operation, Duration until) {
+    var all = new HashMap<>(notBefore);
+    all.put(operation, until);
+    return new Retries(Map.copyOf(all), followed, failedCopies, failedRecoveries);
+  }
+
+  public Retries allow(Operation operation) {
+    var all = new HashMap<>(notBefore);
+    all.remove(operation);
+    return new Retries(Map.copyOf(all), followed, failedCopies, failedRecoveries);
+  }
+
+  public Retries following(NodeId upstream) {
+    return new Retries(notBefore, Optional.of(upstream), failedCopies, failedRecoveries);
+  }
+
+  public Retries copyFailed() {
+    return new Retries(notBefore, followed, failedCopies + 1, failedRecoveries);
+  }
+
+  /** There is new data, another source, or an operator who asks for a copy. */
+  public Retries allowCopy() {
+    return new Retries(notBefore, followed, 0, failedRecoveries).allow(Operation.CLONE);
+  }
+
+  public Retries withFailedRecoveries(int count) {
+    return new Retries(notBefore, followed, failedCopies, count);
+  }
+}

@@ -1,0 +1,165 @@
+package dev.matriarch.protocol.lifecycle.state.server;
+
+import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.Observation;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * What was observed of the local PostgreSQL, and since when.
+ *
+ * @param observed the last observation; empty if an operation may have invalidated it
+ * @param shutDown what a stop in progress has found: the server writes nothing more
+ * @param incarnation the ID in the data directory; 0 for data without one
+ * @param primarySince present if the server was a primary when it last answered
+ * @param endingSince since when it has been shutting down on a request from outside the agent
+ */
+public record SeenPostgres(
+    Optional<Observation> observed,
+    Optional<Observation.Seen> shutDown,
+    Optional<Long> incarnation,
+    Optional<Duration> primarySince,
+    Optional<Duration> silentSince,
+    Optional<Duration> endingSince,
+    Optional<Duration> notStreamingSince) {
+  public static final SeenPostgres NOTHING =
+      new SeenPostgres(
+          Optional.empty(),
+          Optional.empty(),
+          Optional.empty(),
+          Optional.empty(),
+          Optional.empty(),
+          Optional.empty(),
+          Optional.empty());
+
+  private static final Duration FIRST_STANDBY = Duration.ofMillis(500);
+  private static final Duration STEADY_AFTER = Duration.ofMinutes(1);
+
+  public Optional<Observation.Seen> seen() {
+    return shutDown.or(() -> observed.map(Observation::seen));
+  }
+
+  /** The server's own status, if it answered the last observation. */
+  public Optional<InstanceStatus> status() {
+    return observed.flatMap(Observation::status);
+  }
+
+  public Optional<InstanceStatus.Primary> primary() {
+    return status().map(it -> it.role() instanceof InstanceStatus.Primary primary ? primary : null);
+  }
+
+  public Optional<InstanceStatus.Standby> standby() {
+    return status().map(it -> it.role() instanceof InstanceStatus.Standby standby ? standby : null);
+  }
+
+  public Optional<Observation.Postmaster> postmaster() {
+    return observed.flatMap(Observation::postmaster);
+  }
+
+  public boolean wasPrimary() {
+    return primarySince.isPresent();
+  }
+
+  /** Whether it has been a primary for so long that earlier crashes stop counting. */
+  public boolean isSteady(Duration now) {
+    return primarySince.filter(it -> now.minus(it).compareTo(STEADY_AFTER) > 0).isPresent();
+  }
+
+  public boolean awaitsFirstStandby(Duration now) {
+    return primarySince.filter(it -> now.minus(it).compareTo(FIRST_STANDBY) < 0).isPresent()
+        && status()
+            .filter(it ->
+                it.walSenders().stream().noneMatch(sender -> sender.state().equals("streaming")))
+            .isPresent();
+  }
+
+  /**
+   * A position inside the shutdown checkpoint of a cleanly stopped primary. That record is sent in
+   * one piece, so a standby that has reached this position has all WAL.
+   */
+  public Optional<Position> shutDownAt() {
+    return seen()
+        .flatMap(it ->
+            it instanceof Observation.Seen.Down(_, var newest, var how)
+                    && how == Instance.Shutdown.PRIMARY_CLEAN
+                ? Optional.of(new Position(newest.timeline(), newest.lsn().next()))
+                : Optional.empty());
+  }
+
+  /**
+   * Takes in an observation.
+   *
+   * @param idle whether no operation is in progress
+   * @param streaming whether a standby streams the leader's timeline
+   */
+  public SeenPostgres with(Observation look, boolean idle, boolean streaming, Duration now) {
+    var role = look.status().map(InstanceStatus::role);
+    var silent = look.seen() instanceof Observation.Seen.Silent;
+    var standby = role.filter(InstanceStatus.Standby.class::isInstance).isPresent();
+    return new SeenPostgres(
+        Optional.of(look),
+        shutDown,
+        look.seen() instanceof Observation.Seen.NoData ? Optional.empty() : look.incarnation(),
+        role.isEmpty() ? primarySince : since(primarySince, !standby, now),
+        since(silentSince, silent, now),
+        since(endingSince, look.ending() && idle, now),
+        silent ? notStreamingSince : since(notStreamingSince, standby && !streaming, now));
+  }
+
+  private static Optional<Duration> since(Optional<Duration> before, boolean holds, Duration now) {
+    return holds ? before.or(() -> Optional.of(now)) : Optional.empty();
+  }
+
+  /** Replaces the observation without changing the times. */
+  public SeenPostgres with(Optional<Observation> look) {
+    return new SeenPostgres(
+        look, shutDown, incarnation, primarySince, silentSince, endingSince, notStreamingSince);
+  }
+
+  public SeenPostgres shutDown(Observation.Seen.Down last) {
+    return new SeenPostgres(
+        observed,
+        Optional.of(last),
+        incarnation,
+        primarySince,
+        silentSince,
+        endingSince,
+        notStreamingSince);
+  }
+
+  /** An operation has ended, so earlier observations are out of date. */
+  public SeenPostgres changed() {
+    return new SeenPostgres(
+        Optional.empty(),
+        Optional.empty(),
+        incarnation,
+        primarySince,
+        silentSince,
+        Optional.empty(),
+        notStreamingSince);
+  }
+
+  public SeenPostgres numbered(long id) {
+    return new SeenPostgres(
+        observed,
+        shutDown,
+        Optional.of(id),
+        primarySince,
+        silentSince,
+        endingSince,
+        notStreamingSince);
+  }
+
+  public SeenPostgres exited() {
+    return new SeenPostgres(
+        observed,
+        shutDown,
+        incarnation,
+        Optional.empty(),
+        silentSince,
+        endingSince,
+        notStreamingSince);
+  }
+}

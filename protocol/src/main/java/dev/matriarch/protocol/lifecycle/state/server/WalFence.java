@@ -1,0 +1,101 @@
+package dev.matriarch.protocol.lifecycle.state.server;
+
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.node.state.Decision;
+import dev.matriarch.protocol.node.state.HaView;
+import java.util.Optional;
+
+/**
+ * Whether this agent has cut PostgreSQL off from all WAL. A restarted agent assumes that it has
+ * not.
+ *
+ * @param least the position that the last fence measured, as long as the same standby runs
+ * @param whole whether no partial record follows that position. Only then may standbys stream from
+ *     here during the promotion: they would otherwise report WAL that the new timeline lacks
+ * @param upstream the member that PostgreSQL was last told to stream from, if known
+ */
+public record WalFence(
+    HaView.Seal seal,
+    Optional<Position> least,
+    boolean whole,
+    Optional<NodeId> upstream,
+    Gate gate) {
+  public static final WalFence OPEN =
+      new WalFence(HaView.Seal.OPEN, Optional.empty(), false, Optional.empty(), Gate.PASSED);
+
+  /** Whether a clone or rewind in progress may end by following its source. */
+  public enum Gate {
+    UNDECIDED,
+    PASSED,
+    CLOSED
+  }
+
+  /** The end of all local WAL, which is known only while none can arrive. */
+  public Optional<Position> measured() {
+    return least.filter(_ -> seal == HaView.Seal.MEASURED);
+  }
+
+  /**
+   * The standby's position. Without a WAL receiver the server shows the timeline of its control
+   * file, which may be one behind, and a position that went back would count as different data.
+   */
+  public Position position(Position shown) {
+    return least
+        .filter(it -> seal == HaView.Seal.MEASURED || it.compareTo(shown) > 0)
+        .orElse(shown);
+  }
+
+  public WalFence begun(Decision decision) {
+    var open = HaView.Seal.OPEN;
+    var none = Optional.<Position>empty();
+    return switch (decision) {
+      case Decision.Follow(var source, _) ->
+          new WalFence(open, least, false, Optional.of(source), gate);
+      case Decision.Promote _ -> new WalFence(open, none, whole, upstream, gate);
+      case Decision.Initialise _, Decision.StartPrimary _, Decision.RecoverCrash _ ->
+          new WalFence(open, none, false, upstream, gate);
+      case Decision.Clone(var source, _, _) ->
+          new WalFence(open, none, false, Optional.of(source), Gate.UNDECIDED);
+      case Decision.Rewind(var source, _) ->
+          new WalFence(open, none, false, Optional.of(source), Gate.UNDECIDED);
+      case Decision.CloneFromBackup _ -> new WalFence(open, none, false, upstream, Gate.UNDECIDED);
+      case Decision.StartStandby(var source, _) ->
+          new WalFence(source.isEmpty() ? HaView.Seal.CLOSED : open, none, false, source, gate);
+      case Decision.Restore _,
+          Decision.Stop _,
+          Decision.Judge _,
+          Decision.Fence _,
+          Decision.Fetch _,
+          Decision.TakeIncarnation _,
+          Decision.Configure _,
+          Decision.Stay _,
+          Decision.Identify _,
+          Decision.GiveUp _,
+          Decision.Resign _ ->
+          this;
+    };
+  }
+
+  /** Keeps the operation in progress from following, unless it has passed the gate. */
+  public WalFence closeGate() {
+    return gate == Gate.PASSED ? this : closed().with(Gate.CLOSED);
+  }
+
+  public WalFence with(Gate next) {
+    return new WalFence(seal, least, whole, upstream, next);
+  }
+
+  /** No WAL can arrive, and the end of the local WAL is not known yet. */
+  public WalFence closed() {
+    return new WalFence(HaView.Seal.CLOSED, least, whole, Optional.empty(), gate);
+  }
+
+  public WalFence measured(Position end, boolean isWhole) {
+    return new WalFence(HaView.Seal.MEASURED, Optional.of(end), isWhole, Optional.empty(), gate);
+  }
+
+  public WalFence opened() {
+    return new WalFence(HaView.Seal.OPEN, least, false, upstream, gate);
+  }
+}

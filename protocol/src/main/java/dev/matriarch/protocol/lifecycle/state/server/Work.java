@@ -1,0 +1,82 @@
+package dev.matriarch.protocol.lifecycle.state.server;
+
+import dev.matriarch.protocol.node.state.Decision;
+import dev.matriarch.protocol.node.state.Operation;
+import dev.matriarch.protocol.status.Rebuilding;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * The operation in progress.
+ *
+ * @param epoch counts changes of the server; an observation of an earlier epoch is out of date
+ * @param becoming the timeline on which an operation makes a primary, from before it begins until
+ *     its result has been observed
+ * @param stoppedByAgent whether PostgreSQL is down because this agent stopped it
+ * @param stopBegan when the stop began, if the last operation was a stop
+ */
+public record Work(
+    long epoch,
+    Optional<Operation> busy,
+    boolean canceled,
+    Optional<Integer> becoming,
+    boolean stoppedByAgent,
+    Optional<Duration> stopBegan,
+    Optional<Rebuilding> rebuilding) {
+  public static final Work NONE =
+      new Work(
+          0, Optional.empty(), false, Optional.empty(), false, Optional.empty(), Optional.empty());
+
+  public boolean isIdle() {
+    return busy.isEmpty();
+  }
+
+  public boolean is(Operation operation) {
+    return busy.isPresent() && busy.get() == operation;
+  }
+
+  public boolean remakesData() {
+    return busy.filter(Operation::remakesData).isPresent();
+  }
+
+  public Work begun(Decision decision, Optional<Rebuilding> copy, Duration now) {
+    var stops = decision instanceof Decision.Stop;
+    var began = Optional.of(stopBegan.orElse(now)).filter(_ -> stops);
+    return new Work(
+        epoch + 1,
+        decision.operation(),
+        false,
+        decision.becomesPrimaryOn(),
+        stoppedByAgent || stops,
+        began,
+        copy);
+  }
+
+  public Work cancel() {
+    return new Work(epoch, busy, true, becoming, stoppedByAgent, stopBegan, rebuilding);
+  }
+
+  public Work ended() {
+    return new Work(
+        epoch + 1, Optional.empty(), false, becoming, stoppedByAgent, stopBegan, Optional.empty());
+  }
+
+  /** The postmaster has exited, which may justify canceling the operation again. */
+  public Work nextEpoch() {
+    return new Work(epoch + 1, busy, false, becoming, stoppedByAgent, stopBegan, rebuilding);
+  }
+
+  /** PostgreSQL was observed in a state that does not lead to a new primary by itself. */
+  public Work settled(boolean runs) {
+    return busy.isPresent()
+        ? this
+        : new Work(
+            epoch,
+            busy,
+            canceled,
+            Optional.empty(),
+            stoppedByAgent && !runs,
+            stopBegan,
+            rebuilding);
+  }
+}

@@ -1,0 +1,111 @@
+package dev.matriarch.protocol.postgres;
+
+import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.postgres.Instance.Shutdown;
+import java.util.Optional;
+
+/**
+ * What was seen of the local PostgreSQL in one look.
+ *
+ * @param epoch how many operations had begun or ended before the look; an older one is out of date
+ * @param postmaster the running server process
+ * @param ending the postmaster was told to shut down, and lets nobody in any more
+ * @param incarnation the number in the data directory; 0: data without one; absent: no data
+ */
+public record Observation(
+    long epoch,
+    Seen seen,
+    Optional<Postmaster> postmaster,
+    boolean ending,
+    Optional<Long> incarnation) {
+
+  /** A server process. The start time tells it from a later process with the same pid. */
+  public record Postmaster(int pid, long startTicks) {}
+
+  public Optional<InstanceStatus> status() {
+    return seen instanceof Seen.Up(var status, _) ? Optional.of(status) : Optional.empty();
+  }
+
+  public Observation with(Seen other) {
+    return new Observation(epoch, other, postmaster, ending, incarnation);
+  }
+
+  /**
+   * The same, with the WAL that this standby was known to have already: a look takes a while, and
+   * {@link #received} may have come in between.
+   */
+  public Observation notBehind(Observation before) {
+    return epoch == before.epoch()
+            && seen instanceof Seen.Up(var status, _)
+            && before.seen() instanceof Seen.Up(var known, _)
+            && status.startedAt().equals(known.startedAt())
+            && known.role() instanceof InstanceStatus.Standby standby
+        ? received(standby.position())
+        : this;
+  }
+
+  /** The same, of a standby that has received more on its timeline meanwhile. */
+  public Observation received(Position end) {
+    return seen instanceof Seen.Up(var status, var tooSmall)
+            && status.role() instanceof InstanceStatus.Standby standby
+            && standby.timeline() == end.timeline()
+            && end.compareTo(standby.position()) > 0
+        ? with(new Seen.Up(status.received(end.lsn()), tooSmall))
+        : this;
+  }
+
+  /** See {@link Seen.Up}. */
+  public boolean isTooSmall() {
+    return seen instanceof Seen.Up(_, var tooSmall) && tooSmall;
+  }
+
+  /** What there was to see. */
+  public sealed interface Seen {
+    /**
+     * Nothing, or nothing that counts.
+     *
+     * @param toRestore and {@code hasBackup}: see {@link
+     *     dev.matriarch.protocol.postgres.Instance.Empty}
+     */
+    record NoData(boolean remains, boolean toRestore, boolean hasBackup) implements Seen {
+      public NoData(boolean remains) {
+        this(remains, false, false);
+      }
+    }
+
+    record Unusable(String reason) implements Seen {}
+
+    /**
+     * Data, and no postmaster.
+     *
+     * @param newest place that the control file names: the checkpoint record, after an orderly
+     *     shutdown of a primary the last one; or the beginning of a timeline that has none yet
+     */
+    record Down(String systemIdentifier, Position newest, Shutdown shutdown) implements Seen {}
+
+    /** What is left was killed, and is held by the kernel. */
+    record Killed() implements Seen {}
+
+    /** A postmaster that accepts no connections yet, or any more. */
+    record Starting(Optional<String> systemIdentifier, boolean asPrimary) implements Seen {}
+
+    /**
+     * It answers.
+     *
+     * @param tooSmall a standby whose replay has stopped, because the log was written with larger
+     *     limits than it was started with
+     */
+    record Up(InstanceStatus status, boolean tooSmall) implements Seen {}
+
+    /** A standby that was told to promote itself. */
+    record Promoting() implements Seen {}
+
+    /**
+     * A postmaster that does not answer.
+     *
+     * @param asPrimary nothing makes it a standby
+     */
+    record Silent(Optional<String> systemIdentifier, String why, boolean asPrimary)
+        implements Seen {}
+  }
+}

@@ -1,5 +1,6 @@
 package dev.matriarch.actors;
 
+import dev.matriarch.protocol.lifecycle.state.heard.HeardElection;
 import dev.matriarch.actors.link.LeaderProbe;
 import dev.matriarch.actors.link.Peers;
 import dev.matriarch.actors.postgres.os.HostClock;
@@ -372,18 +373,7 @@ public final class Election {
         new ElectionEffect.Verdict.Unknown("could not use the voter state file: " + reason);
     asked.values().forEach(it -> it.tell(refused));
     asked.clear();
-    var orders =
-        shown.map(ElectionView::orders).orElse(ElectionOrders.NONE); // a fence outlives the vote
-    var known = shown.flatMap(it -> it.lease().known());
-    watcher.tell(
-        new ElectionView(
-            new LeaseView.Mute(known),
-            orders,
-            Optional.empty(),
-            Set.of(),
-            false,
-            false,
-            Optional.empty()));
+    watcher.tell(ElectionView.mute(shown.orElse(HeardElection.NOTHING.view())));
     return Behaviors.receiveMessage(command -> {
       if (command instanceof Change(_, var replyTo)) {
         replyTo.tell(refused);

@@ -135,7 +135,7 @@ class ArchitectureTest {
         .resideInAPackage(PROTOCOL)
         .and()
         .doNotHaveFullyQualifiedName(
-            "dev.matriarch.protocol.sim.basis.Dice") // from the walk's seed
+            "dev.matriarch.simulator.basis.Dice") // from the walk's seed
         .should()
         .dependOnClassesThat(describe("have effects", it -> effects.contains(it.getName())))
         .orShould()

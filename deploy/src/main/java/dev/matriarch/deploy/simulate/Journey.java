@@ -1,8 +1,8 @@
 package dev.matriarch.deploy.simulate;
 
-import dev.matriarch.protocol.sim.mark.Marks;
-import dev.matriarch.protocol.sim.mark.Situation;
-import dev.matriarch.protocol.sim.mark.WalkReport;
+import dev.matriarch.simulator.mark.Marks;
+import dev.matriarch.simulator.mark.Situation;
+import dev.matriarch.simulator.mark.WalkReport;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package dev.matriarch.deploy.simulate;
 
-import dev.matriarch.protocol.sim.mark.WalkReport;
+import dev.matriarch.simulator.mark.WalkReport;
 import java.io.PrintWriter;
 import java.util.Optional;
 import java.util.concurrent.Callable;

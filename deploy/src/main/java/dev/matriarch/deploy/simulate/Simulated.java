@@ -1,14 +1,13 @@
 package dev.matriarch.deploy.simulate;
 
-import dev.matriarch.protocol.sim.Walk;
-import dev.matriarch.protocol.sim.mark.Mark;
-import dev.matriarch.protocol.sim.mark.Situation;
-import dev.matriarch.protocol.sim.mark.StoreMark;
-import dev.matriarch.protocol.sim.mark.WalkReport;
-import dev.matriarch.protocol.sim.mutation.Mutation;
-import dev.matriarch.protocol.sim.mutation.Rulebook;
-import dev.matriarch.protocol.sim.store.StoreWalk;
-import dev.matriarch.protocol.sim.store.mutation.StoreRule;
+import dev.matriarch.simulator.Walk;
+import dev.matriarch.simulator.mark.Mark;
+import dev.matriarch.simulator.mark.Situation;
+import dev.matriarch.simulator.mark.StoreMark;
+import dev.matriarch.simulator.mark.WalkReport;
+import dev.matriarch.simulator.mutation.Mutation;
+import dev.matriarch.simulator.mutation.Rulebook;
+import dev.matriarch.simulator.etcd.mutation.StoreRule;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -69,7 +68,7 @@ sealed interface Simulated {
   record Stored(Optional<StoreRule> off) implements Simulated {
     @Override
     public WalkReport walk(long seed, Optional<Consumer<String>> story) {
-      return StoreWalk.report(seed, off, story);
+      return Walk.withEtcd(seed, off, story);
     }
 
     @Override

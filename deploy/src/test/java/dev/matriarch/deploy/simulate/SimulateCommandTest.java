@@ -3,10 +3,10 @@ package dev.matriarch.deploy.simulate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.deploy.Matriarch;
-import dev.matriarch.protocol.sim.mark.Mark;
-import dev.matriarch.protocol.sim.mark.Marks;
-import dev.matriarch.protocol.sim.mutation.Mutation;
-import dev.matriarch.protocol.sim.mutation.Rulebook;
+import dev.matriarch.simulator.mark.Mark;
+import dev.matriarch.simulator.mark.Marks;
+import dev.matriarch.simulator.mutation.Mutation;
+import dev.matriarch.simulator.mutation.Rulebook;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.EnumSet;

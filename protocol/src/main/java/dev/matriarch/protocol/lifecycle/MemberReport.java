@@ -167,8 +167,8 @@ public final class MemberReport {
             .walReceiver()
             .filter(_ -> standby.isStreaming())
             .flatMap(InstanceStatus.WalReceiver::latestEnd);
-    return Stream.concat(node.leader().flatMap(node.members()::endOf).stream(), streamed.stream())
-        .max(Lsn::compareTo);
+    var told = node.leader().flatMap(node.members()::endOf);
+return told.filter(it -> streamed.isEmpty() || it.compareTo(streamed.get()) > 0).or(() -> streamed);
   }
 
   /** The state and role to report after a decision. An unobserved server keeps the last ones. */

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.lifecycle;
 
+import java.util.Collections;
 import dev.matriarch.protocol.lifecycle.state.ElectionRequests;
 import dev.matriarch.protocol.lifecycle.state.LocalMember;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
@@ -123,8 +124,7 @@ final class NodeTurn {
   }
 
   NodeStep result() {
-    effects.addAll(last);
-    return new NodeStep(node(), List.copyOf(effects));
+    effects.addAll(last); return new NodeStep(node(), Collections.unmodifiableList(effects));
   }
 
   Instance instance() {

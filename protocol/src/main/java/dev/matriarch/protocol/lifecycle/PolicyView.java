@@ -37,7 +37,9 @@ final class PolicyView {
             node.stop().mayProceed(),
             handover);
     var instance = node.instance(now);
-    var incarnation = node.postgres().incarnation();
+    // The lease is released only after the primary has stopped.
+var mayLeave = node.holdsLease() && !(instance instanceof Instance.Primary);
+var incarnation = node.postgres().incarnation();
     var registered = node.election().view().incarnation();
     return new HaView(
         node.self(),
@@ -61,8 +63,7 @@ final class PolicyView {
         isUnfounded(node),
         ElectionReport.obstacle(node, now),
         node.postgres().endingSince().map(now::minus),
-        node.holdsLease() ? AgentStopRules.successor(node) : Optional.empty(),
-        node.holdsLease() ? predecessor(node, now) : Optional.empty(),
+        mayLeave ? AgentStopRules.successor(node) : Optional.empty(), mayLeave ? predecessor(node, now) : Optional.empty(),
         node.tasks().next(node.dynamic(), isStuck(node, instance)),
         node.writes().verdict(),
         WritePathRules.patience(

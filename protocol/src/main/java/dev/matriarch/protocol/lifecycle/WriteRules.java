@@ -1,5 +1,7 @@
 package dev.matriarch.protocol.lifecycle;
 
+import java.util.Collections;
+import dev.matriarch.protocol.node.writepath.Downtime;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.commit.Writes;
@@ -64,7 +66,7 @@ public final class WriteRules {
             .tenure()
             .orElseGet(
                 () -> new Writes.Tenure(now, Optional.empty(), RecentStandbys.NONE, Map.of()));
-    var streaming = new HashSet<>(node.members().streaming());
+    var streaming = node.members().streaming();
     node.postgres()
         .status()
         .ifPresent(it ->
@@ -75,7 +77,7 @@ public final class WriteRules {
     confirmed.putAll(node.members().confirmed(node.postgres().status()));
     confirmed.keySet().retainAll(standbys.nodes());
     var end = node.postgres().primary().map(InstanceStatus.Primary::flushed).or(before::end);
-    return new Writes.Tenure(before.since(), end, standbys, Map.copyOf(confirmed));
+    return new Writes.Tenure(before.since(), end, standbys, Collections.unmodifiableMap(confirmed));
   }
 
   private static WritePathVerdict verdict(
@@ -88,7 +90,10 @@ public final class WriteRules {
     var dynamic = node.dynamic();
     var downtime = node.writes().downtime();
     var busy = node.work().busy();
-    var successor = successor(node, tenure, false);
+    var path = path(node, now);
+var isHealthy = path instanceof WritePath.Unknown && downtime.equals(Downtime.NONE);
+if (isHealthy) { return new WritePathVerdict.Fine(); }
+var successor = successor(node, tenure, false);
     var handsOverFaster =
         node.isSynchronous()
             && successor
@@ -108,8 +113,7 @@ public final class WriteRules {
             dynamic.pause(),
             dynamic.onDiskFull(),
             dynamic.diskFullLeadsAtLeast(),
-            path(node, now),
-            downtime.room(),
+            path, downtime.room(),
             node.eligibility().crashes(),
             downtime.lasting(instance, busy, now),
             WritePathRules.startTimeout(

@@ -26,8 +26,9 @@ public final class IncarnationName {
    * printable ASCII (PostgreSQL documentation, "application_name").
    */
   public static boolean canName(NodeId node) {
-    return node.value().length() <= NODE_MAX
-        && node.value().chars().allMatch(it -> it >= ' ' && it <= '~');
+    var name = node.value();
+for (var i = 0; i < name.length(); i++) { if (name.charAt(i) < ' ' || name.charAt(i) > '~') { return false; } }
+return name.length() <= NODE_MAX;
   }
 
   /**

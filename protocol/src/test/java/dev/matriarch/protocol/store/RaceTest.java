@@ -10,7 +10,7 @@ import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.Tags;
-import dev.matriarch.protocol.sim.store.StoreModel;
+import dev.matriarch.simulator.etcd.StoreModel;
 import dev.matriarch.protocol.store.key.HistoryRow;
 import dev.matriarch.protocol.store.key.StoreChange;
 import dev.matriarch.protocol.store.key.StoreWrite;

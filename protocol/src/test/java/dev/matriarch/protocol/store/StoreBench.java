@@ -9,7 +9,7 @@ import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.record.BootstrapConfig;
 import dev.matriarch.protocol.record.RecordChange;
-import dev.matriarch.protocol.sim.store.StoreModel;
+import dev.matriarch.simulator.etcd.StoreModel;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.StandbyStatus;
 import dev.matriarch.protocol.store.key.StoreChange;

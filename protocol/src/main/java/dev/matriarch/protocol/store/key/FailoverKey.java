@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.store.key;
 
+import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.model.NodeId;
 import java.util.Optional;
 
@@ -21,4 +22,7 @@ public record FailoverKey(
   public boolean isNone() {
     return leader.isEmpty() && member.isEmpty();
   }
+
+/** A key that names the current leader asks for a switchover, and any other for a failover. */
+public SwitchoverRequest request() { var kind = leader.isPresent() ? SwitchoverRequest.Kind.SWITCHOVER : SwitchoverRequest.Kind.FAILOVER; return new SwitchoverRequest(kind, leader, member); }
 }

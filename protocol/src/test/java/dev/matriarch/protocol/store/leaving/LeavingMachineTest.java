@@ -18,7 +18,7 @@ import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.Voter;
 import dev.matriarch.protocol.record.VoterSet;
-import dev.matriarch.protocol.sim.store.StoreModel;
+import dev.matriarch.simulator.etcd.StoreModel;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.Rebuilding;
 import dev.matriarch.protocol.status.StandbyStatus;

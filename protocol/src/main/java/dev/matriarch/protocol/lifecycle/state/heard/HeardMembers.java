@@ -30,15 +30,15 @@ import java.util.stream.Collectors;
 public record HeardMembers(
     SortedMap<NodeId, MemberStatus> all,
     Set<NodeId> witnesses,
-    Map<NodeId, Endpoint> addresses,
+    SortedMap<NodeId, Endpoint> addresses,
     Optional<MemberStatus> atLook,
     Optional<MemberStatus> beforeLook) {
   public static final HeardMembers NOBODY =
-      new HeardMembers(new TreeMap<>(), Set.of(), Map.of(), Optional.empty(), Optional.empty());
+      new HeardMembers(new TreeMap<>(), Set.of(), new TreeMap<>(), Optional.empty(), Optional.empty());
 
   public HeardMembers heard(SortedMap<NodeId, MemberStatus> now) {
     var without = new HashSet<>(witnesses);
-    var at = new HashMap<>(addresses);
+    var at = new TreeMap<>(addresses);
     for (var status : now.values()) {
       if (status.postgres().isEmpty()) {
         without.add(status.node());
@@ -75,10 +75,9 @@ public record HeardMembers(
 
   /** The members that report that they stream. */
   public Set<NodeId> streaming() {
-    return all.values().stream()
-        .filter(MemberStatus::streams)
-        .map(MemberStatus::node)
-        .collect(Collectors.toSet());
+    var streaming = new HashSet<NodeId>();
+all.forEach((node, status) -> { if (status.streams()) { streaming.add(node); } });
+return streaming;
   }
 
   /** The member that streams from this WAL sender. A backup does so under its program's name. */
@@ -101,10 +100,8 @@ public record HeardMembers(
 
   /** The member whose PostgreSQL listens there. */
   public Optional<NodeId> nodeAt(Endpoint endpoint) {
-    return addresses.entrySet().stream()
-        .filter(it -> it.getValue().equals(endpoint))
-        .map(Map.Entry::getKey)
-        .min(Comparator.naturalOrder());
+    for (var entry : addresses.entrySet()) { if (entry.getValue().equals(endpoint)) { return Optional.of(entry.getKey()); } }
+return Optional.empty();
   }
 
   /** The flushed positions of the members that stream from a server with this status. */

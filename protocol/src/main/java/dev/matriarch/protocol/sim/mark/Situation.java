@@ -1,9 +1,0 @@
-package dev.matriarch.protocol.sim.mark;
-
-/** A situation that walks must reach: one that never does proves nothing. */
-public interface Situation {
-  String name();
-
-  /** Whether only one run in thousands reaches it, so that a short series may miss it. */
-  boolean isRare();
-}

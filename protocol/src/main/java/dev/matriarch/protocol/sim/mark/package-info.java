@@ -1,5 +1,0 @@
-/** Which dangerous situations a walk has reached, and how it went. */
-@NullMarked
-package dev.matriarch.protocol.sim.mark;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Rules of the election that can be switched off, to see that walks notice. */
-@NullMarked
-package dev.matriarch.protocol.sim.mutation;
-
-import org.jspecify.annotations.NullMarked;

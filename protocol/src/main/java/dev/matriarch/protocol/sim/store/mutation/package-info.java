@@ -1,5 +1,0 @@
-/** Rules of clusters with a store that can be switched off, to see that walks notice. */
-@NullMarked
-package dev.matriarch.protocol.sim.store.mutation;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,25 @@
+package dev.matriarch.simulator.basis;
+
+import java.time.Duration;
+
+/**
+ * The monotonic clock of a host: its own rate, its own zero.
+ *
+ * @param rate its seconds in a true second
+ * @param offsetUs what it shows at the true time 0
+ */
+public record HostClock(double rate, long offsetUs) {
+  public Duration at(long trueUs) {
+    return Duration.ofNanos((long) ((offsetUs + trueUs * rate) * 1000));
+  }
+
+  /** How long, in true microseconds, until this clock shows {@code time}. */
+  public long untilUs(Duration time, long trueUs) {
+    return (long) Math.ceil((time.toNanos() / 1000.0 - offsetUs) / rate) - trueUs;
+  }
+
+  /** A host that starts again begins its clock anew. */
+  public HostClock rebooted(long trueUs, long showsUs) {
+    return new HostClock(rate, showsUs - (long) (trueUs * rate));
+  }
+}

@@ -1,0 +1,250 @@
+package dev.matriarch.simulator.election;
+
+import dev.matriarch.simulator.basis.Program;
+import java.time.Duration;
+import dev.matriarch.protocol.election.state.ElectionEffect;
+import dev.matriarch.protocol.election.state.ElectionInput;
+import dev.matriarch.protocol.election.state.ElectionMessage;
+import dev.matriarch.protocol.election.state.ElectionState;
+import dev.matriarch.protocol.election.state.ElectionStep;
+import dev.matriarch.protocol.election.state.ElectionView;
+import java.util.function.Function;
+import dev.matriarch.simulator.world.Gossip;
+import java.util.HashSet;
+import dev.matriarch.protocol.lifecycle.state.heard.HeardElection;
+import dev.matriarch.simulator.world.Leadership;
+import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.election.state.LocalPostgres;
+import dev.matriarch.simulator.mark.Mark;
+import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.simulator.mutation.MutantRules;
+import dev.matriarch.protocol.lifecycle.state.NodeEffect;
+import dev.matriarch.protocol.model.NodeId;
+import java.util.Optional;
+import dev.matriarch.protocol.record.RecordChange;
+import java.util.Set;
+import dev.matriarch.simulator.world.Supervisor;
+import dev.matriarch.protocol.lifecycle.state.commit.SyncProgress;
+import dev.matriarch.protocol.record.SyncSet;
+import dev.matriarch.protocol.sync.SyncState;
+
+/** An agent that runs the election machine. It may hang, and crash at any point of a step. */
+final class ElectionAgent extends Program implements Leadership {
+  enum CrashPoint {
+    BEFORE_SAVE,
+    AFTER_SAVE,
+    AMID_EFFECTS
+  }
+
+  private static final long TICK_US = 30_000;
+
+  private final ElectionHost host;
+  private final ElectionWorld world;
+  private final MutantRules rules;
+  private final Probes probes;
+  ElectionState state;
+  Optional<CrashPoint> crashAt = Optional.empty();
+  private long restartAfterUs;
+private long idleTicks;
+
+  /** The next write of the voter state fails. */
+  boolean diskFails;
+
+  /** A write has failed, so the voter is silent until the agent restarts. */
+  private boolean mute;
+
+  /** What each start of the agent creates anew. */
+  private record Parts(Supervisor supervisor, Gossip gossip, SyncDriver driver) {}
+
+  private Optional<Parts> parts = Optional.empty();
+  private ElectionView shown = HeardElection.NOTHING.view();
+
+  ElectionAgent(ElectionHost host) {
+    super(host.cluster.time);
+    this.host = host;
+    world = host.cluster;
+    rules = world.rulesOf(host.id);
+    probes = new Probes(host);
+    state = rules.booted(host.disk, host.now());
+  }
+
+  @Override
+  public void start() {
+    begins();
+    crashAt = Optional.empty();
+    diskFails = false;
+    mute = false;
+    state = rules.booted(host.disk, host.now());
+    var gossip = new Gossip(host, status -> world.network.sendToAll(host.id, status), members -> supervisor().heard(members));
+    parts = Optional.of(new Parts(new Supervisor(host, this, world.members()), gossip, new SyncDriver(host)));
+    world.trace.step(host.id, () -> "agent starts");
+    show(rules.outlook(state, host.now()));
+    tick();
+  }
+
+  Supervisor supervisor() {
+    return parts.orElseThrow().supervisor();
+  }
+
+  /** The synchronous sets that the record may have soon. */
+  Set<SyncSet> changingSets() {
+    var sets = new HashSet<SyncSet>();
+    parts.ifPresent(it -> {
+      sets.addAll(it.driver().changing());
+      it.supervisor().node().sync().proposal().flatMap(SyncProgress.Proposal::set).ifPresent(sets::add);
+    });
+    host.postgres.primaryOn().flatMap(_ -> host.postgres.replication.inForce.goal().waitsFor()).ifPresent(sets::add);
+    return sets;
+  }
+
+  /** Hands the lease to any member, even one that a switchover would reject. The voter runs on. */
+  void stepDown(Optional<NodeId> successor) {
+    var old = parts.orElseThrow();
+    old.supervisor().stop(_ -> successor, () -> {
+      var next = new Supervisor(host, this, world.members());
+      parts = Optional.of(new Parts(next, old.gossip(), old.driver()));
+      next.show(shown);
+      next.heard(old.supervisor().node().members().all());
+    });
+  }
+
+  /** It crashes in its next step that has an effect, and restarts after {@code restartUs}. */
+  void crashSoon(CrashPoint point, long restartUs) {
+    crashAt = Optional.of(point);
+    restartAfterUs = restartUs;
+  }
+
+  void receive(ElectionMessage message) {
+    later(0, () -> handle(now -> new ElectionInput.Received(now, message, jitter())));
+  }
+
+  void receive(MemberStatus status) {
+    later(0, () -> parts.orElseThrow().gossip().hear(status));
+  }
+
+  /** An operator's change. */
+  long ask(RecordChange change) {
+    var id = world.nextId();
+    later(0, () -> handle(now -> new ElectionInput.Propose(now, id, change)));
+    return id;
+  }
+
+  @Override
+  public long propose(RecordChange change) {
+    return ask(change);
+  }
+
+  @Override
+  public void report(LocalPostgres local) {
+    handle(now -> new ElectionInput.LocalChanged(now, local));
+  }
+
+  @Override
+  public void release(NodeEffect.ReleaseLease it) {
+    handle(now -> new ElectionInput.GiveUp(now, it.successor(), it.upTo(), it.because(), it.occasion(), it.stopTook(), jitter()));
+  }
+
+  @Override
+  public void resign() {
+    handle(ElectionInput.Resign::new);
+  }
+
+  @Override
+  public void force(String reason) {
+    handle(now -> new ElectionInput.Force(now, reason));
+  }
+
+  @Override
+  public void publish(MemberStatus status) {
+    parts.orElseThrow().gossip().publish(status);
+  }
+
+  @Override
+  public Optional<SyncState> scriptedSync() {
+    return parts.flatMap(it -> it.driver().state());
+  }
+
+  boolean isMute() {
+    return mute;
+  }
+
+  LeaseView view() {
+    return mute ? shown.lease() : rules.view(state, host.now());
+  }
+
+  private Duration jitter() {
+    return world.dice.jitter(host.id, world.setup.timing().rankStep());
+  }
+
+  private void tick() {
+    if (!paused()) {
+      handle(now -> new ElectionInput.Tick(now, jitter()));
+      probes.tick();
+    }
+    if (isUp()) {
+      inThisLife(TICK_US, this::tick);
+    }
+  }
+
+  void handle(Function<Duration, ElectionInput> made) {
+    if (mute) {
+      return;
+    }
+    var input = made.apply(host.now());
+    var before = state;
+    var step = rules.step(before, input);
+    world.referee.decides(before, step);
+    if (diskFails && step.save().isPresent()) {
+      mute = true;
+      world.marks.reached(Mark.DISK_FAILED);
+      host.note(() -> "the voter's disk fails; it is silent from now on");
+      show(ElectionView.mute(shown));
+    } else if (crashAt.isPresent() && (step.save().isPresent() || !step.effects().isEmpty())) {
+      crashIn(step, before, input);
+    } else {
+      save(step);
+      state = step.state();
+      world.observed(host, before, input, step);
+      step.effects().forEach(this::perform);
+      // An idle tick rarely changes the view, and the supervisor hears of it late anyway.
+var isIdle = input instanceof ElectionInput.Tick && step.effects().isEmpty() && before.standing().equals(state.standing());
+if (!isIdle || ++idleTicks % 3 == 0) { show(rules.outlook(state, input.now())); } }
+  }
+
+  private void show(ElectionView view) {
+    shown = view;
+    supervisor().show(view);
+  }
+
+  private void crashIn(ElectionStep step, ElectionState before, ElectionInput input) {
+    var point = crashAt.orElseThrow();
+    world.trace.step(host.id, () -> "agent crashes " + point + " of " + input);
+    switch (point) {
+      case BEFORE_SAVE -> step.save().ifPresent(_ -> world.marks.reached(Mark.CRASHED_UNSAVED));
+      case AFTER_SAVE -> save(step);
+      case AMID_EFFECTS -> {
+        save(step);
+        world.observed(host, before, input, step);
+        step.effects().subList(0, (int) world.dice.between(0, step.effects().size())).forEach(this::perform);
+      }
+    }
+    host.restartAgent(restartAfterUs);
+  }
+
+  private void save(ElectionStep step) {
+    step.save().ifPresent(it -> {
+      host.disk = it;
+      world.referee.stored(host, it);
+    });
+  }
+
+  private void perform(ElectionEffect effect) {
+    switch (effect) {
+      case ElectionEffect.Send(var to, var message) -> world.network.send(host.id, to, message);
+      case ElectionEffect.Decided(var id, var verdict) -> {
+        world.referee.decided(host, id, verdict);
+        supervisor().decided(id, verdict);
+      }
+    }
+  }
+}

@@ -1,0 +1,184 @@
+package dev.matriarch.simulator.election;
+
+import dev.matriarch.simulator.mark.WalkReport;
+import dev.matriarch.protocol.record.BootstrapConfig;
+import dev.matriarch.protocol.record.ClusterRecord;
+import java.util.function.Consumer;
+import dev.matriarch.protocol.settings.DetectionSettings;
+import java.time.Duration;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.election.state.ElectionInput;
+import dev.matriarch.protocol.election.ElectionMachine;
+import dev.matriarch.protocol.election.state.ElectionState;
+import dev.matriarch.protocol.election.state.ElectionStep;
+import dev.matriarch.protocol.election.state.ElectionTiming;
+import dev.matriarch.simulator.world.Host;
+import java.util.Map;
+import dev.matriarch.simulator.mark.MarkReader;
+import dev.matriarch.simulator.mutation.MutantRules;
+import dev.matriarch.simulator.mutation.Mutation;
+import dev.matriarch.protocol.model.NodeId;
+import java.util.Optional;
+import dev.matriarch.protocol.record.RecordChange;
+import java.util.Set;
+import dev.matriarch.simulator.stage.Setup;
+import java.util.SortedSet;
+import dev.matriarch.simulator.stage.Stage;
+import dev.matriarch.simulator.text.StateText;
+import dev.matriarch.simulator.stage.Surroundings;
+import dev.matriarch.protocol.sync.SyncPolicy;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import dev.matriarch.simulator.basis.Wal;
+import dev.matriarch.simulator.world.World;
+
+/** A cluster with the built-in election. */
+public final class ElectionWorld extends World<ElectionHost> {
+  private static final long HOSTILE_US = 40_000_000;
+
+  final Setup setup;
+  final Surroundings surroundings;
+  final SyncWish wish;
+  final Network network = new Network(this);
+  final Referee referee = new Referee(this);
+  final Commits commits = new Commits(this);
+  final LossLedger ledger = new LossLedger(this);
+  final Faults faults;
+  final Ambushes ambushes;
+  final Pauses pauses = new Pauses(this);
+
+  /** The synchronous set that a scenario asks for; empty: it is drawn at random. */
+  Optional<WantedSet> wanted = Optional.empty();
+
+  /** This many copies on these nodes, whichever data they have; 0: asynchronous mode. */
+  record WantedSet(int copies, Set<NodeId> nodes) {}
+
+  private final SortedSet<NodeId> members;
+  private final MarkReader markReader = new MarkReader(marks);
+  private Optional<Narration> narration = Optional.empty();
+
+  public ElectionWorld(Stage stage, Mutation mutation, Optional<Consumer<String>> listener) {
+    super(stage.dice(), stage.conditions(), mutation, listener);
+    setup = stage.setup();
+    surroundings = stage.surroundings();
+    wish = new SyncWish(this, surroundings.policy());
+    members = new TreeSet<>(stage.members());
+    members.forEach(id -> add(new ElectionHost(this, id, Optional.of(id).equals(stage.witness()))));
+    faults = new Faults(this);
+    ambushes = new Ambushes(this, faults);
+  }
+
+  @Override
+  public void run() {
+    if (setup.isOnlyDisturbed()) {
+      new Disturbances(this).run();
+      return;
+    }
+    faults.begin();
+    wish.begin();
+    new HandPromotions(this).begin();
+    new LastResorts(this).begin();
+    pauses.begin();
+    new MajorityLoss(this).begin();
+    time.runUntil(HOSTILE_US, referee::check);
+    if (!mutation.isNoticedBy(WalkReport.Kind.NOT_WELL)) { return; // a disabled rule shows during the faults
+}
+hostile = false; faults.end();
+    new Recovery(this).awaited();
+  }
+
+  SortedSet<NodeId> members() {
+    return members;
+  }
+
+  @Override
+  public Map<String, Object> founding() {
+    return config(0, false, wish.first());
+  }
+
+  /** {@code number} identifies a change, so that the referee can find it again. */
+  private static Map<String, Object> config(long number, boolean pause, SyncPolicy policy) {
+    return new TreeMap<>(Map.of("n", number, "pause", pause, "policy", policy));
+  }
+
+  /** A change of the settings that neither begins nor ends a pause. */
+  RecordChange.Configure change(ElectionHost by, long ttlMs) {
+    return change(pauses.isKnownTo(by), ttlMs);
+  }
+
+  RecordChange.Configure change(boolean pause, long ttlMs) {
+    return new RecordChange.Configure(config(nextId(), pause, wish.configured()), ttlMs);
+  }
+
+  @Override
+  protected DynamicSettings settings(Map<String, Object> config) {
+    var timing = setup.timing();
+    return conditions.settings(
+        Duration.ofMillis(setup.ttlMs()),
+        new DetectionSettings(timing.heartbeat(), timing.suspicion(), Optional.of(timing.raceBackoff()), timing.fenceTimeout()),
+        mutation == Mutation.MAXIMUM_LAG_IGNORED ? Long.MAX_VALUE - 1 : setup.lagMaxBytes(),
+        config.get("policy") instanceof SyncPolicy policy ? policy : wish.first(),
+        ClusterRecord.isPause(config));
+  }
+
+  MutantRules rulesOf(NodeId id) {
+    var t = setup.timing();
+    var timing = new ElectionTiming(
+        t.heartbeat(),
+        t.suspicion(),
+        mutation == Mutation.EVIDENCE_IGNORED ? Duration.ZERO : t.raceBackoff(),
+        t.rankStep(),
+        t.roundTimeout(),
+        mutation == Mutation.LEASE_CUT_SHORT ? ElectionTiming.FAST.fenceTimeout() : t.fenceTimeout(),
+        mutation == Mutation.DRIFT_NOT_SUBTRACTED ? 0 : t.drift());
+    return new MutantRules(new ElectionMachine(id, members, timing, new BootstrapConfig(setup.ttlMs(), founding())), mutation);
+  }
+
+  @Override
+  public boolean linked(NodeId from, NodeId to) {
+    return network.linked(from, to);
+  }
+
+  @Override
+  protected void written(Host primary) {
+    ledger.written(primary.postgres.wal.orElseThrow());
+    commits.acknowledged(host(primary.id));
+  }
+
+  @Override
+  protected void promoted(Host primary, Wal before) {
+    var timeline = primary.postgres.timeline();
+    ledger.promoted(host(primary.id), timeline, before);
+    ledger.written(primary.postgres.wal.orElseThrow());
+    referee.promoted(host(primary.id), timeline);
+  }
+
+  @Override
+  protected boolean canSpareData(Host host) {
+    return referee.canSpareData(host(host.id));
+  }
+
+  @Override
+  protected void settingChanges(Host primary) {
+    ambushes.settingChanges(host(primary.id));
+  }
+
+  /** From now on {@code line} gets each event that matters. */
+  public Narration narrate(Consumer<String> line) {
+    var told = new Narration(this, line);
+    narration = Optional.of(told);
+    trace.onNote(told::noted);
+    time.afterEach(told::looked);
+    return told;
+  }
+
+  void observed(ElectionHost host, ElectionState before, ElectionInput input, ElectionStep step) {
+    var after = step.state();
+    trace.step(host.id, () -> input + " => " + StateText.of(after) + (step.save().isPresent() ? " saved" : ""));
+    marks.moved(before.standing(), after.standing());
+    markReader.read(host.id, before, input, step);
+    referee.observed(host, before, input, step);
+    ambushes.observed(host, before, step);
+    narration.ifPresent(it -> it.stepped(host, before, input, step));
+  }
+}

@@ -1,0 +1,66 @@
+package dev.matriarch.simulator.election;
+
+import dev.matriarch.simulator.world.Postgres;
+import dev.matriarch.protocol.election.state.ElectionRole;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.simulator.mark.Mark;
+import dev.matriarch.protocol.timeline.TimelineOwnership;
+import java.util.List;
+
+/**
+ * Somebody who knows nothing of the cluster promotes a standby now and then. What clients are told
+ * there is his own affair; what the others have acknowledged must not suffer. (WAL that is written
+ * so does not get into the archive: a standby that asks it for the latest timeline would go there.)
+ */
+final class HandPromotions {
+  private static final long EVERY_US = 6_000_000;
+
+  /** More than a walk writes in a moment. */
+  static final long MISSED_BYTES = 100_000;
+
+  private final ElectionWorld world;
+
+  HandPromotions(ElectionWorld world) {
+    this.world = world;
+  }
+
+  void begin() {
+    if (world.surroundings.handPromotions()) {
+      next();
+    }
+  }
+
+  private void next() {
+    world.time.after(
+        world.dice.exponential(EVERY_US),
+        () -> {
+          if (world.hostile) {
+            var host = world.dice.of(world.hosts());
+            if (mayBe(host)) {
+              world.marks.reached(Mark.PROMOTED_BY_HAND);
+              host.note(() -> "*** somebody promotes PostgreSQL by hand");
+              host.postgres.promoteByHand();
+            }
+            next();
+          }
+        });
+  }
+
+  /**
+   * Not to a number that the record gave it: that cannot be told from its own promotion. And not
+   * where it alone may hold more than {@code maximum_lag_on_failover}: nobody else would lead then.
+   */
+  private boolean mayBe(ElectionHost host) {
+    var isMissed = !world.setup.synchronous() && world.setup.lagMaxBytes() < MISSED_BYTES;
+    var history = host.disk.record().map(ClusterRecord::history).orElse(List.of());
+    return !isMissed
+        && host.postgres.phase == Postgres.Phase.STANDBY
+        && !host.postgres.stopping
+        && host.postgres.hasReplayed()
+        && host.agent.isUp()
+        && host.agent.state.standing() instanceof ElectionRole.Idle
+        && !TimelineOwnership.isGiven(
+            host.id, host.postgres.timeline() + 1, host.postgres.promotedTo, history)
+        && world.referee.canSpareData(host);
+  }
+}

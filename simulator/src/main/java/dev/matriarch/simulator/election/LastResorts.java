@@ -1,0 +1,58 @@
+package dev.matriarch.simulator.election;
+
+import dev.matriarch.protocol.election.state.ElectionInput;
+import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.simulator.mark.Mark;
+
+/**
+ * What is done when nothing else helps: a leader whose PostgreSQL cannot be ended resigns, and an
+ * operator makes somebody lead and accepts that commits are lost.
+ */
+final class LastResorts {
+  private static final long EVERY_US = 4_000_000;
+
+  private final ElectionWorld world;
+
+  LastResorts(ElectionWorld world) {
+    this.world = world;
+  }
+
+  void begin() {
+    if (world.surroundings.lastResorts()) {
+      next();
+    }
+  }
+
+  private void next() {
+    world.time.after(
+        world.dice.exponential(EVERY_US),
+        () -> {
+          if (world.hostile) {
+            if (world.dice.hits(0.5)) {
+              resign(world.faults.leaderOrAnybody());
+            } else {
+              force(world.faults.anybody());
+            }
+            next();
+          }
+        });
+  }
+
+  private void resign(ElectionHost host) {
+    if (host.on && host.agent.isUp() && host.agent.view() instanceof LeaseView.Mine) {
+      world.marks.reached(Mark.RESIGNED);
+      host.note(() -> "*** resigns");
+      host.agent.handle(ElectionInput.Resign::new);
+    }
+  }
+
+  private void force(ElectionHost host) {
+    if (host.on
+        && host.agent.isUp()
+        && !host.agent.paused()
+        && !world.pauses.mayHavePrimary(host)) {
+      host.note(() -> "*** an operator makes it lead, whatever is lost");
+      host.agent.handle(now -> new ElectionInput.Force(now, "forced"));
+    }
+  }
+}

@@ -1,0 +1,75 @@
+package dev.matriarch.simulator.election;
+
+import dev.matriarch.protocol.record.Ballot;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.MajorityRecovery;
+import dev.matriarch.protocol.record.Version;
+import dev.matriarch.protocol.record.VersionedRecord;
+import dev.matriarch.protocol.record.VoterState;
+import dev.matriarch.simulator.basis.Wal;
+import dev.matriarch.simulator.mark.Mark;
+import dev.matriarch.simulator.mutation.Mutation;
+
+/**
+ * All hosts but one are gone for so long that an operator takes them for lost, and goes on with the
+ * one that is left. Then they are back, all of them together, and must not go on without it.
+ */
+final class MajorityLoss {
+  private final ElectionWorld world;
+
+  MajorityLoss(ElectionWorld world) {
+    this.world = world;
+  }
+
+  void begin() {
+    if (world.surroundings.majorityLost()) {
+      world.time.after(world.dice.between(15_000_000, 35_000_000), this::strike);
+    }
+  }
+
+  private void strike() {
+    var survivor = world.dice.of(world.hosts());
+    if (!world.hostile || !canGoOn(survivor)) {
+      return;
+    }
+    world.hostile = false; // who is taken for lost must not be cut off when it is back
+    world.network.calm();
+    for (var host : world.hosts()) {
+      if (host != survivor) {
+        host.crash(world.dice.between(10_000_000, 15_000_000));
+      }
+    }
+    world.marks.reached(Mark.MAJORITY_RECOVERED);
+    world.trace.note(survivor.id, () -> "*** an operator goes on with it alone");
+    survivor.agent.crash();
+    survivor.tag("nofailover", false);
+    survivor.disk =
+        world.mutation == Mutation.RECOVERED_UNHEARD
+            ? inTheNextTerm(survivor.disk)
+            : MajorityRecovery.of(survivor.disk);
+    world.referee.recovered(survivor);
+    world.time.after(world.dice.between(1_000, 500_000), survivor.agent::start);
+  }
+
+  /** As if it had been elected like any other. */
+  private static VoterState inTheNextTerm(VoterState survivor) {
+    var recovered = MajorityRecovery.of(survivor);
+    var term = survivor.promised().term() + 1;
+    var ballot = new Ballot(term, survivor.node(), survivor.store());
+    var record = recovered.record().orElseThrow().inCare(term);
+    return survivor.accepting(new VersionedRecord(new Version(ballot, 1), record)).fenced(false);
+  }
+
+  private static boolean canGoOn(ElectionHost host) {
+    return host.on
+        && !host.witness
+        && host.postgres.wal.isPresent()
+        && !host.postgres.foreign
+        && !host.postgres.disowned
+        && host.disk.incarnation().number() == host.postgres.replication.incarnation
+        && host.disk
+            .record()
+            .flatMap(ClusterRecord::systemIdentifier)
+            .equals(host.postgres.wal.map(Wal::systemIdentifier));
+  }
+}

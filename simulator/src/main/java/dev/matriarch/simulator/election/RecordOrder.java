@@ -1,0 +1,35 @@
+package dev.matriarch.simulator.election;
+
+import dev.matriarch.simulator.basis.Violation;
+import dev.matriarch.protocol.record.ClusterRecord;
+import java.util.ArrayList;
+import java.util.Collection;
+
+/** What holds of the chosen records of one cluster, in their order. */
+final class RecordOrder {
+  private RecordOrder() {}
+
+  static void require(ClusterRecord earlier, ClusterRecord later) {
+    Violation.require(
+        earlier.term() <= later.term() && earlier.timeline() <= later.timeline(),
+        () -> "a chosen record goes back: " + earlier + ", then " + later);
+    Violation.require(
+        earlier.systemIdentifier().isEmpty()
+            || earlier.systemIdentifier().equals(later.systemIdentifier()),
+        () -> "the system identifier changes: " + earlier + ", then " + later);
+  }
+
+  /** A change that was followed by another one stays in the past. */
+  static void requireNoReturn(Collection<ClusterRecord> chosen) {
+    var seen = new ArrayList<Object>();
+    for (var record : chosen) {
+      var change = record.config().get("n");
+      Violation.require(
+          !seen.contains(change) || seen.getLast().equals(change),
+          () -> "change " + change + " came back after " + seen.getLast());
+      if (!seen.contains(change)) {
+        seen.add(change);
+      }
+    }
+  }
+}

@@ -1,0 +1,420 @@
+package dev.matriarch.simulator.election;
+
+import dev.matriarch.simulator.world.Postgres;
+import dev.matriarch.protocol.sync.StandbyNames;
+import dev.matriarch.protocol.election.state.ElectionEffect;
+import dev.matriarch.protocol.election.state.ElectionInput;
+import dev.matriarch.protocol.election.state.ElectionMessage;
+import dev.matriarch.protocol.election.state.ElectionRole;
+import dev.matriarch.protocol.election.state.ElectionState;
+import dev.matriarch.protocol.election.state.ElectionStep;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.record.Ballot;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.record.SyncSet;
+import dev.matriarch.protocol.record.Version;
+import dev.matriarch.protocol.record.VersionedRecord;
+import dev.matriarch.protocol.record.Voter;
+import dev.matriarch.protocol.record.VoterState;
+import dev.matriarch.simulator.basis.Violation;
+import dev.matriarch.simulator.basis.Wal;
+import dev.matriarch.simulator.mark.Mark;
+import dev.matriarch.protocol.timeline.Divergence;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/** Sees everything, and tells what never may happen. */
+final class Referee {
+  private record Told(Duration since, Set<NodeId> by) {}
+
+  private record Promotion(NodeId node, long term) {}
+
+  private final ElectionWorld world;
+
+  /** Every record that anybody ever proposed or stored, and who has stored it. */
+  private final NavigableMap<Version, ClusterRecord> records = new TreeMap<>();
+
+  private final Map<Version, Set<Voter>> storedBy = new HashMap<>();
+  private final NavigableMap<Version, ClusterRecord> chosen = new TreeMap<>();
+
+  /** What each winner adopted. */
+  private final NavigableMap<Ballot, Version> adopted = new TreeMap<>();
+
+  private final Map<Integer, Promotion> promotions = new HashMap<>();
+  private final Map<Long, NodeId> leaders = new HashMap<>();
+  private final Map<Long, ElectionEffect.Verdict> verdicts = new HashMap<>();
+
+  /** Which other members have told a node, in its newest pre-vote, that they hold data. */
+  private final Map<NodeId, Told> toldOfData = new HashMap<>();
+
+  private final ModeWatch mode;
+
+  /** What an operator has gone on with after a majority was lost. */
+  private Version recovered = Version.NONE;
+
+  /** First records of those who were made to lead, whatever is lost. */
+  private final Set<Version> forced = new HashSet<>();
+
+  Referee(ElectionWorld world) {
+    this.world = world;
+    mode = new ModeWatch(world);
+  }
+
+
+  void check() {
+    if (!mode.leasesDecide()) {
+      return; // what counts then is what is acknowledged
+    }
+    ElectionHost primary = null;
+    ElectionHost holder = null;
+    for (var host : world.hosts()) {
+      if (host.postgres.isAnsweredFor()) {
+        Violation.require(primary == null, () -> "two primaries: " + name(host) + " and another");
+        primary = host;
+      }
+      var holds = mayHold(host) && host.lease().isPresent();
+      if (holds) {
+        Violation.require(holder == null, () -> "two leases: " + name(host) + " and another");
+        holder = host;
+      }
+    }
+    // A guardian's deadline is a lease too, also when its agent has forgotten it.
+    if (primary != null && holder != null && primary != holder) {
+      throw new Violation(name(holder) + " has a lease while " + name(primary) + " is primary");
+    }
+  }
+
+  private static boolean mayHold(ElectionHost host) {
+    return switch (host.agent.state.standing()) {
+      case ElectionRole.Leading _, ElectionRole.Preparing _, ElectionRole.Accepting _ -> true;
+      case ElectionRole.Idle _, ElectionRole.PreVoting _, ElectionRole.Waiting _ -> false;
+    };
+  }
+
+
+  void stored(ElectionHost host, VoterState state) {
+    state.accepted().ifPresent(it -> stored(state.voter(), it));
+  }
+
+  private void stored(Voter voter, VersionedRecord value) {
+    if (value.version().compareTo(recovered) < 0) {
+      return; // of the lost majority
+    }
+    known(value);
+    var stores = storedBy.computeIfAbsent(value.version(), _ -> new HashSet<>());
+    if (stores.add(voter)
+        && !chosen.containsKey(value.version())
+        && value.record().isQuorum(stores)) {
+      choose(value);
+    }
+  }
+
+  private void known(VersionedRecord value) {
+    var same = records.putIfAbsent(value.version(), value.record());
+    if (same == null) {
+      mode.adoptable(adoptable().values());
+      if (value.record().sync().isEmpty()) {
+        world.commits.forget();
+      }
+    }
+    Violation.require(
+        same == null || same.equals(value.record()),
+        () ->
+            "two records have version " + value.version() + ": " + same + " and " + value.record());
+  }
+
+  private void choose(VersionedRecord value) {
+    chosen.put(value.version(), value.record());
+    mode.adoptable(adoptable().values());
+    world.commits.chosen(value.record());
+    value
+        .record()
+        .sync()
+        .filter(it -> it.copies() > 2)
+        .ifPresent(_ -> world.marks.reached(Mark.THREE_COPIES));
+    adopted.forEach((ballot, version) -> checkAdoption(ballot, version, value.version()));
+    Optional.ofNullable(chosen.lowerEntry(value.version()))
+        .ifPresent(it -> {
+          RecordOrder.require(it.getValue(), value.record());
+          if (it.getValue().sync().isPresent() && value.record().sync().isEmpty()) {
+            world.marks.reached(Mark.SWITCHED_OFF);
+          }
+          if (value.record().voters().stores().size() < it.getValue().voters().stores().size()) {
+            world.marks.reached(Mark.VOTER_REMOVED);
+          }
+        });
+    Optional.ofNullable(chosen.higherEntry(value.version()))
+        .ifPresent(it -> RecordOrder.require(value.record(), it.getValue()));
+    RecordOrder.requireNoReturn(chosen.values());
+  }
+
+  private void checkAdoption(Ballot ballot, Version adoptedThere, Version chosenHere) {
+    Violation.require(
+        !ballot.isAbove(chosenHere.ballot()) || adoptedThere.compareTo(chosenHere) >= 0,
+        () -> ballot + " was won with " + adoptedThere + ", but " + chosenHere + " is chosen");
+  }
+
+
+  /** Before it is known whether anything of {@code step} is saved: then nobody may be asked. */
+  void decides(ElectionState before, ElectionStep step) {
+    if (step.state().standing() instanceof ElectionRole.Accepting it
+        && before.standing() instanceof ElectionRole.Preparing preparing
+        && preparing.purpose() instanceof ElectionRole.Purpose.Lead lead
+        && lead.acceptsLoss()) {
+      world.marks.reached(Mark.FORCED);
+      forced.add(it.proposal().value().version());
+      world.commits.forget();
+    }
+  }
+
+  /** An operator has accepted that commits are lost which only others hold. */
+  void recovered(ElectionHost survivor) {
+    recovered = survivor.disk.version();
+    forced.add(recovered);
+    chosen.clear(); // changes that the survivor had not heard of are lost
+    world.commits.forget();
+    stored(survivor, survivor.disk);
+  }
+
+  void observed(ElectionHost host, ElectionState before, ElectionInput input, ElectionStep step) {
+    for (var effect : step.effects()) {
+      if (effect instanceof ElectionEffect.Send(_, ElectionMessage.Accept(var value))) {
+        known(value);
+      }
+    }
+    var after = step.state().standing();
+    hears(host, before, input);
+    if (after instanceof ElectionRole.Accepting it
+        && !(before.standing() instanceof ElectionRole.Accepting)) {
+      var promises = promises(before, input);
+      var version = adopted(promises, before);
+      won(it.proposal().value().version().ballot(), version);
+      var word = step.state().hearing().handOver();
+      Optional.ofNullable(records.get(version))
+          .ifPresent(record -> world.ledger.won(host.id, it, record, promises, word));
+    }
+    if (after instanceof ElectionRole.Leading it) {
+      var term = it.lease().ballot().term();
+      var other = leaders.putIfAbsent(term, host.id);
+      if (!(before.standing() instanceof ElectionRole.Leading)) {
+        var record = it.chosen().record();
+        var setting = world.wish.configured().settingFor(record.sync());
+host.postgres.elected(record.timeline(), StandbyNames.of(setting, host.id));
+        marks(host);
+        world.commits.elected(host, it.chosen().record());
+        founded(host, it.chosen().record());
+      }
+      Violation.require(
+          other == null || other.equals(host.id),
+          () -> "term " + term + " has two leaders, " + other + " and " + host.id);
+    }
+  }
+
+  private void marks(ElectionHost winner) {
+    if (mode.isSwitchedOff()) {
+      world.marks.reached(Mark.ELECTED_AFTER_SWITCHED_OFF);
+    }
+    if (world.hosts().stream()
+        .anyMatch(it -> it != winner && it.postgres.phase == Postgres.Phase.PRIMARY)) {
+      world.marks.reached(Mark.SUPERSEDED_PRIMARY_RUNS);
+    }
+  }
+
+  private void hears(ElectionHost host, ElectionState before, ElectionInput input) {
+    if (before.standing() instanceof ElectionRole.PreVoting preVoting
+        && input instanceof ElectionInput.Received(_, ElectionMessage.Opinion it, _)
+        && preVoting.round() == it.round()) {
+      var told =
+          toldOfData.compute(
+              host.id,
+              (_, was) ->
+                  was == null || !was.since().equals(preVoting.startedAt())
+                      ? new Told(preVoting.startedAt(), new HashSet<>())
+                      : was);
+      if (it.standing().hasData().orElse(false) && !it.from().equals(host.id)) {
+        told.by().add(it.from());
+      }
+    }
+  }
+
+  private void founded(ElectionHost host, ClusterRecord record) {
+    var isFirst = record.systemIdentifier().isEmpty() && record.history().size() == 1;
+    var told = toldOfData.getOrDefault(host.id, new Told(Duration.ZERO, Set.of())).by();
+    Violation.require(
+        !isFirst || host.postgres.wal.isPresent() || told.isEmpty(),
+        () -> "%s bootstraps an empty cluster although %s has data".formatted(host.id, told));
+  }
+
+  /** None where a leadership is inherited, or where nobody else votes. */
+  private static List<ElectionMessage.Promise> promises(ElectionState before, ElectionInput input) {
+    var promises = new ArrayList<ElectionMessage.Promise>();
+    if (before.standing() instanceof ElectionRole.Preparing preparing) {
+      promises.addAll(preparing.promises().values());
+    }
+    if (input instanceof ElectionInput.Received(_, ElectionMessage.Promise promise, _)) {
+      promises.add(promise);
+    }
+    return promises;
+  }
+
+  private static Version adopted(List<ElectionMessage.Promise> promises, ElectionState before) {
+    var told = promises.stream().flatMap(it -> it.accepted().stream());
+    return Stream.concat(told.map(VersionedRecord::version), Stream.of(before.voter().version()))
+        .max(Version::compareTo)
+        .orElseThrow();
+  }
+
+  private void won(Ballot ballot, Version version) {
+    adopted.put(ballot, version);
+    chosen.keySet().forEach(it -> checkAdoption(ballot, version, it));
+  }
+
+  void decided(ElectionHost host, long id, ElectionEffect.Verdict verdict) {
+    verdicts.put(id, verdict);
+    world.trace.step(host.id, () -> "change " + id + ": " + verdict);
+    switch (verdict) {
+      case ElectionEffect.Verdict.Chosen(var version) -> {
+        world.marks.reached(Mark.CHANGE_CHOSEN);
+        // A sole voter has the next one chosen before it tells.
+        Violation.require(
+            Optional.ofNullable(chosen.ceilingKey(version))
+                .filter(it -> it.ballot().equals(version.ballot()))
+                .isPresent(),
+            () -> version + " is reported as chosen, but is not");
+      }
+      case ElectionEffect.Verdict.Unknown _ -> world.marks.reached(Mark.CHANGE_UNKNOWN);
+      case ElectionEffect.Verdict.Refused _ -> {}
+    }
+  }
+
+  Optional<ElectionEffect.Verdict> verdict(long id) {
+    return Optional.ofNullable(verdicts.get(id));
+  }
+
+  /** A new timeline has been begun. */
+  void promoted(ElectionHost host, int timeline) {
+    var term =
+        host.disk
+            .record()
+            .flatMap(record ->
+                record.history().stream()
+                    .filter(it -> it.timeline() == timeline && it.leader().equals(host.id))
+                    .findFirst())
+            .map(it -> it.term())
+            .orElse(-1L);
+    var promotion = new Promotion(host.id, term);
+    var other = promotions.putIfAbsent(timeline, promotion);
+    Violation.require(
+        other == null || other.equals(promotion),
+        () -> "timeline " + timeline + " is created twice: " + other + " and " + promotion);
+  }
+
+
+
+  /** What a winner may adopt from now on. */
+  private NavigableMap<Version, ClusterRecord> adoptable() {
+    return chosen.isEmpty() ? records : records.tailMap(chosen.lastKey(), true);
+  }
+
+  /** Whether every record that a winner may adopt promises that commits are kept. */
+  boolean promisesCommits() {
+    return !chosen.isEmpty()
+        && adoptable().entrySet().stream()
+            .allMatch(it ->
+                it.getValue().sync().isPresent()
+                    && (chosen.containsKey(it.getKey()) || !forced.contains(it.getKey())));
+  }
+
+  /**
+   * Whether {@code host} may lose its store, and with it the identity of its data: all records that
+   * may still be adopted keep a majority of intact stores and a read quorum without it.
+   */
+  boolean canSpareStore(ElectionHost host) {
+    if (chosen.isEmpty() || chosen.lastEntry().getValue().systemIdentifier().isEmpty()) {
+      return false;
+    }
+    var intact =
+        world.hosts().stream().filter(it -> it != host).map(it -> it.disk.voter()).toList();
+    return canSpareData(host)
+        && host.postgres.foreign == host.postgres.disowned
+        && foundsNothing(host)
+        && adoptable().values().stream().allMatch(it -> it.isQuorum(intact));
+  }
+
+  /**
+   * Whether each majority of the configured members has one that knows of a cluster, also without
+   * the store of {@code host}: nobody could tell a member that has lost all from a new one.
+   */
+  private boolean foundsNothing(ElectionHost host) {
+    var knowing =
+        world.hosts().stream()
+            .filter(it -> world.members().contains(it.id))
+            .filter(it ->
+                it == host
+                    ? it.postgres.isNumbered()
+                    : it.disk.record().isPresent() || it.disk.predecessor().isPresent())
+            .count();
+    return knowing > world.members().size() - (world.members().size() / 2 + 1);
+  }
+
+  /**
+   * As above, for the data alone. Without a synchronous set nobody else may hold enough of what the
+   * leader was heard to hold.
+   */
+  boolean canSpareData(ElectionHost host) {
+    var isMissed = !promisesCommits() && world.setup.lagMaxBytes() < HandPromotions.MISSED_BYTES;
+    if (isMissed
+        || chosen.isEmpty()
+        || host.postgres.primaryOn().isPresent()
+        || isOnlyInData(host)) {
+      return false;
+    }
+    var identifier = chosen.lastEntry().getValue().systemIdentifier();
+    var held =
+        world.hosts().stream()
+            .filter(it -> it != host)
+            .filter(it -> !it.postgres.foreign)
+            .filter(it -> identifier.equals(it.postgres.wal.map(Wal::systemIdentifier)));
+    if (identifier.isEmpty() || held.count() < 2) {
+      return false;
+    }
+    var intact = new HashSet<Incarnation>();
+    for (var it : world.hosts()) {
+      if (it != host
+          && it.postgres.isWhole()
+          && !it.postgres.foreign
+          && it.disk.incarnation().number() == it.postgres.replication.incarnation) {
+        intact.add(it.disk.incarnation());
+      }
+    }
+    var sets = new ArrayList<SyncSet>();
+    adoptable().values().forEach(it -> it.sync().ifPresent(sets::add));
+    world.hosts().forEach(it -> sets.addAll(it.agent.changingSets()));
+    return sets.stream()
+        .map(world.wish::leastOf)
+        .allMatch(it -> it.members().stream().filter(intact::contains).count() >= it.readQuorum());
+  }
+
+  /** Its store is new, and nobody has looked at the data that tell so. */
+  private static boolean isOnlyInData(ElectionHost host) {
+    return host.postgres.isNumbered()
+        && host.disk.record().isEmpty()
+        && host.disk.predecessor().isEmpty();
+  }
+
+  private static String name(ElectionHost host) {
+    return host.id.value();
+  }
+
+}

@@ -1,0 +1,166 @@
+package dev.matriarch.simulator.etcd;
+
+import java.util.function.Consumer;
+import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.simulator.etcd.mutation.Mutant;
+import dev.matriarch.protocol.store.state.StoreInput;
+import dev.matriarch.simulator.mark.StoreMark;
+import dev.matriarch.protocol.store.state.StoreState;
+import dev.matriarch.protocol.election.ElectionMachine;
+import dev.matriarch.protocol.election.state.ElectionEffect;
+import dev.matriarch.protocol.election.state.ElectionInput;
+import dev.matriarch.protocol.election.state.ElectionMessage;
+import dev.matriarch.protocol.election.state.ElectionState;
+import dev.matriarch.protocol.election.state.ElectionTiming;
+import dev.matriarch.protocol.election.state.ElectionView;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.record.BootstrapConfig;
+import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.record.StoreId;
+import dev.matriarch.protocol.record.VoterState;
+import dev.matriarch.protocol.store.key.StoreWrite;
+import dev.matriarch.protocol.store.leaving.Attempt;
+import dev.matriarch.protocol.store.leaving.LeavingEffect;
+import dev.matriarch.protocol.store.leaving.LeavingInput;
+import dev.matriarch.protocol.store.leaving.LeavingMachine;
+import dev.matriarch.protocol.store.leaving.LeavingNote;
+import dev.matriarch.protocol.store.leaving.LeavingState;
+import dev.matriarch.protocol.store.leaving.LeavingStep;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeSet;
+
+/** One agent's way out of the store: the machine for it, and the own election beside the store. */
+final class OwnElection {
+private final StoreHost host;
+private final StoreWorld world;
+private final StoreAgent agent;
+private final Mutant rules;
+private final NodeId self;
+  private final ElectionTiming timing;
+  
+  private final LeavingMachine machine;
+
+  // On disk.
+  private Optional<LeavingNote> note = Optional.empty();
+  private Optional<VoterState> voter = Optional.empty();
+
+  private LeavingState state;
+  private Optional<ElectionMachine> election = Optional.empty();
+  private Optional<ElectionState> standing = Optional.empty();
+  private Optional<ElectionView> shown = Optional.empty();
+
+  OwnElection(StoreHost host, StoreAgent agent, Mutant rules) { this.host = host; this.agent = agent; this.rules = rules; world = host.cluster; self = host.id;
+    var base = ElectionTiming.FAST;
+    timing =
+        new ElectionTiming(
+            base.heartbeat(),
+            base.suspicion(),
+            base.raceBackoff(),
+            base.rankStep(),
+            base.roundTimeout(),
+            Optional.empty(), world.conditions.drift());
+    machine = new LeavingMachine(self);
+    state = LeavingState.started(note, Duration.ZERO);
+  }
+
+  /** A new life of the agent. */
+  void begins() {
+    var now = host.now();
+    state = LeavingState.started(note, now);
+    shown = Optional.empty();
+    election =
+        note.map(it ->
+            new ElectionMachine(
+                self,
+                new TreeSet<>(it.members().keySet()),
+                timing,
+                new BootstrapConfig(5_000, Map.of())));
+    if (note.isPresent() && voter.isEmpty()) {
+      var prefix = new Attempt(note.get().attempt()).prefix();
+      var store = new StoreId(prefix + world.nextId());
+      voter = Optional.of(VoterState.fresh(self, store, Incarnation.OF_MEMBER));
+    }
+    standing = election.map(it -> it.booted(voter.orElseThrow(), now));
+  }
+
+  boolean hasLeft() {
+    return state.hasLeft();
+  }
+
+  /** Whether an invitation is known here. */
+  boolean isBeside() {
+    return note.isPresent();
+  }
+
+  /** What the rest of the agent goes by. */
+LeaseView view() { return shown.map(ElectionView::lease).orElseGet(LeaseView.Loading::new); }
+
+private Duration jitter() { return Duration.ofNanos(world.dice.between(0, 150_000) * 1_000); }
+
+void sendToAll(MemberStatus status) { world.hosts().stream().filter(it -> it != host).forEach(other -> send(other, it -> it.gossip().hear(status))); }
+
+private void send(StoreHost other, Consumer<StoreAgent> delivery) {
+world.time.after(world.dice.between(100, 5_000), () -> { if ((host == other || host.hears(other)) && other.agent instanceof StoreAgent its) { its.later(0, () -> delivery.accept(its)); } }); }
+
+  void tick() {
+    elect(new ElectionInput.Tick(host.now(), jitter()));
+  }
+
+  void hears(ElectionMessage message) {
+    var beside = state.note().flatMap(LeavingNote::beside);
+    if (beside.filter(it -> !it.hears(message)).isPresent()) { world.marks.reached(StoreMark.VOTE_OF_ANOTHER_ATTEMPT); if (!rules.hearsAnotherAttempt()) { return; } }
+    elect(new ElectionInput.Received(host.now(), message, jitter()));
+  }
+
+  /** For the members' own election, if there is one here. */
+  void elect(ElectionInput input) {
+    if (standing.isEmpty()) {
+      return;
+    }
+    var step = election.orElseThrow().step(standing.get(), input);
+    step.save().ifPresent(it -> voter = Optional.of(it));
+    standing = Optional.of(step.state());
+    for (var effect : step.effects()) {
+      switch (effect) {
+        case ElectionEffect.Send(var to, var message) -> send(world.host(to), it -> it.own().hears(message));
+        case ElectionEffect.Decided(var id, var verdict) -> agent.decided(id, verdict);
+      }
+    }
+    var now = host.now();
+    take(new LeavingInput.MembersSay(now, election.orElseThrow().outlook(step.state(), now)));
+  }
+
+  void take(LeavingInput input) {
+    var step = rules.step(machine, state, input);
+    state = step.state();
+    for (var effect : step.effects()) {
+      switch (effect) {
+        case LeavingEffect.Show(var view) -> { shown = Optional.of(view); agent.supervisor().show(view); }
+        case LeavingEffect.Write(var write) -> world.service.write(host, agent, write, _ -> agent.handle(StoreInput.Rang::new));
+        case LeavingEffect.Found(var founding) ->
+            election =
+                election.map(
+                    it -> new ElectionMachine(it.self(), it.members(), it.timing(), founding));
+        case LeavingEffect.Tell(var local) ->
+            elect(new ElectionInput.LocalChanged(host.now(), local));
+        case LeavingEffect.BeginAnew(var next, var because) -> {
+          note = next;
+          voter = Optional.empty();
+          host.note(() -> "begins a new life: " + because);
+world.marks.reached(isBeside() ? StoreMark.INVITED_TO_ELECT : StoreMark.STORE_NOT_LEFT);
+host.restartAgent(world.dice.between(100_000, 1_500_000));
+        }
+        case LeavingEffect.Leave(var next) -> {
+          note = Optional.of(next);
+          host.note(() -> "has left the store");
+world.marks.reached(StoreMark.LEFT_THE_STORE);
+agent.state = StoreState.started();
+        }
+        case LeavingEffect.Say _ -> {}
+      }
+    }
+  }
+}

@@ -1,0 +1,272 @@
+package dev.matriarch.simulator.etcd;
+
+import dev.matriarch.protocol.record.BootstrapConfig;
+import java.util.stream.Collectors;
+import java.time.Duration;
+import dev.matriarch.protocol.election.state.ElectionEffect;
+import dev.matriarch.protocol.election.state.ElectionInput;
+import dev.matriarch.protocol.store.key.Entry;
+import dev.matriarch.protocol.store.key.FailoverKey;
+import dev.matriarch.protocol.store.state.FailsafeAnswer;
+import java.util.function.Function;
+import dev.matriarch.simulator.world.Gossip;
+import java.util.HashMap;
+import dev.matriarch.simulator.world.Leadership;
+import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.store.leaving.LeavingInput;
+import dev.matriarch.protocol.election.state.LocalPostgres;
+import java.util.Map;
+import dev.matriarch.protocol.store.key.MemberKey;
+import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.simulator.etcd.mutation.Mutant;
+import dev.matriarch.protocol.lifecycle.state.NodeEffect;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.operator.OperatorAnswer;
+import java.util.Optional;
+import dev.matriarch.protocol.store.state.PeerAnswer;
+import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.store.state.StoreInput;
+import dev.matriarch.protocol.store.key.StoreKeys;
+import dev.matriarch.protocol.store.StoreMachine;
+import dev.matriarch.simulator.mark.StoreMark;
+import dev.matriarch.protocol.store.state.StoreMemory;
+import dev.matriarch.protocol.store.state.StoreState;
+import dev.matriarch.protocol.store.StoreTiming;
+import java.util.stream.Stream;
+import dev.matriarch.simulator.world.Supervisor;
+import dev.matriarch.protocol.model.Tags;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** An agent that runs the store machine, and the built-in election once the cluster leaves etcd. */
+final class StoreAgent extends StoreMember implements Leadership {
+  private final Mutant rules;
+  private final StoreCalls calls;
+  private final OwnElection own;
+  private StoreMachine machine;
+  StoreState state = StoreState.started();
+
+  /** What each start of the agent creates anew. */
+  private record Parts(Supervisor supervisor, Gossip gossip) {}
+
+  private Optional<Parts> parts = Optional.empty();
+  private Map<NodeId, MemberKey> heard = Map.of();
+  private long wishInHand;
+
+  StoreAgent(StoreHost host) {
+    super(host);
+    rules = new Mutant(world.off);
+    calls = new StoreCalls(world, host, this);
+    machine = machine(rules.timing(world.setup.timing()));
+    own = new OwnElection(host, this, rules);
+  }
+
+  private StoreMachine machine(StoreTiming timing) {
+    return new StoreMachine(host.id, timing, new BootstrapConfig(timing.ttl().toMillis(), world.founding()));
+  }
+
+  @Override
+  public void start() {
+    begins();
+    state = StoreState.started();
+    heard = Map.of();
+    wishInHand = 0;
+    var members = world.hosts().stream().map(it -> it.id).collect(Collectors.toCollection(TreeSet::new));
+    var gossip = new Gossip(host, own::sendToAll, all -> {
+      if (own.hasLeft()) {
+        supervisor().heard(all);
+      }
+    });
+    parts = Optional.of(new Parts(new Supervisor(host, this, members), gossip));
+    host.note(() -> "the agent starts");
+    own.begins();
+    tick();
+  }
+
+  private void tick() {
+    handle(StoreInput.Tick::new);
+    own.tick();
+    later(world.dice.between(80_000, 200_000), this::tick);
+  }
+
+  Supervisor supervisor() {
+    return parts.orElseThrow().supervisor();
+  }
+
+  Gossip gossip() {
+    return parts.orElseThrow().gossip();
+  }
+
+  OwnElection own() {
+    return own;
+  }
+
+  StoreMachine machine() {
+    return machine;
+  }
+
+  LeaseView view() {
+    return own.isBeside() ? own.view() : machine.view(state, host.now());
+  }
+
+  @Override
+  void rang() {
+    later(0, () -> handle(StoreInput.Rang::new));
+  }
+
+  @Override
+  PeerAnswer answer() {
+    var local = state.local();
+    return new PeerAnswer(
+        host.postgres.primaryOn().isPresent(),
+        machine.couldLead(state, host.now()),
+        local.position(),
+        Tags.NONE,
+        local.replication().fencedFor().isPresent(),
+        local.systemIdentifier());
+  }
+
+  @Override
+  boolean isRival() {
+    return machine.isRival(state);
+  }
+
+  @Override
+  boolean agrees() {
+    var agrees = machine.failsafeAnswer(state) == FailsafeAnswer.ACCEPTED;
+    if (agrees) {
+      handle(StoreInput.HeardLeader::new);
+    }
+    return agrees;
+  }
+
+  @Override
+  boolean knowsPause() {
+    return state.memory().map(StoreMemory::keys).filter(StoreWorld::isPaused).isPresent();
+  }
+
+  @Override
+  boolean leads() {
+    return isUp() && view() instanceof LeaseView.Mine;
+  }
+
+  @Override
+  public void report(LocalPostgres local) {
+    handle(now -> new StoreInput.LocalChanged(now, local));
+    own.take(new LeavingInput.LocalChanged(host.now(), local));
+  }
+
+  @Override
+  public long propose(RecordChange change) {
+    return propose(world.nextId(), change);
+  }
+
+  private long propose(long id, RecordChange change) {
+    world.referee.asked(id, change);
+    later(0, () -> ask(now -> new StoreInput.Propose(now, id, change), now -> new ElectionInput.Propose(now, id, change)));
+    return id;
+  }
+
+  /** An operator's change of the settings, which the referee can find again; returns its ID. */
+  long change(Map<String, Object> config, Map<String, Object> over) {
+    var id = world.nextId();
+    var all = new HashMap<>(config);
+    all.put(StoreWorld.nameOf(id), true);
+    var ttl = StoreWorld.ttl(all).orElse(machine.timing().ttl()).toMillis();
+    return (own.hasLeft() ? electedLeader() : this).propose(id, new RecordChange.Configure(all, ttl, Optional.of(over)));
+  }
+
+  private StoreAgent electedLeader() {
+    return world.hosts().stream()
+        .filter(host::hears)
+        .flatMap(it -> it.agent instanceof StoreAgent other ? Stream.of(other) : Stream.empty())
+        .filter(it -> it.own.hasLeft() && it.leads() && !it.paused())
+        .findFirst()
+        .orElse(this);
+  }
+
+  void decided(long id, ElectionEffect.Verdict verdict) {
+    world.referee.decided(id, verdict);
+    supervisor().decided(id, verdict);
+  }
+
+  @Override
+  public void release(NodeEffect.ReleaseLease it) {
+    ask(now -> new StoreInput.GiveUp(now, it.successor(), it.upTo()),
+        now -> new ElectionInput.GiveUp(now, it.successor(), it.upTo(), it.because(), it.occasion(), it.stopTook(), Duration.ZERO));
+  }
+
+  @Override
+  public void resign() {
+    ask(StoreInput.Resign::new, ElectionInput.Resign::new);
+  }
+
+  @Override
+  public void force(String reason) {
+    ask(StoreInput.Force::new, now -> new ElectionInput.Force(now, reason));
+  }
+
+  private void ask(Function<Duration, StoreInput> ofStore, Function<Duration, ElectionInput> ofElection) {
+    if (own.hasLeft()) {
+      own.elect(ofElection.apply(host.now()));
+    } else {
+      handle(ofStore);
+    }
+  }
+
+  @Override
+  public void publish(MemberStatus status) {
+    if (own.isBeside()) {
+      gossip().publish(status);
+    }
+    if (!state.own().equals(Optional.of(status))) {
+      later(0, () -> handle(now -> new StoreInput.Announce(now, status)));
+    }
+  }
+
+  void handle(Function<Duration, StoreInput> made) {
+    if (own.hasLeft() || !isUp()) {
+      return;
+    }
+    var input = made.apply(host.now());
+    var before = state;
+    var step = rules.step(machine, before, input);
+    state = step.state();
+    world.markReader.read(host, before, input, state);
+    state.memory().map(StoreMemory::keys).ifPresent(this::read);
+    step.effects().forEach(calls::perform);
+    var view = machine.outlook(state, input.now());
+    if (world.leaves) {
+      own.take(new LeavingInput.Knew(input.now(), state));
+      own.take(new LeavingInput.StoreSays(input.now(), view));
+    } else {
+      supervisor().show(view);
+    }
+    machine.wish(state, input.now()).filter(it -> it.modified() != wishInHand).ifPresent(this::switchOver);
+  }
+
+  private void read(StoreKeys keys) {
+    if (!keys.members().equals(heard)) {
+      heard = keys.members();
+      var members = new TreeMap<NodeId, MemberStatus>();
+      heard.forEach((node, key) -> members.put(node, key.status()));
+      supervisor().heard(members);
+    }
+    var old = machine.timing();
+    var ttl = keys.config().value().flatMap(StoreWorld::ttl).orElse(old.ttl());
+    if (!ttl.equals(old.ttl())) {
+      world.marks.reached(StoreMark.TTL_CHANGED);
+      machine = machine(new StoreTiming(ttl, old.loopWait(), old.drift(), old.mode(), old.raceBackoff()));
+    }
+  }
+
+  private void switchOver(Entry<FailoverKey> wish) {
+    wishInHand = wish.modified();
+    supervisor().switchOver(wish.value().orElseThrow().request(), answer -> {
+      if (answer.result() == OperatorAnswer.Result.NOT_POSSIBLE) {
+        world.marks.reached(StoreMark.WISH_REFUSED);
+      }
+      later(0, () -> handle(now -> new StoreInput.WishEnded(now, wish.modified())));
+    });
+  }
+}

@@ -1,0 +1,245 @@
+package dev.matriarch.simulator.etcd;
+
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.simulator.basis.Dice;
+import dev.matriarch.simulator.mark.StoreMark;
+import dev.matriarch.simulator.stage.StoreSetup;
+import dev.matriarch.protocol.store.key.FailoverKey;
+import dev.matriarch.protocol.store.key.StatusKey;
+import dev.matriarch.protocol.store.key.StoreChange;
+import dev.matriarch.protocol.store.key.StoreWrite;
+import dev.matriarch.protocol.store.leaving.LeavingInput;
+import dev.matriarch.protocol.store.state.StoreInput;
+import dev.matriarch.protocol.store.state.StoreMemory;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** What the adversary and the operators do. */
+final class StoreFaults {
+  private static final long SECOND_US = 1_000_000;
+
+  private final StoreWorld world;
+  private final Dice dice;
+
+  StoreFaults(StoreWorld world) {
+    this.world = world;
+    dice = world.dice;
+  }
+
+  void begin() {
+    for (var host : world.hosts()) {
+      world.time.after(dice.between(0, 3 * SECOND_US), host::start);
+      
+    }
+    next();
+    if (world.leaves) {
+      world.time.after(dice.between(8 * SECOND_US, 40 * SECOND_US), this::leaveStore);
+    }
+    if (world.fills) {
+      world.time.after(dice.between(5 * SECOND_US, 35 * SECOND_US), this::fillStore);
+    }
+  }
+
+  private void fillStore() {
+    world.service.full = true;
+    world.time.after(dice.between(SECOND_US, 20 * SECOND_US), this::freeStore);
+  }
+
+  /**
+   * The rules assume that every running agent has been told that the store is full before an
+   * operator frees it. Defragmentation stalls the store, which may then revoke a renewed lease.
+   */
+  private void freeStore() {
+    if (world.hosts().stream().anyMatch(it -> it.agent.isUp() && !knowsFullStore(it))) {
+      world.time.after(SECOND_US / 10, this::freeStore);
+      return;
+    }
+    world.service.full = false;
+    var leader = world.service.model.keys().leader().filter(it -> !it.isMark());
+    if (leader.isPresent() && world.hostile && dice.hits(0.5)) {
+      world.service.model.revoke(leader.get().lease());
+      cutOff(world.host(new NodeId(leader.get().name())), 5 * SECOND_US);
+    }
+  }
+
+  private boolean knowsFullStore(StoreHost host) {
+    return world.off.isPresent()
+        || (host.agent instanceof StoreAgent agent
+            && (agent.own().hasLeft()
+                || agent.state.memory().filter(StoreMemory::full).isPresent()));
+  }
+
+  /** Until a leader hears of it; now and then they ask again. */
+  private void leaveStore() {
+    if (!world.hostile) {
+      return;
+    }
+    for (var host : world.hosts()) {
+      if (host.agent instanceof StoreAgent agent && agent.isUp() && !agent.paused()) {
+        agent.own().take(new LeavingInput.Asked(host.now()));
+      }
+    }
+    if (dice.hits(0.2)) { // it may miss that one attempt ends, and the next begins
+      cutOff(dice.of(world.hosts()), dice.between(5 * SECOND_US, 20 * SECOND_US));
+    }
+    world.time.after(dice.between(SECOND_US, 5 * SECOND_US), this::leaveStore);
+  }
+
+  private void next() {
+    world.time.after(
+        dice.exponential(world.setup.faultEveryUs()),
+        () -> {
+          if (world.hostile) {
+            strike(dice.of(world.hosts()));
+            next();
+          }
+        });
+  }
+
+  private void strike(StoreHost host) {
+    switch ((int) dice.between(0, 18)) {
+      case 0, 1, 2 -> hangs(host);
+      case 3, 4, 5 -> {
+        if (host.agent instanceof StoreAgent) {
+          host.restartAgent(dice.between(200_000, 9 * SECOND_US));
+        }
+      }
+      case 6 -> {
+        if (host.on) {
+          host.note(() -> "the host dies");
+host.crash(dice.between(SECOND_US, 12 * SECOND_US));
+        }
+      }
+      case 7, 8 -> world.service.deposes(dice.between(SECOND_US, 12 * SECOND_US));
+      case 9 ->
+          world.service.silent(dice.between(500_000, dice.hits(0.2) ? 15_000_000 : 2_000_000));
+      case 10, 11 -> cutOff(host, dice.between(500_000, 12 * SECOND_US));
+      case 12 -> {
+        host.alone = true;
+        world.time.after(dice.between(SECOND_US, 12 * SECOND_US), () -> host.alone = false);
+      }
+      case 13 -> host.postgres.died();
+      case 14 -> {
+        if (world.service.model.keys().leader().isPresent() || !hasPrimaryBeside(host)) {
+          wish(host.id);
+        }
+      }
+      default -> operate(host);
+    }
+  }
+
+  /** Patroni's primary would run on without a lease; nothing but the operator prevents that. */
+  private void hangs(StoreHost host) {
+    if (host.agent instanceof StoreAgent && host.agent.isUp()) {
+      var lasting = dice.between(300_000, 9 * SECOND_US);
+      host.note(() -> "the agent hangs for %d ms".formatted(lasting / 1000));
+      host.agent.pause(lasting);
+    }
+  }
+
+  private void cutOff(StoreHost host, long lasting) {
+    world.marks.reached(StoreMark.CUT_OFF_FROM_THE_STORE);
+    host.note(() -> "is cut off from the store");
+    host.cutOff = true;
+    world.time.after(lasting, () -> host.cutOff = false);
+  }
+
+
+  /** They write it into the store, as patronictl does. */
+  private void wish(NodeId member) {
+    var leader = world.service.model.keys().leader().map(it -> new NodeId(it.name()));
+    var order =
+        new FailoverKey(
+            leader, dice.hits(0.7) ? Optional.of(member) : Optional.empty(), Optional.empty());
+    if (leader.isEmpty()
+        && order.member().map(world::host).filter(this::hasPrimaryBeside).isPresent()) {
+      return;
+    }
+    world.trace.note(member, () -> "an operator wants " + order);
+    var _ =
+        world.service.model.write(new StoreWrite(List.of(), List.of(new StoreChange.Order(order))));
+  }
+
+  private void operate(StoreHost host) {
+    if (!(host.agent instanceof StoreAgent agent) || !agent.isUp() || agent.paused()) {
+      return;
+    }
+    switch ((int) dice.between(0, 10)) {
+      case 0 -> {
+        if (!hasPrimaryBeside(host)) {
+          world.marks.reached(StoreMark.FORCED);
+          agent.force("an operator");
+        }
+      }
+      case 1 -> agent.resign();
+      case 2 -> {
+        if (world.leaves || world.setup.patroni() > 0) {
+          return; // one that comes back during the pause would not know who may run without a lease
+        }
+        world.marks.reached(StoreMark.PAUSED);
+        var _ = configure(agent, Map.of("pause", true));
+        if (dice.hits(0.5)) { // the store is maintained
+          world.time.after(
+              dice.between(SECOND_US, 4 * SECOND_US),
+              () -> {
+                if (world.hostile) {
+                  world.service.silent(dice.between(SECOND_US, 12 * SECOND_US));
+                }
+              });
+        }
+        world.time.after(dice.between(SECOND_US, 15 * SECOND_US), this::resume);
+      }
+      case 3, 4, 5, 6, 7 -> {
+        var ttl = dice.hits(0.5) ? 3L : StoreSetup.LONG_TTL.toSeconds();
+        var _ = configure(agent, Map.of("ttl", ttl));
+      }
+      default -> {
+        var _ = configure(agent, Map.of());
+      }
+    }
+  }
+
+  /**
+   * Whether another PostgreSQL may run as primary without a lease: an operator looks, before he
+   * makes {@code host} lead.
+   */
+  private boolean hasPrimaryBeside(StoreHost host) {
+    var unbound = world.service.model.keys().status().value().flatMap(StatusKey::unbound);
+    return world.hosts().stream()
+        .filter(it -> it != host && it.postgres.primaryOn().isPresent())
+        .anyMatch(it -> it.agent.knowsPause() || unbound.equals(Optional.of(it.id)));
+  }
+
+  /** What is there stays, and the change itself can be found again. */
+  static Optional<Long> configure(StoreAgent agent, Map<String, Object> settings) {
+    return agent
+        .view()
+        .known()
+        .map(record -> {
+          var after = new HashMap<>(record.config());
+          after.putAll(settings);
+          return agent.change(after, record.config());
+        });
+  }
+
+  private void resume() {
+    for (var host : world.hosts()) {
+      if (host.agent instanceof StoreAgent agent && agent.isUp() && !agent.paused()) {
+        var _ = configure(agent, Map.of("pause", false));
+        return;
+      }
+    }
+  }
+
+  /** Nothing fails any more, and whatever was broken is mended. */
+  void end() {
+    world.service.heals();
+    for (var host : world.hosts()) {
+      host.cutOff = false;
+      host.alone = false;
+      host.agent.wake();
+    }
+  }
+}

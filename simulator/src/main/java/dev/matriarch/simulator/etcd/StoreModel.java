@@ -1,0 +1,237 @@
+package dev.matriarch.simulator.etcd;
+
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.store.key.Entry;
+import dev.matriarch.protocol.store.key.FailoverKey;
+import dev.matriarch.protocol.store.key.HistoryRow;
+import dev.matriarch.protocol.store.key.LeaderKey;
+import dev.matriarch.protocol.store.key.LeavingKey;
+import dev.matriarch.protocol.store.key.MemberKey;
+import dev.matriarch.protocol.store.key.StatusKey;
+import dev.matriarch.protocol.store.key.StoreChange;
+import dev.matriarch.protocol.store.key.StoreKey;
+import dev.matriarch.protocol.store.key.StoreKeys;
+import dev.matriarch.protocol.store.key.StoreLease;
+import dev.matriarch.protocol.store.key.StoreWrite;
+import dev.matriarch.protocol.store.key.StoreWrite.Condition;
+import dev.matriarch.protocol.store.key.StoreWrite.Outcome;
+import dev.matriarch.protocol.store.key.SyncKey;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * A store such as etcd, as it is behind all networks: one cluster's keys, their revisions, and the
+ * leases that they go with. {@code now} is the store's own clock.
+ */
+public final class StoreModel {
+  private record Lease(Duration ttl, Duration end) {}
+
+  private final Map<Long, Lease> leases = new TreeMap<>();
+  private final Map<StoreKey, Long> modified = new EnumMap<>(StoreKey.class);
+  private final Map<NodeId, MemberKey> members = new HashMap<>();
+  private Optional<String> initialize = Optional.empty();
+  private Optional<LeaderKey> leader = Optional.empty();
+  private Optional<Map<String, Object>> config = Optional.empty();
+  private Optional<FailoverKey> failover = Optional.empty();
+  private Optional<SyncKey> sync = Optional.empty();
+  private Optional<List<HistoryRow>> history = Optional.empty();
+  private Optional<StatusKey> status = Optional.empty();
+  private Optional<Map<NodeId, String>> failsafe = Optional.empty();
+  private Optional<LeavingKey> leaving = Optional.empty();
+  private long revision = 1;
+  private long epoch = 1;
+  private long lastLease;
+  private StoreKeys newest = StoreKeys.none(0, 0);
+
+  /** All keys as they are. */
+  public StoreKeys keys() {
+    if (newest.revision() != revision || newest.epoch() != epoch) {
+      newest = read();
+    }
+    return newest;
+  }
+
+  private StoreKeys read() {
+    return new StoreKeys(
+        revision,
+        epoch,
+        entry(initialize, StoreKey.INITIALIZE),
+        leader,
+        members,
+        entry(config, StoreKey.CONFIG),
+        entry(failover, StoreKey.FAILOVER),
+        entry(sync, StoreKey.SYNC),
+        entry(history, StoreKey.HISTORY),
+        entry(status, StoreKey.STATUS),
+        entry(failsafe, StoreKey.FAILSAFE),
+        entry(leaving, StoreKey.MATRIARCH));
+  }
+
+  private <T> Entry<T> entry(Optional<T> value, StoreKey key) {
+    return new Entry<>(value, modified(key));
+  }
+
+  private long modified(StoreKey key) {
+    return modified.getOrDefault(key, 0L);
+  }
+
+  public long revision() {
+    return revision;
+  }
+
+
+  public StoreLease grant(Duration ttl, Duration now) {
+    leases.put(++lastLease, new Lease(ttl, now.plus(ttl)));
+    return new StoreLease(lastLease, ttl, epoch);
+  }
+
+  /** Renews a lease; empty: there is none of that number. */
+  public Optional<StoreLease> keepAlive(long lease, Duration now) {
+    return Optional.ofNullable(
+            leases.computeIfPresent(lease, (_, it) -> new Lease(it.ttl(), now.plus(it.ttl()))))
+        .map(it -> new StoreLease(lease, it.ttl(), epoch));
+  }
+
+  /** The end of each lease, as the store's leader counts it. */
+  public Map<Long, Duration> ends() {
+    var ends = new TreeMap<Long, Duration>();
+    leases.forEach((id, lease) -> ends.put(id, lease.end()));
+    return ends;
+  }
+
+  /** The lease goes, and all its keys with it, at one revision. */
+  public void revoke(long lease) {
+    leases.remove(lease);
+    var leads = leader.filter(it -> it.lease() == lease).isPresent();
+    if (members.values().removeIf(it -> it.lease() == lease) || leads) {
+      revision++;
+    }
+    if (leads) {
+      delete(StoreKey.LEADER);
+    }
+  }
+
+  /** What has ended by {@code now} goes. */
+  public void expire(Duration now) {
+    ends()
+        .forEach((lease, end) -> {
+          if (end.compareTo(now) <= 0) {
+            revoke(lease);
+          }
+        });
+  }
+
+  /** The store has another leader, which counts all leases from the beginning. */
+  public void elected(Duration now) {
+    epoch++;
+    leases.replaceAll((_, it) -> new Lease(it.ttl(), now.plus(it.ttl())));
+  }
+
+
+  public Outcome write(StoreWrite write) {
+    if (!write.conditions().stream().allMatch(this::holds)
+        || !write.changes().stream().allMatch(this::hasItsLease)) {
+      return new Outcome.Refused();
+    }
+    revision++;
+    write.changes().forEach(this::apply);
+    return new Outcome.Done(revision, epoch);
+  }
+
+  /** A member that is no agent of ours says something of itself. */
+  public boolean announce(MemberKey key) {
+    if (!leases.containsKey(key.lease())) {
+      return false;
+    }
+    revision++;
+    members.put(key.status().node(), key);
+    return true;
+  }
+
+  private boolean holds(Condition condition) {
+    return switch (condition) {
+      case Condition.Unmodified(var key, var when) -> modified(key) == when;
+      case Condition.LedBy(var name) -> leader.filter(it -> it.name().equals(name)).isPresent();
+      case Condition.LedUnder(var lease) -> leader.filter(it -> it.lease() == lease).isPresent();
+      case Condition.LedSince(var when) -> leader.filter(it -> it.created() == when).isPresent();
+    };
+  }
+
+  private boolean hasItsLease(StoreChange change) {
+    return switch (change) {
+      case StoreChange.Lead(_, var lease) -> lease == 0 || leases.containsKey(lease);
+      case StoreChange.Announce(_, var lease) -> leases.containsKey(lease);
+      default -> true;
+    };
+  }
+
+  private void apply(StoreChange change) {
+    switch (change) {
+      case StoreChange.Lead(var name, var lease) -> {
+        var since = leader.map(LeaderKey::created).orElse(revision);
+        leader = Optional.of(new LeaderKey(name, lease, since));
+        changed(StoreKey.LEADER);
+      }
+      case StoreChange.Announce(var member, var lease) ->
+          members.put(member.node(), new MemberKey(member, true, lease));
+      case StoreChange.Withdraw(var member) -> members.remove(member);
+      case StoreChange.Initialize(var identifier) -> {
+        initialize = Optional.of(identifier);
+        changed(StoreKey.INITIALIZE);
+      }
+      case StoreChange.Configure(var its) -> {
+        config = Optional.of(its);
+        changed(StoreKey.CONFIG);
+      }
+      case StoreChange.Report(var its) -> {
+        status = Optional.of(its);
+        changed(StoreKey.STATUS);
+      }
+      case StoreChange.Synchronise(var its) -> {
+        sync = Optional.of(its);
+        changed(StoreKey.SYNC);
+      }
+      case StoreChange.Chronicle(var its) -> {
+        history = Optional.of(its);
+        changed(StoreKey.HISTORY);
+      }
+      case StoreChange.Order(var its) -> {
+        failover = Optional.of(its);
+        changed(StoreKey.FAILOVER);
+      }
+      case StoreChange.Protect(var its) -> {
+        failsafe = Optional.of(its);
+        changed(StoreKey.FAILSAFE);
+      }
+      case StoreChange.Leave(var its) -> {
+        leaving = Optional.of(its);
+        changed(StoreKey.MATRIARCH);
+      }
+      case StoreChange.Delete(var key) -> delete(key);
+    }
+  }
+
+  private void changed(StoreKey key) {
+    modified.put(key, revision);
+  }
+
+  private void delete(StoreKey key) {
+    modified.remove(key);
+    switch (key) {
+      case INITIALIZE -> initialize = Optional.empty();
+      case LEADER -> leader = Optional.empty();
+      case STATUS -> status = Optional.empty();
+      case HISTORY -> history = Optional.empty();
+      case SYNC -> sync = Optional.empty();
+      case FAILOVER -> failover = Optional.empty();
+      case FAILSAFE -> failsafe = Optional.empty();
+      case CONFIG -> config = Optional.empty();
+      case MATRIARCH -> leaving = Optional.empty();
+    }
+  }
+}

@@ -1,0 +1,171 @@
+package dev.matriarch.simulator.etcd;
+
+import dev.matriarch.simulator.world.Postgres;
+import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.simulator.basis.NotWell;
+import dev.matriarch.protocol.store.key.FailoverKey;
+import dev.matriarch.protocol.store.key.LeaderKey;
+import dev.matriarch.protocol.store.key.StatusKey;
+import dev.matriarch.protocol.store.key.StoreChange;
+import dev.matriarch.protocol.store.key.StoreWrite;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** What must be within a bounded time once nothing fails any more. */
+final class StoreRecovery {
+  private static final long LOOK_EVERY_US = 200_000;
+  private static final long WELL_WITHIN_US = 45_000_000;
+  private static final long CHANGE_WITHIN_US = 5_000_000;
+
+  private final StoreWorld world;
+
+  StoreRecovery(StoreWorld world) {
+    this.world = world;
+  }
+
+  void awaited() {
+    passes(CHANGE_WITHIN_US); // hosts that are off come back, and a pause ends
+    var bound = world.time.nowUs() + WELL_WITHIN_US;
+    var hasChosenAnew = false;
+    var missing = missing();
+    while (missing.isPresent()) {
+      if (world.time.nowUs() > bound) {
+        if (hasChosenAnew || !choosesAnew()) {
+          throw new NotWell("not healthy after the faults ended: " + missing.get());
+        }
+        hasChosenAnew = true;
+        bound = world.time.nowUs() + WELL_WITHIN_US;
+      }
+      passes(LOOK_EVERY_US);
+      missing = missing();
+    }
+    if (!isChanged()) {
+      throw new NotWell("a healthy cluster does not commit a configuration change");
+    }
+    passes(LOOK_EVERY_US);
+    world.referee.compare();
+  }
+
+  /**
+   * An operator made a member lead, whatever was lost, and it died before it was promoted. Its WAL
+   * counts since, and the others may lack too much of it: the operator has to choose again.
+   */
+  private boolean choosesAnew() {
+    var keys = world.service.model.keys();
+    var begun =
+        keys.history().value().orElse(List.of()).stream()
+            .mapToInt(it -> it.timeline() + 1)
+            .max()
+            .orElse(1);
+    var wasPromoted =
+        keys.status().value().flatMap(StatusKey::timeline).filter(it -> it > begun).isEmpty();
+    var able = world.hosts().stream().filter(it -> it.agent.answer().running()).findFirst();
+    if (keys.leader().isPresent() || wasPromoted || able.isEmpty()) {
+      return false;
+    }
+    var order = new FailoverKey(Optional.empty(), able.map(it -> it.id), Optional.empty());
+    world.trace.note(able.get().id, () -> "an operator chooses again");
+    var _ =
+        world.service.model.write(new StoreWrite(List.of(), List.of(new StoreChange.Order(order))));
+    return true;
+  }
+
+  private void passes(long us) {
+    world.time.runUntil(world.time.nowUs() + us, world.referee::check);
+  }
+
+  /** The cluster may leave the store meanwhile, and a member behind. */
+  private boolean isChanged() {
+    for (var spent = 0L; spent < CHANGE_WITHIN_US; spent += LOOK_EVERY_US) {
+      var asked =
+          world.hosts().reversed().stream()
+              .filter(it -> !isLeftBehind(it))
+              .findFirst()
+              .orElseThrow()
+              .agent;
+      if (!(asked instanceof StoreAgent ours)) {
+        return true;
+      }
+      var id = StoreFaults.configure(ours, Map.of());
+      passes(LOOK_EVERY_US);
+      if (id.filter(world.referee::isChosen).isPresent()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private Optional<String> missing() {
+    if (StoreWorld.isPaused(world.service.model.keys())) {
+      return resumed();
+    }
+    if (world.hosts().stream().anyMatch(it -> !it.agent.isUp() || it.agent.paused())) {
+      return Optional.of("an agent is down or hangs");
+    }
+    var leader = world.hosts().stream().filter(it -> it.agent.leads()).findFirst();
+    if (leader.isEmpty()) {
+      return Optional.of("no leader");
+    }
+    var postgres = leader.get().postgres;
+    if (postgres.phase != Postgres.Phase.PRIMARY || postgres.stopping) {
+      return Optional.of("the leader's PostgreSQL is " + postgres.phase);
+    }
+    if (leader.get().agent instanceof StoreAgent agent
+        && (!(agent.view() instanceof LeaseView.Mine(_, _, var record))
+            || record.timeline() != postgres.timeline()
+            || record.systemIdentifier().isEmpty())) {
+      return Optional.of("the leader's PostgreSQL does not match the cluster record yet");
+    }
+    if (leader.get().agent instanceof StoreAgent && !hasLeft() && !isToldFrom(postgres)) {
+      return Optional.of("the history does not match the leader's WAL");
+    }
+    return world.hosts().stream()
+        .filter(it -> it != leader.get() && !follows(it, leader.get()) && !isLeftBehind(it))
+        .findFirst()
+        .map(it -> it.id + " is not following the leader");
+  }
+
+  private Optional<String> resumed() {
+    for (var host : world.hosts()) {
+      if (host.agent instanceof StoreAgent agent && agent.isUp()) {
+        var _ = StoreFaults.configure(agent, Map.of("pause", false));
+        passes(1_000_000);
+        break;
+      }
+    }
+    return Optional.of("the cluster is paused");
+  }
+
+  /** Whoever rewinds or judges goes by it; also where a leader has died before it could tell. */
+  private boolean isToldFrom(Postgres postgres) {
+    var rows = world.service.model.keys().history().value().orElse(List.of());
+    return postgres.wal.orElseThrow().history().ancestors().stream()
+        .allMatch(it ->
+            rows.stream()
+                .anyMatch(
+                    row -> row.timeline() == it.timeline() && row.fork().equals(it.forkLsn())));
+  }
+
+  private boolean hasLeft() {
+    return world.service.model.keys().leader().filter(LeaderKey::isMark).isPresent();
+  }
+
+  /** It was not there when the others left the store, and waits for its operator. */
+  private boolean isLeftBehind(StoreHost host) {
+    var keys = world.service.model.keys();
+    return hasLeft()
+        && keys.leaving().value().filter(it -> it.members().containsKey(host.id)).isEmpty();
+  }
+
+  /** Data of another cluster are left alone. */
+  private static boolean follows(StoreHost host, StoreHost leader) {
+    var its = host.postgres.wal.map(it -> it.systemIdentifier());
+    var isForeign =
+        its.isPresent() && !its.equals(leader.postgres.wal.map(it -> it.systemIdentifier()));
+    return isForeign
+        || (host.postgres.phase == Postgres.Phase.STANDBY
+            && host.postgres.timeline() == leader.postgres.timeline()
+            && host.postgres.replication.follows(leader));
+  }
+}

@@ -1,0 +1,129 @@
+package dev.matriarch.simulator.etcd;
+
+import dev.matriarch.simulator.world.Postgres;
+import dev.matriarch.protocol.election.state.ElectionEffect.Verdict;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.simulator.basis.Violation;
+import dev.matriarch.simulator.basis.Wal;
+import dev.matriarch.simulator.mark.StoreMark;
+import dev.matriarch.protocol.store.key.LeaderKey;
+import dev.matriarch.protocol.sync.SyncMode;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** What must hold at every instant. */
+final class StoreReferee {
+  private record Timeline(String systemIdentifier, int number) {}
+
+  final Commits commits;
+  private final StoreWorld world;
+  private final Set<Timeline> begun = new HashSet<>();
+  private final Map<Long, RecordChange> asked = new HashMap<>();
+  private final Map<Long, Verdict> verdicts = new HashMap<>();
+
+  /** How often the members have elected somebody whatever was lost. */
+  private long forced;
+
+  StoreReferee(StoreWorld world) {
+    this.world = world;
+    commits = new Commits(world);
+  }
+
+  /**
+   * Where commits wait for standbys the members' own election replaces a primary that runs: what
+   * counts then is what is acknowledged.
+   */
+  void check() {
+    if (world.setup.timing().mode() != SyncMode.OFF
+        && world.service.model.keys().leader().filter(LeaderKey::isMark).isPresent()) {
+      return;
+    }
+    Optional<StoreHost> primary = Optional.empty();
+    for (var host : world.hosts()) {
+      if (host.postgres.phase == Postgres.Phase.PRIMARY) {
+        if (primary.isPresent()) {
+          throw new Violation("two primaries: %s and %s".formatted(primary.get().id, host.id));
+        }
+        primary = Optional.of(host);
+      }
+    }
+  }
+
+  /** Patroni takes the number that is the next one in its own data. */
+  void begun(StoreHost host, Wal wal) {
+    host.note(() -> "begins timeline " + wal.timeline());
+    if (host.agent instanceof StoreAgent agent && agent.own().hasLeft()) {
+      commits.taken(host, isForced(agent));
+    }
+    commits.begun(host, wal);
+    var isNew = begun.add(new Timeline(wal.systemIdentifier(), wal.timeline()));
+    if (!isNew && world.setup.patroni() == 0) {
+      throw new Violation(
+          "%s creates timeline %d a second time".formatted(host.id, wal.timeline()));
+    }
+  }
+
+  /** Since the last election that the referee has heard of. */
+  private boolean isForced(StoreAgent agent) {
+    var before = forced;
+    var known =
+        agent.view().known().stream()
+            .flatMap(it -> it.history().stream())
+            .filter(it -> it.reason().startsWith("forced"))
+            .count();
+    forced = Math.max(before, known);
+    return forced > before;
+  }
+
+  void asked(long id, RecordChange change) {
+    asked.put(id, change);
+  }
+
+  void decided(long id, Verdict verdict) {
+    verdicts.put(id, verdict);
+    world.marks.reached(
+        switch (verdict) {
+          case Verdict.Chosen _ -> StoreMark.CHANGE_CHOSEN;
+          case Verdict.Refused _ -> StoreMark.CHANGE_REFUSED;
+          case Verdict.Unknown _ -> StoreMark.CHANGE_UNKNOWN;
+        });
+  }
+
+  Optional<Verdict> verdict(long id) {
+    return Optional.ofNullable(verdicts.get(id));
+  }
+
+  boolean isChosen(long id) {
+    return verdicts.get(id) instanceof Verdict.Chosen;
+  }
+
+  /** In the end what was acknowledged is there, and what was refused is not. */
+  void compare() {
+    var config =
+        world.hosts().stream()
+            .map(it -> it.agent)
+            .flatMap(it ->
+                it instanceof StoreAgent agent && agent.own().hasLeft() && agent.leads()
+                    ? agent.view().known().stream()
+                    : Stream.empty())
+            .map(ClusterRecord::config)
+            .findFirst()
+            .or(() -> world.service.model.keys().config().value())
+            .orElse(Map.of());
+    verdicts.forEach((id, verdict) -> {
+      var isThere = config.containsKey(StoreWorld.nameOf(id));
+      var isSetting = asked.get(id) instanceof RecordChange.Configure;
+      if (isSetting && verdict instanceof Verdict.Chosen && !isThere) {
+        throw new Violation("change %d was acknowledged, but is lost".formatted(id));
+      }
+      if (verdict instanceof Verdict.Refused && isThere) {
+        throw new Violation("change %d was rejected, but was applied".formatted(id));
+      }
+    });
+  }
+}

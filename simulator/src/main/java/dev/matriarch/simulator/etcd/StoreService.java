@@ -1,0 +1,262 @@
+package dev.matriarch.simulator.etcd;
+
+import dev.matriarch.simulator.basis.Program;
+import dev.matriarch.simulator.mark.StoreMark;
+import dev.matriarch.protocol.store.key.FailoverKey;
+import dev.matriarch.protocol.store.key.StoreChange;
+import dev.matriarch.protocol.store.key.StoreKey;
+import dev.matriarch.protocol.store.key.StoreKeys;
+import dev.matriarch.protocol.store.key.StoreLease;
+import dev.matriarch.protocol.store.key.StoreWrite;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * The store as its clients have it: three servers, each of which may be asked, and a network. One
+ * of the three may be a leader that was deposed and has not noticed.
+ */
+final class StoreService {
+  static final int SERVERS = 3;
+  static final StoreWrite.Outcome FULL = new StoreWrite.Outcome.Full("its database is full");
+  private static final long TIMEOUT_US = 1_000_000;
+
+  final StoreModel model = new StoreModel();
+
+  /** Whether it rejects new leases, and every write that does more than delete. */
+  boolean full;
+
+  private final StoreWorld world;
+  private final Set<StoreHost> rung = new HashSet<>();
+  private Optional<Integer> deposed = Optional.empty();
+  private Map<Long, Duration> endsByDeposed = Map.of();
+  private int leader;
+  private long silentUntilUs;
+  private long toldRevision;
+
+  StoreService(StoreWorld world) {
+    this.world = world;
+  }
+
+  Duration now() {
+    return Duration.ofNanos(world.time.nowUs() * 1000);
+  }
+
+  void begin() {
+    model.expire(now());
+    ring();
+    world.time.after((long) world.dice.of(20_000, 50_000, 300_000), this::begin);
+  }
+
+
+  void read(StoreHost from, Program program, Consumer<Optional<StoreKeys>> answer) {
+    call(
+        from,
+        program,
+        isDeposed -> isDeposed ? Optional.empty() : Optional.of(model.keys()),
+        answer);
+  }
+
+  /** An answer without a lease means that the store is full. */
+  void grant(
+      StoreHost from,
+      Program program,
+      Duration ttl,
+      Consumer<Optional<Optional<StoreLease>>> answer) {
+    call(
+        from,
+        program,
+        isDeposed ->
+            isDeposed
+                ? Optional.empty()
+                : Optional.of(full ? Optional.empty() : Optional.of(model.grant(ttl, now()))),
+        answer);
+  }
+
+  /** What a deposed leader says is worth nothing, and nobody hears of it. */
+  void keepAlive(
+      StoreHost from,
+      Program program,
+      long lease,
+      Duration ttl,
+      Consumer<Optional<Optional<StoreLease>>> answer) {
+    call(
+        from,
+        program,
+        isDeposed -> {
+          if (!isDeposed) {
+            return Optional.of(model.keepAlive(lease, now()));
+          }
+          if (!endsByDeposed.containsKey(lease)) {
+            return Optional.empty();
+          }
+          world.marks.reached(StoreMark.RENEWED_BY_A_DEPOSED_LEADER);
+          return Optional.of(Optional.of(new StoreLease(lease, ttl, model.keys().epoch() - 1)));
+        },
+        answer);
+  }
+
+  void write(
+      StoreHost from, Program program, StoreWrite write, Consumer<StoreWrite.Outcome> answer) {
+    this.<StoreWrite.Outcome>call(
+        from,
+        program,
+        isDeposed -> isDeposed ? Optional.empty() : Optional.of(written(from, write)),
+        it -> answer.accept(it.orElseGet(() -> new StoreWrite.Outcome.Unknown("no answer"))));
+  }
+
+  private StoreWrite.Outcome written(StoreHost from, StoreWrite write) {
+    if (full && !write.changes().stream().allMatch(StoreChange.Delete.class::isInstance)) {
+      return FULL;
+    }
+    var order = model.keys().failover().value();
+    var outcome = model.write(write);
+    var isTaken =
+        write.conditions().contains(new StoreWrite.Condition.Unmodified(StoreKey.LEADER, 0))
+            && write.changes().stream().anyMatch(StoreChange.Lead.class::isInstance);
+    if (isTaken && outcome instanceof StoreWrite.Outcome.Done) {
+      var isForced = order.filter(it -> it.leader().isEmpty()).flatMap(FailoverKey::member);
+      world.referee.commits.taken(from, isForced.equals(Optional.of(from.id)));
+    }
+    return outcome;
+  }
+
+  /**
+   * @param there what the server does, which may be the deposed leader; empty: it cannot answer
+   * @param told empty: nobody has answered in time. The request may come in yet
+   */
+  <T> void call(
+      StoreHost from,
+      Program program,
+      Function<Boolean, Optional<T>> there,
+      Consumer<Optional<T>> told) {
+    var lives = program.stillLives();
+    Consumer<Optional<T>> answer =
+        it -> {
+          if (lives.getAsBoolean()) {
+            told.accept(it);
+          }
+        };
+    var sentUs = world.time.nowUs();
+    var server = from.server();
+    var needs = delay();
+    var isLost = from.cutOff || isLost();
+    if (isLost || needs >= TIMEOUT_US) {
+      program.later(TIMEOUT_US, () -> unanswered(from, answer));
+    }
+    if (isLost) {
+      return;
+    }
+    world.time.after(
+        needs,
+        () -> {
+          var result =
+              isSilent() ? Optional.<T>empty() : there.apply(deposed.equals(Optional.of(server)));
+          ring();
+          if (needs >= TIMEOUT_US) {
+            world.marks.reached(StoreMark.REQUEST_CAME_LATE);
+            return;
+          }
+          var left = sentUs + TIMEOUT_US - world.time.nowUs();
+          var back = delay();
+          if (result.isPresent() && back < left && !from.cutOff && !isLost()) {
+            program.later(back, () -> answer.accept(result));
+          } else {
+            result.ifPresent(_ -> world.marks.reached(StoreMark.ANSWER_LOST));
+            program.later(left, () -> unanswered(from, answer));
+          }
+        });
+  }
+
+  private static <T> void unanswered(StoreHost from, Consumer<Optional<T>> answer) {
+    from.asksAnother();
+    answer.accept(Optional.empty());
+  }
+
+  private boolean isLost() {
+    return world.hostile && world.dice.hits(world.setup.lost());
+  }
+
+  private long delay() {
+    var dice = world.dice;
+    if (!world.hostile || !dice.hits(0.1)) {
+      return dice.between(500, 10_000);
+    }
+    return dice.hits(world.setup.late())
+        ? dice.between(1_000_000, 9_000_000)
+        : dice.between(10_000, 950_000);
+  }
+
+
+  /** Whoever watches hears of changes, seconds later at times. */
+  private void ring() {
+    if (model.revision() == toldRevision) {
+      return;
+    }
+    toldRevision = model.revision();
+    for (var host : world.hosts()) {
+      if (rung.add(host)) {
+        var late = world.hostile && world.dice.hits(0.05);
+        world.time.after(
+            late ? world.dice.between(200_000, 4_000_000) : world.dice.between(1_000, 20_000),
+            () -> {
+              rung.remove(host);
+              if (!host.cutOff && !isSilent()) {
+                host.agent.rang();
+              }
+            });
+      }
+    }
+  }
+
+
+  private boolean isSilent() {
+    return world.time.nowUs() < silentUntilUs;
+  }
+
+  void silent(long forUs) {
+    world.marks.reached(StoreMark.STORE_SILENT);
+    silentUntilUs = Math.max(silentUntilUs, world.time.nowUs() + forUs);
+  }
+
+  void heals() {
+    silentUntilUs = 0;
+    notices();
+  }
+
+  /** The leader stalls, and another one is elected. */
+  void deposes(long forUs) {
+    if (deposed.isPresent()) {
+      return;
+    }
+    deposed = Optional.of(leader);
+    endsByDeposed = new HashMap<>(model.ends());
+    leader = (leader + 1) % SERVERS;
+    model.elected(now());
+    world.time.after(forUs, this::notices);
+  }
+
+  /** It may take away what had ended by its own count. */
+  private void notices() {
+    if (deposed.isEmpty()) {
+      return;
+    }
+    deposed = Optional.empty();
+    endsByDeposed.forEach((lease, end) -> {
+      if (world.setup.forgets()
+          && world.hostile
+          && end.compareTo(now()) < 0
+          && model.ends().containsKey(lease)
+          && world.dice.hits(0.5)) {
+        world.marks.reached(StoreMark.RENEWED_LEASE_REVOKED);
+        model.revoke(lease);
+      }
+    });
+    ring();
+  }
+}

@@ -1,0 +1,112 @@
+package dev.matriarch.simulator.etcd;
+
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.settings.DetectionSettings;
+import dev.matriarch.simulator.basis.Dice;
+import java.time.Duration;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.simulator.world.Host;
+import java.util.Map;
+import dev.matriarch.simulator.mutation.Mutation;
+import dev.matriarch.protocol.model.NodeId;
+import java.util.Optional;
+import java.util.OptionalLong;
+import dev.matriarch.protocol.store.key.StoreKeys;
+import dev.matriarch.simulator.etcd.mutation.StoreRule;
+import dev.matriarch.simulator.stage.StoreSetup;
+import dev.matriarch.protocol.sync.SyncMode;
+import dev.matriarch.protocol.sync.SyncPolicy;
+import dev.matriarch.simulator.basis.Wal;
+import dev.matriarch.simulator.world.World;
+
+/** A cluster whose lease is in etcd. */
+public final class StoreWorld extends World<StoreHost> {
+  private static final long HOSTILE_US = 60_000_000;
+
+  final Optional<StoreRule> off;
+  final StoreSetup setup;
+
+  /** Whether operators want the cluster to leave etcd. */
+  final boolean leaves;
+
+  /** Whether etcd becomes full once. */
+  final boolean fills;
+
+  final StoreService service = new StoreService(this);
+  final StoreReferee referee = new StoreReferee(this);
+  final StoreMarkReader markReader = new StoreMarkReader(this);
+  private final boolean failsafe;
+
+  private StoreWorld(long seed, Optional<StoreRule> off, Dice dice, StoreSetup setup) {
+    super(dice, setup.conditions(), Mutation.NONE, Optional.empty());
+    this.off = off;
+    this.setup = setup;
+    failsafe = Math.floorMod(seed, 3) == 0;
+    leaves = seed % 3 == 0 && setup.patroni() == 0;
+    fills = setup.patroni() == 0 && off.map(it -> it == StoreRule.WAIT_AFTER_FULL).orElse(seed % 5 == 2);
+    for (var number = 0; number < setup.size(); number++) {
+      add(new StoreHost(this, new NodeId("n" + number), number < setup.patroni()));
+    }
+  }
+
+  public static StoreWorld drawn(long seed, Optional<StoreRule> off) {
+    var dice = new Dice(seed);
+    var raceBackoff = Duration.ofSeconds(off.isEmpty() && seed % 7 == 3 ? 2 : 0);
+    var mode = switch ((int) Math.floorMod(seed, 4L)) {
+      case 1 -> SyncMode.QUORUM;
+      case 3 -> SyncMode.PRIORITY;
+      default -> SyncMode.OFF;
+    };
+    return new StoreWorld(seed, off, dice, StoreSetup.drawn(dice, off.isPresent(), mode, raceBackoff));
+  }
+
+  @Override
+  public void run() {
+    service.begin();
+    var faults = new StoreFaults(this);
+    faults.begin();
+    time.runUntil(HOSTILE_US, referee::check);
+    hostile = false;
+    faults.end();
+    new StoreRecovery(this).awaited();
+  }
+
+  @Override
+  public Map<String, Object> founding() {
+    return failsafe ? Map.of("n", 0, "failsafe_mode", true) : Map.of("n", 0);
+  }
+
+  @Override
+  protected DynamicSettings settings(Map<String, Object> config) {
+    var policy = new SyncPolicy(setup.timing().mode(), false, 1, OptionalLong.empty(), SyncPolicy.PATIENCE);
+    return conditions.settings(ttl(config).orElse(setup.timing().ttl()), DetectionSettings.DEFAULT, setup.lagMaxBytes(), policy, ClusterRecord.isPause(config));
+  }
+
+  @Override
+  public boolean linked(NodeId from, NodeId to) {
+    return host(to).hears(host(from));
+  }
+
+  @Override
+  protected void written(Host primary) {
+    referee.commits.look(host(primary.id));
+  }
+
+  @Override
+  protected void promoted(Host primary, Wal before) {
+    referee.begun(host(primary.id), primary.postgres.wal.orElseThrow());
+  }
+
+  /** The setting by which a change is found again. */
+  static String nameOf(long change) {
+    return "c" + change;
+  }
+
+  static Optional<Duration> ttl(Map<String, Object> config) {
+    return config.get("ttl") instanceof Long ttl ? Optional.of(Duration.ofSeconds(ttl)) : Optional.empty();
+  }
+
+  static boolean isPaused(StoreKeys keys) {
+    return ClusterRecord.isPause(keys.config().value().orElse(Map.of()));
+  }
+}

@@ -1,0 +1,45 @@
+package dev.matriarch.simulator.mark;
+
+import dev.matriarch.protocol.election.state.ElectionRole;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** How often each {@link Situation} was reached. */
+public final class Marks {
+  private final Map<Situation, Long> counts = new TreeMap<>(Comparator.comparing(Situation::name));
+  private final SortedSet<String> moves = new TreeSet<>();
+
+  public void reached(Situation mark) {
+    counts.merge(mark, 1L, Long::sum);
+  }
+
+  /** A node has got from one standing to another. */
+  public void moved(ElectionRole from, ElectionRole to) {
+    if (from.getClass() != to.getClass()) {
+      moves.add(from.getClass().getSimpleName() + " --> " + to.getClass().getSimpleName());
+    }
+  }
+
+  /** Every way from one standing to another that was gone. */
+  public SortedSet<String> moves() {
+    return Collections.unmodifiableSortedSet(moves);
+  }
+
+  public long count(Situation mark) {
+    return counts.getOrDefault(mark, 0L);
+  }
+
+  public void add(Marks other) {
+    moves.addAll(other.moves);
+    other.counts.forEach((mark, count) -> counts.merge(mark, count, Long::sum));
+  }
+
+  @Override
+  public String toString() {
+    return counts.toString();
+  }
+}

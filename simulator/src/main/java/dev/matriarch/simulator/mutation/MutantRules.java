@@ -1,0 +1,296 @@
+package dev.matriarch.simulator.mutation;
+
+import dev.matriarch.protocol.election.state.ElectionView;
+import dev.matriarch.protocol.election.ElectionMachine;
+import dev.matriarch.protocol.election.state.ElectionEffect;
+import dev.matriarch.protocol.election.state.ElectionInput;
+import dev.matriarch.protocol.election.state.ElectionMessage;
+import dev.matriarch.protocol.election.state.ElectionOrders;
+import dev.matriarch.protocol.election.state.ElectionRole;
+import dev.matriarch.protocol.election.state.ElectionState;
+import dev.matriarch.protocol.election.state.ElectionStep;
+import dev.matriarch.protocol.election.state.Grant;
+import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.record.VersionedRecord;
+import dev.matriarch.protocol.record.VoterState;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** The election machine, with at most one rule switched off by changing its input or output. */
+public final class MutantRules  {
+  private static final int NUMBERS = 3;
+
+  private final ElectionMachine machine;
+  private final Mutation mutation;
+
+  public MutantRules(ElectionMachine machine, Mutation mutation) {
+    this.machine = machine;
+    this.mutation = mutation;
+  }
+
+  public ElectionState booted(VoterState stored, Duration now) {
+    var state = machine.booted(stored, now);
+    return switch (mutation) {
+      case NO_SILENCE_AFTER_RESTART -> MutantState.with(state, state.grant(), now);
+      case SILENCE_OF_THE_PRESENT_TTL -> {
+        var ttlMs = stored.record().map(it -> it.ttlMs()).orElse(0L);
+        yield MutantState.with(state, state.grant(), now.plusMillis(ttlMs));
+      }
+      default -> state;
+    };
+  }
+
+  public LeaseView view(ElectionState state, Duration now) {
+    var view = machine.view(state, now);
+    return mutation == Mutation.STANDS_AGAIN_ON_AN_UNCHOSEN_RECORD
+            && view instanceof LeaseView.Mine(var ballot, var until, _)
+            && !(state.standing() instanceof ElectionRole.Leading)
+        ? new LeaseView.Mine(ballot, until, state.voter().record().orElseThrow())
+        : view;
+  }
+
+  public ElectionView outlook(ElectionState state, Duration now) {
+var it = machine.outlook(state, now);
+if (mutation != Mutation.BETTER_WAL_NOT_FETCHED && mutation != Mutation.STANDS_AGAIN_ON_AN_UNCHOSEN_RECORD) { return it; }
+var fetch = it.orders().fetch().filter(_ -> mutation != Mutation.BETTER_WAL_NOT_FETCHED);
+var orders = new ElectionOrders(it.orders().fenceFor(), fetch, it.orders().incarnation());
+return new ElectionView(view(state, now), orders, it.incarnation(), it.present(), it.quiet(), it.heir(), it.lost()); }
+
+  public ElectionStep step(ElectionState state, ElectionInput input) { if (mutation == Mutation.NONE) { return machine.step(state, input); }
+return switch (input) {
+      case ElectionInput.Received(_, ElectionMessage.Refused refused, _)
+          when mutation == Mutation.DOES_NOT_STAND_AGAIN
+              && state.standing() instanceof ElectionRole.Leading
+              && refused.retryAfterMs() == 0 ->
+          new ElectionStep(state, Optional.empty(), List.of());
+      case ElectionInput.Received(var now, var message, var jitter) ->
+          received(state, now, message, jitter);
+      case ElectionInput.LocalChanged(var now, var local)
+          when mutation == Mutation.FENCE_OF_ANOTHER_BALLOT -> {
+        var wanted = state.fencing().map(it -> it.ballot()).orElse(state.voter().promised());
+        var other = new ElectionInput.LocalChanged(now, MutantVoter.fencedFor(local, wanted));
+        yield after(state, other, machine.step(before(state, other), other));
+      }
+      case ElectionInput.Tick _,
+          ElectionInput.Probed _,
+          ElectionInput.LocalChanged _,
+          ElectionInput.Propose _,
+          ElectionInput.Force _,
+          ElectionInput.GiveUp _,
+          ElectionInput.Resign _ ->
+          after(state, input, machine.step(before(state, input), input));
+    };
+  }
+
+  private ElectionStep received(
+      ElectionState state, Duration now, ElectionMessage message, Duration jitter) {
+    var input = new ElectionInput.Received(now, heard(state, message), jitter);
+    var fed = before(state, input);
+    var step = after(state, input, machine.step(fed, input));
+    return mutation == Mutation.LEASE_FROM_A_MINORITY
+            && message instanceof ElectionMessage.Granted granted
+        ? alsoFromTheOthers(step, input, granted)
+        : step;
+  }
+
+  /** What the machine is told in place of {@code message}. */
+  private ElectionMessage heard(ElectionState state, ElectionMessage message) {
+    return switch (message) {
+      case ElectionMessage.Promise it
+          when mutation == Mutation.OWN_RECORD_ADOPTED && state.voter().accepted().isPresent() ->
+          MutantPromise.telling(it, state.voter().accepted());
+      case ElectionMessage.Promise it
+          when mutation == Mutation.READ_QUORUM_ONE_SMALLER
+              || mutation == Mutation.BETTER_WAL_IGNORED
+              || mutation == Mutation.PROMISE_WITHOUT_A_FENCE
+              || mutation == Mutation.GOES_ON_DESPITE_ANOTHER_ELECTION
+              || mutation == Mutation.OLDER_TIMELINES_IGNORED
+              || mutation == Mutation.INCARNATION_IGNORED ->
+          MutantPromise.of(it, state, mutation);
+      case ElectionMessage.Prepare it when mutation == Mutation.PROMISED_IN_A_PAUSE ->
+          new ElectionMessage.Prepare(it.ballot(), it.primaryOn(), it.fence(), true);
+      case ElectionMessage.Release it when mutation == Mutation.END_OF_THE_LEADER_IGNORED ->
+          MutantHeir.endingAt(it, Optional.empty());
+      case ElectionMessage.Release it
+          when mutation == Mutation.INHERITS_FROM_ONE_THAT_WROTE_NOTHING ->
+          MutantHeir.asIfItHadWritten(it, state);
+      case ElectionMessage.Opinion it when mutation == Mutation.FOUNDED_BESIDE_DATA ->
+          MutantCandidate.withoutData(it);
+      case ElectionMessage.Beat it when mutation == Mutation.LONGER_TTL_BEFORE_CHOSEN -> {
+        var ttlMs = state.voter().record().map(record -> record.ttlMs()).orElse(it.ttlMs());
+        yield new ElectionMessage.Beat(
+            it.from(),
+            it.version(),
+            it.number(),
+            Math.min(ttlMs, it.ttlMs()),
+            it.position(),
+            it.primary());
+      }
+      case ElectionMessage.Granted it when mutation == Mutation.BEAT_NUMBERS_REPEAT -> {
+        var sent = MutantState.leading(state).map(leading -> leading.beats().keySet());
+        var number =
+            sent.stream()
+                .flatMap(numbers -> numbers.stream())
+                .filter(n -> repeated(n) == it.number())
+                .reduce((_, last) -> last);
+        yield new ElectionMessage.Granted(
+            it.from(), it.store(), it.ballot(), number.orElse(it.number()), it.version());
+      }
+      default -> message;
+    };
+  }
+
+  private static long repeated(long number) {
+    return number % NUMBERS + 1;
+  }
+
+  private ElectionState before(ElectionState state, ElectionInput input) {
+    return switch (mutation) {
+      case PROMISES_DESPITE_ITS_GRANT ->
+          MutantState.with(state, new Grant(state.grant().holder(), input.now()), input.now());
+      case ACCEPTS_AN_OLDER_BALLOT,
+          GRANTS_DESPITE_A_NEWER_PROMISE,
+          TERM_PROMISED_TWICE,
+          INHERITS_A_PROMISED_TERM,
+          FENCE_OF_ANOTHER_BALLOT,
+          FENCE_THAT_WAS_TAKEN_BACK,
+          SHORTER_WAL_KEEPS_ITS_NAME ->
+          MutantVoter.before(mutation, state, input);
+      case PROMISE_WITHOUT_A_FENCE, PROMOTED_UNDER_A_NEWER_PROMISE ->
+          MutantCandidate.before(mutation, state);
+      case INHERITS_FROM_ONE_THAT_WROTE_NOTHING -> MutantHeir.asIfItHadFollowed(state, input);
+      case INHERITS_WITH_LESS_WAL -> MutantHeir.asIfItHadAll(state, input);
+      case SUSPECTS_WHILE_CUT_OFF ->
+          MutantState.with(state, state.suspicion().withQuorum(input.now(), false));
+      default -> state;
+    };
+  }
+
+  private ElectionStep after(ElectionState state, ElectionInput input, ElectionStep step) {
+    return switch (mutation) {
+      case ACCEPTS_AN_OLDER_BALLOT,
+          GRANTS_DESPITE_A_NEWER_PROMISE,
+          TERM_PROMISED_TWICE,
+          INHERITS_A_PROMISED_TERM ->
+          MutantVoter.promiseKept(state, step);
+      case PROMOTED_UNDER_A_NEWER_PROMISE ->
+          MutantCandidate.standsOn(state, MutantVoter.promiseKept(state, step));
+      case INHERITS_FROM_ONE_THAT_WROTE_NOTHING, INHERITS_WITH_LESS_WAL ->
+          MutantHeir.asItIs(state, input, step);
+      case WINNER_DOES_NOT_JOIN -> MutantCandidate.staysOutside(state, input, step);
+      case OUTGOING_VOTERS_NOT_ASKED -> MutantState.mapped(step, MutantRules::ofNewVotersAlone);
+      case PROMISE_NOT_SAVED -> {
+        var onlyPromise = step.state().voter().accepted().equals(state.voter().accepted());
+        yield onlyPromise ? new ElectionStep(step.state(), Optional.empty(), step.effects()) : step;
+      }
+      case NO_GRANT_ON_ACCEPT -> {
+        var accept = input instanceof ElectionInput.Received(_, ElectionMessage.Accept _, _);
+        var grant = accept ? state.grant() : step.state().grant();
+        yield MutantState.with(
+            step, MutantState.with(step.state(), grant, step.state().silentUntil()));
+      }
+      case LEASE_FROM_THE_ANSWER -> leaseFromNow(state, input.now(), step);
+      case LONGER_TTL_BEFORE_CHOSEN -> longerAtOnce(step);
+      case BEAT_NUMBERS_REPEAT -> numbersRepeat(step);
+      case TIMELINE_FROM_OWN_DATA -> ownTimeline(state, step);
+      default -> step;
+    };
+  }
+
+  private static VersionedRecord ofNewVotersAlone(VersionedRecord it) {
+    var record = it.record().withVoters(it.record().voters(), Optional.empty());
+    return new VersionedRecord(it.version(), record);
+  }
+
+  private ElectionStep alsoFromTheOthers(
+      ElectionStep first, ElectionInput.Received input, ElectionMessage.Granted it) {
+    var step = first;
+    var effects = new ArrayList<>(first.effects());
+    var voters = MutantState.leading(first.state()).map(leading -> leading.chosen().record());
+    if (voters.isEmpty()) {
+      return first;
+    }
+    for (var voter : voters.get().voters().stores().entrySet()) {
+      var forged =
+          new ElectionMessage.Granted(
+              voter.getKey(), voter.getValue(), it.ballot(), it.number(), it.version());
+      step =
+          machine.step(
+              step.state(), new ElectionInput.Received(input.now(), forged, input.jitter()));
+      effects.addAll(step.effects());
+    }
+    return new ElectionStep(step.state(), step.save().or(first::save), effects);
+  }
+
+  private ElectionStep leaseFromNow(ElectionState before, Duration now, ElectionStep step) {
+    var leading = MutantState.leading(step.state());
+    var was = MutantState.leading(before).map(ElectionRole.Leading::lease);
+    if (leading.isEmpty() || was.equals(leading.map(ElectionRole.Leading::lease))) {
+      return step;
+    }
+    var it = leading.get();
+    var until = now.plus(machine.timing().lease(it.chosen().record().ttlMs()));
+    var lease = new ElectionRole.Lease(it.lease().ballot(), until);
+    var standing = MutantState.leading(it, it.chosen(), lease);
+    return MutantState.with(step, MutantState.with(step.state(), step.state().voter(), standing));
+  }
+
+  private static ElectionStep longerAtOnce(ElectionStep step) {
+    var leading = MutantState.leading(step.state());
+    var proposed =
+        leading.flatMap(ElectionRole.Leading::proposal).map(it -> it.value().record().ttlMs());
+    if (proposed.isEmpty() || proposed.get() <= leading.get().chosen().record().ttlMs()) {
+      return step;
+    }
+    var chosen = leading.get().chosen();
+    var longer = chosen.record().withConfig(chosen.record().config(), proposed.get());
+    var standing =
+        MutantState.leading(
+            leading.get(), new VersionedRecord(chosen.version(), longer), leading.get().lease());
+    return MutantState.with(step, MutantState.with(step.state(), step.state().voter(), standing));
+  }
+
+  private static ElectionStep numbersRepeat(ElectionStep step) {
+    var effects =
+        step.effects().stream()
+            .map(it ->
+                it instanceof ElectionEffect.Send(var to, ElectionMessage.Beat beat)
+                    ? new ElectionEffect.Send(to, repeated(beat))
+                    : it)
+            .toList();
+    return new ElectionStep(step.state(), step.save(), effects);
+  }
+
+  private static ElectionMessage.Beat repeated(ElectionMessage.Beat beat) {
+    return new ElectionMessage.Beat(
+        beat.from(),
+        beat.version(),
+        repeated(beat.number()),
+        beat.ttlMs(),
+        beat.position(),
+        beat.primary());
+  }
+
+  /** PostgreSQL's own rule: the newest timeline of the own data, plus one. */
+  private static ElectionStep ownTimeline(ElectionState before, ElectionStep step) {
+    if (!(step.state().standing() instanceof ElectionRole.Accepting accepting)
+        || before.standing() instanceof ElectionRole.Accepting
+        || before.local().primaryOn().isPresent()
+        || before.local().position().isEmpty()
+        || accepting.purpose() instanceof ElectionRole.Purpose.Care) {
+      return step;
+    }
+    var version = accepting.proposal().value().version();
+    var timeline = before.local().position().get().timeline() + 1;
+    return MutantState.mapped(
+        step,
+        it ->
+            it.version().equals(version)
+                ? new VersionedRecord(
+                    version,
+                    it.record().ledBy(it.record().term(), version.ballot().candidate(), timeline))
+                : it);
+  }
+}

@@ -1,0 +1,387 @@
+package dev.matriarch.simulator.mutation;
+
+import dev.matriarch.simulator.mark.WalkReport;
+import java.util.Optional;
+
+/** One rule switched off: the simulator must notice. */
+public enum Mutation {
+  NONE,
+
+  // Around the machine.
+  GUARDIAN_WITHOUT_MARGIN(
+      Needs.ASYNCHRONOUS,
+      Shows.VIOLATION,
+      "guardian-margin",
+      "the guardian stops PostgreSQL a safety margin before the deadline"),
+  GUARDIAN_TOLD_WHAT_REMAINS(
+      Needs.ASYNCHRONOUS,
+      Shows.VIOLATION,
+      "absolute-deadline",
+      "the guardian receives an absolute deadline, not a duration"),
+  PROMOTION_WITHOUT_LEAVE(
+      Needs.ASYNCHRONOUS,
+      Shows.VIOLATION,
+      "promotion-leave",
+      "a standby is promoted only after the guardian has a deadline"),
+  RELEASED_BEFORE_STOPPED(
+      Needs.ASYNCHRONOUS,
+      Shows.VIOLATION,
+      "stop-first",
+      "a lease is released only after PostgreSQL has stopped"),
+  LOST_STORE_KEEPS_ITS_ID(
+      Needs.ASYNCHRONOUS,
+      Shows.VIOLATION,
+      "new-store-id",
+      "a lost voter state file is recreated with a new ID"),
+
+  // Failure detection.
+  EVIDENCE_IGNORED(
+      Needs.DISTURBANCES,
+      Shows.VIOLATION,
+      "race-backoff",
+      "a member waits for a slow agent while the primary is reachable"),
+  LEASE_CUT_SHORT(
+      Needs.DISTURBANCES,
+      Shows.VIOLATION,
+      "whole-lease",
+      "an isolated primary keeps running until its lease expires"),
+  SUSPECTS_WHILE_CUT_OFF(
+      Needs.DISTURBANCES,
+      Shows.VIOLATION,
+      "no-opinion",
+      "an isolated member restarts its failure detection when it reconnects"),
+  // The lease.
+  DRIFT_NOT_SUBTRACTED(
+      Needs.ASYNCHRONOUS,
+      Shows.VIOLATION,
+      "drift",
+      "the leader shortens its lease to allow for clock drift"),
+  LEASE_FROM_THE_ANSWER(
+      Needs.ASYNCHRONOUS,
+      Shows.VIOLATION,
+      "lease-from-sending",
+      "a lease starts when the heartbeat is sent"),
+  LEASE_FROM_A_MINORITY(
+      Needs.ASYNCHRONOUS,
+      Shows.VIOLATION,
+      "majority",
+      "a lease requires acknowledgments from a majority"),
+  BEAT_NUMBERS_REPEAT(
+      Needs.ASYNCHRONOUS, Shows.VIOLATION, "beat-numbers", "heartbeat numbers never repeat"),
+  LONGER_TTL_BEFORE_CHOSEN(
+      Needs.ASYNCHRONOUS,
+      Shows.VIOLATION,
+      "ttl-chosen-first",
+      "a longer ttl applies only after a majority has stored it"),
+  PROMISES_DESPITE_ITS_GRANT(
+      Needs.ASYNCHRONOUS,
+      Shows.VIOLATION,
+      "grant-kept",
+      "a voter does not vote while a lease that it granted is valid"),
+  NO_GRANT_ON_ACCEPT(
+      Needs.ASYNCHRONOUS,
+      Shows.VIOLATION,
+      "accept-grants",
+      "a voter that stores a leader's record also grants a lease"),
+  NO_SILENCE_AFTER_RESTART(
+      Needs.ASYNCHRONOUS,
+      Shows.VIOLATION,
+      "restart-silence",
+      "a restarted voter does not vote for one lease period"),
+  SILENCE_OF_THE_PRESENT_TTL(
+      Needs.ASYNCHRONOUS,
+      Shows.VIOLATION,
+      "longest-silence",
+      "a restarted voter waits as long as the longest lease it ever granted"),
+  DOES_NOT_STAND_AGAIN(
+      Needs.ASYNCHRONOUS,
+      Shows.NOT_WELL,
+      "stand-again",
+      "a leader that a voter rejects starts a new election to regain that vote"),
+
+  // A pause.
+  PROMISED_IN_A_PAUSE(
+      Needs.ASYNCHRONOUS,
+      Shows.VIOLATION,
+      "pause-kept",
+      "a paused cluster elects another leader only at an operator's request"),
+  RESUMED_UNGUARDED(
+      Needs.ASYNCHRONOUS,
+      Shows.VIOLATION,
+      "guarded-first",
+      "a pause ends only after the leader's guardian has a deadline again"),
+
+  RECOVERED_UNHEARD(
+      Needs.ASYNCHRONOUS,
+      Shows.VIOLATION,
+      "recovered-terms",
+      "a recovered cluster uses higher terms than the lost majority"),
+
+  // The record and its voters.
+  FOUNDED_BESIDE_DATA(
+      Needs.ASYNCHRONOUS,
+      Shows.VIOLATION,
+      "found-on-data",
+      "an empty member does not bootstrap while another member has data"),
+  PROMISE_NOT_SAVED(
+      Needs.ASYNCHRONOUS,
+      Shows.VIOLATION,
+      "promise-saved",
+      "a vote is written to disk before it is sent"),
+  TERM_PROMISED_TWICE(
+      Needs.ASYNCHRONOUS,
+      Shows.RARELY,
+      "one-per-term",
+      "a voter votes for only one candidate per term"),
+  ACCEPTS_AN_OLDER_BALLOT(
+      Needs.ASYNCHRONOUS,
+      Shows.VIOLATION,
+      "promise-kept",
+      "a voter rejects records with a lower ballot than it has voted for"),
+  OWN_RECORD_ADOPTED(
+      Needs.ASYNCHRONOUS,
+      Shows.VIOLATION,
+      "newest-record",
+      "a winner adopts the newest record that its voters report"),
+  OUTGOING_VOTERS_NOT_ASKED(
+      Needs.ASYNCHRONOUS,
+      Shows.VIOLATION,
+      "joint",
+      "a membership change requires a majority of the old voters too"),
+  TIMELINE_FROM_OWN_DATA(
+      Needs.ASYNCHRONOUS,
+      Shows.VIOLATION,
+      "timeline-of-record",
+      "the cluster record assigns timeline numbers, not PostgreSQL"),
+  MAXIMUM_LAG_IGNORED(
+      Needs.ASYNCHRONOUS,
+      Shows.VIOLATION,
+      "maximum-lag",
+      "a winner is within the maximum lag of the positions that its voters report"),
+  END_OF_THE_LEADER_IGNORED(
+      Needs.ASYNCHRONOUS,
+      Shows.RARELY,
+      "leaders-end",
+      "a winner is within the maximum lag of the last leader's final position"),
+  OLDER_TIMELINES_IGNORED(
+      Needs.ASYNCHRONOUS,
+      Shows.RARELY,
+      "older-timeline",
+      "the lag includes WAL on an older timeline from which a newer one forked"),
+  INHERITS_WITH_LESS_WAL(
+      Needs.ASYNCHRONOUS,
+      Shows.VIOLATION,
+      "inherit-all",
+      "a designated successor must have all WAL of the old leader"),
+  INHERITS_FROM_ONE_THAT_WROTE_NOTHING(
+      Needs.ASYNCHRONOUS,
+      Shows.VIOLATION,
+      "inherit-written",
+      "only a leader that has written on its own timeline can designate a successor"),
+  INHERITS_A_PROMISED_TERM(
+      Needs.SYNCHRONOUS,
+      Shows.RARELY,
+      "inherit-free-term",
+      "a voter rejects a successor in a term in which it voted for another member"),
+  GOES_ON_DESPITE_ANOTHER_ELECTION(
+      Needs.ASYNCHRONOUS,
+      Shows.VIOLATION,
+      "go-on",
+      "a reelected leader keeps its timeline only if no other member was elected since"),
+
+  // The fence and the winner in synchronous mode.
+  FENCED_WITHOUT_STOPPING_THE_STREAM(
+      Needs.SYNCHRONOUS, Shows.VIOLATION, "fence-stream", "a fenced standby receives no more WAL"),
+  GRANTS_DESPITE_A_NEWER_PROMISE(
+      Needs.SYNCHRONOUS,
+      Shows.VIOLATION,
+      "promise-refuses",
+      "a voter grants no lease to a lower ballot than it has voted for"),
+  PRIMARY_RUNS_ON_WHEN_FENCED(
+      Needs.SYNCHRONOUS, Shows.RARELY, "fence-primary", "a fenced primary is stopped"),
+  FENCE_OF_ANOTHER_BALLOT(
+      Needs.SYNCHRONOUS,
+      Shows.RARELY,
+      "fence-ballot",
+      "a fence is valid only for the ballot that requested it"),
+  FENCE_THAT_WAS_TAKEN_BACK(
+      Needs.SYNCHRONOUS,
+      Shows.RARELY,
+      "fence-over",
+      "a late report of a canceled fence is ignored"),
+  PROMISE_WITHOUT_A_FENCE(
+      Needs.SYNCHRONOUS,
+      Shows.RARELY,
+      "fenced-promise",
+      "in synchronous mode, a vote is valid only with a fence"),
+  READ_QUORUM_ONE_SMALLER(
+      Needs.SYNCHRONOUS,
+      Shows.VIOLATION,
+      "read-quorum",
+      "a winner needs votes from enough members of the synchronous set"),
+  BETTER_WAL_IGNORED(
+      Needs.SYNCHRONOUS,
+      Shows.VIOLATION,
+      "newest-wal",
+      "a winner has all WAL that the fenced members have"),
+  BETTER_WAL_NOT_FETCHED(
+      Needs.SYNCHRONOUS,
+      Shows.NOT_WELL,
+      "fetch",
+      "a candidate fetches WAL that only an ineligible member has"),
+  FETCHED_UNDER_A_NEWER_PROMISE(
+      Needs.SYNCHRONOUS,
+      Shows.VIOLATION,
+      "fetch-promise",
+      "a candidate fetches missing WAL only while it has voted for no newer ballot"),
+  PROMOTED_UNDER_A_NEWER_PROMISE(
+      Needs.SYNCHRONOUS,
+      Shows.RARELY,
+      "promotion-promise",
+      "a member is not promoted after it has voted for a newer ballot"),
+  WINNER_DOES_NOT_JOIN(
+      Needs.SYNCHRONOUS,
+      Shows.VIOLATION,
+      "winner-joins",
+      "a winner outside the synchronous set joins it with its first record"),
+  STANDS_AGAIN_ON_AN_UNCHOSEN_RECORD(
+      Needs.SYNCHRONOUS,
+      Shows.RARELY,
+      "chosen-only",
+      "a leader that seeks reelection uses the committed record, not its last proposal"),
+  PROMOTED_WITHOUT_THE_SETTING(
+      Needs.SYNCHRONOUS,
+      Shows.VIOLATION,
+      "setting-first",
+      "synchronous_standby_names takes effect before the promotion"),
+
+  FULL_REPLAY_NOT_AWAITED(
+      Needs.SYNCHRONOUS,
+      Shows.VIOLATION,
+      "full-replay",
+      "a position is reported only when all WAL on the node's disk has been replayed"),
+
+  FOLLOWS_UNMEASURED(
+      Needs.SYNCHRONOUS,
+      Shows.VIOLATION,
+      "no-more-wal",
+      "a standby follows only a leader that has all of the standby's WAL"),
+  RESTORED_PAST_THE_FORK(
+      Needs.SYNCHRONOUS,
+      Shows.RARELY,
+      "restore-limit",
+      "a standby restores no archived WAL from beyond its leader's fork point"),
+
+  // Which data are a member.
+  INCARNATION_IGNORED(
+      Needs.SYNCHRONOUS,
+      Shows.RARELY,
+      "incarnation",
+      "a reinitialized data directory does not inherit its place in the synchronous set"),
+  LOST_STORE_KEEPS_ITS_DATA(
+      Needs.SYNCHRONOUS,
+      Shows.VIOLATION,
+      "new-incarnation",
+      "a data directory gets a new ID when the voter state file is lost"),
+  SHORTER_WAL_KEEPS_ITS_NAME(
+      Needs.SYNCHRONOUS,
+      Shows.RARELY,
+      "reported",
+      "a data directory gets a new ID if its WAL ends before a reported position"),
+  STREAMED_TIMELINE_FORGOTTEN(
+      Needs.SYNCHRONOUS,
+      Shows.VIOLATION,
+      "streamed-timeline",
+      "a standby reports the timeline it streamed even after its WAL receiver exits"),
+  HAND_PROMOTED_DATA_COUNT(
+      Needs.SYNCHRONOUS,
+      Shows.VIOLATION,
+      "given-timeline",
+      "data that was promoted manually to another member's timeline is disregarded"),
+
+  // Changes of the synchronous set.
+  RECORD_BEFORE_POSTGRES(
+      Needs.SYNCHRONOUS,
+      Shows.VIOLATION,
+      "grow-order",
+      "a change that requires more copies is applied to PostgreSQL first"),
+  POSTGRES_BEFORE_RECORD(
+      Needs.SYNCHRONOUS,
+      Shows.VIOLATION,
+      "shrink-order",
+      "a change that requires fewer copies is stored in the cluster record first"),
+  VALUES_MIXED(
+      Needs.SYNCHRONOUS,
+      Shows.RARELY,
+      "mixed-values",
+      "a safe intermediate value separates two settings that are unsafe when mixed"),
+  PROVEN_BEFORE_IN_FORCE(
+      Needs.SYNCHRONOUS,
+      Shows.VIOLATION,
+      "in-force",
+      "a setting is relied on only after all PostgreSQL processes have applied it"),
+  NO_CATCH_UP(
+      Needs.SYNCHRONOUS,
+      Shows.VIOLATION,
+      "catch-up",
+      "a setting is relied on only after all earlier WAL has been replicated");
+
+  private enum Needs {
+    EITHER,
+    ASYNCHRONOUS,
+    SYNCHRONOUS,
+    DISTURBANCES
+  }
+
+  /**
+   * What comes of it: something that never may happen, perhaps only with more bad luck than walks
+   * have, or a cluster that does not recover.
+   */
+  private enum Shows {
+    VIOLATION,
+    RARELY,
+    NOT_WELL
+  }
+
+  private final Needs needs;
+  private final Shows shows;
+  private final String rule;
+  private final String sentence;
+
+  Mutation() {
+    this(Needs.EITHER, Shows.VIOLATION, "", "");
+  }
+
+  Mutation(Needs needs, Shows shows, String rule, String sentence) {
+    this.needs = needs;
+    this.shows = shows;
+    this.rule = rule;
+    this.sentence = sentence;
+  }
+
+  /** The rule, and what holds as long as it is on; empty: there is no mutation. */
+  Optional<Rulebook.Rule> rule() {
+    return this == NONE
+        ? Optional.empty()
+        : Optional.of(new Rulebook.Rule(this, rule, sentence, shows == Shows.RARELY));
+  }
+
+  /** Which mode shows that the rule is off; empty: there is no mutation. */
+  public Optional<Boolean> needsSynchronousMode() {
+    return needs == Needs.EITHER ? Optional.empty() : Optional.of(needs != Needs.ASYNCHRONOUS);
+  }
+
+  /** Whether its absence shows as a failover in a cluster where nothing has failed. */
+  public boolean causesNeedlessFailovers() {
+    return needs == Needs.DISTURBANCES;
+  }
+
+  /** Whether a walk that ended so has noticed that the rule is off; with all rules on, any has. */
+  public boolean isNoticedBy(WalkReport.Kind kind) {
+    return switch (kind) {
+      case VIOLATION -> true;
+      case NOT_WELL -> this == NONE || shows == Shows.NOT_WELL;
+      case ERROR -> this == NONE;
+    };
+  }
+}

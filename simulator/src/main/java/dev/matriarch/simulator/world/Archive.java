@@ -1,0 +1,114 @@
+package dev.matriarch.simulator.world;
+
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.simulator.basis.Wal;
+import dev.matriarch.simulator.mark.Mark;
+import dev.matriarch.simulator.stage.Surroundings;
+import dev.matriarch.protocol.timeline.RestoreLimit;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Where primaries put WAL, a segment at a time and some time after it was written, and where
+ * standbys that receive none get it from. It is reached whatever links are cut. A primary that was
+ * superseded archives as long as it runs.
+ */
+final class Archive {
+  private static final long SEGMENT_BYTES = 64;
+
+  private final World<?> world;
+
+  /** By timeline, its beginning included. */
+  private final SortedMap<Integer, Wal> kept = new TreeMap<>();
+
+  Archive(World<?> world) {
+    this.world = world;
+  }
+
+  private boolean isUsed() {
+    return world.conditions.archive() != Surroundings.Feeding.NOBODY;
+  }
+
+  /** The archiver of a primary, as long as this primary runs. */
+  void attend(Host host) {
+    if (isUsed()) {
+      archive(host, host.postgres.run());
+    }
+  }
+
+  private void archive(Host host, long run) {
+    world.time.after(
+        world.dice.between(50_000, 500_000),
+        () -> {
+          if (host.postgres.run() == run && host.postgres.phase == Postgres.Phase.PRIMARY) {
+            var wal = host.postgres.wal.orElseThrow();
+            put(wal.upTo(wal.end() / SEGMENT_BYTES * SEGMENT_BYTES));
+            archive(host, run);
+          }
+        });
+  }
+
+  /** A segment that is there is not replaced. */
+  private void put(Wal wal) {
+    var there = Optional.ofNullable(kept.get(wal.timeline()));
+    if (there.filter(it -> !it.isPrefixOf(wal)).isEmpty()) {
+      kept.put(wal.timeline(), wal);
+    }
+  }
+
+  /** The startup process of a standby, as long as this standby runs. */
+  void feed(Host host) {
+    if (isUsed()) {
+      feed(host, host.postgres.run());
+    }
+  }
+
+  private void feed(Host host, long run) {
+    world.time.after(
+        world.dice.between(20_000, 300_000),
+        () -> {
+          if (host.postgres.run() == run && host.postgres.phase == Postgres.Phase.STANDBY) {
+            restore(host);
+            feed(host, run);
+          }
+        });
+  }
+
+  private void restore(Host host) {
+    var postgres = host.postgres;
+    if (!postgres.replication.restores
+        || !postgres.hasReplayed()
+        || postgres.replication.silence().isPresent()) {
+      return;
+    }
+    next(postgres.wal.orElseThrow(), postgres.replication.limit)
+        .ifPresent(it -> {
+          var fenced = postgres.replication.upstream.isEmpty();
+          world.marks.reached(fenced ? Mark.FED_BEHIND_ITS_FENCE : Mark.FED_BY_THE_ARCHIVE);
+          postgres.wal = Optional.of(it);
+        });
+  }
+
+  /** What goes on from {@code own}, on the newest timeline, as {@code latest} asks for. */
+  private Optional<Wal> next(Wal own, RestoreLimit limit) {
+    return kept.values().stream()
+        .filter(own::isPrefixOf)
+        .map(it -> within(limit.endsFrom(own.timeline()), it))
+        .filter(it -> it.position().compareTo(own.position()) > 0)
+        .max(Comparator.comparingInt(Wal::timeline));
+  }
+
+  /** Without the first file that goes beyond an end, and all after it. */
+  private Wal within(SortedMap<Integer, Lsn> ends, Wal wal) {
+    for (var timeline : ends.keySet()) {
+      var end = ends.get(timeline).bytes();
+      if (wal.reaches(timeline) > end) {
+        world.marks.reached(Mark.LEFT_IN_THE_ARCHIVE);
+        return wal.upTo(end / SEGMENT_BYTES * SEGMENT_BYTES);
+      }
+    }
+    return wal;
+  }
+}

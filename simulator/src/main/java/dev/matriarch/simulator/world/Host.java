@@ -1,0 +1,111 @@
+package dev.matriarch.simulator.world;
+
+import dev.matriarch.simulator.basis.Program;
+import java.time.Duration;
+import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.simulator.basis.Guardian;
+import dev.matriarch.simulator.basis.HostClock;
+import dev.matriarch.simulator.mark.Mark;
+import dev.matriarch.simulator.mutation.Mutation;
+import dev.matriarch.protocol.model.NodeId;
+import java.util.function.Supplier;
+import dev.matriarch.protocol.model.Tags;
+
+/** One machine: a clock, a PostgreSQL server and its guardian. A subclass adds the agent. */
+public abstract class Host {
+  public final NodeId id;
+  public final boolean witness;
+  public final Endpoint address;
+  public final Guardian guardian;
+  public final Postgres postgres;
+  public HostClock clock;
+  public boolean on;
+
+  /** A fence of its standby takes at least this long. */
+  public long fenceMinUs;
+
+  /** Its standby is connected, but receives no WAL. */
+  public boolean stalled;
+
+  /** Commits on its primary do not return. */
+  public boolean commitsHang;
+
+  final World<?> world;
+
+  protected Host(World<?> world, NodeId id, boolean witness) {
+    this.world = world;
+    this.id = id;
+    this.witness = witness;
+    address = new Endpoint(id.value(), 5432);
+    var drift = world.conditions.drift() / 2;
+    clock = new HostClock(1 + world.dice.of(-drift, 0, drift), world.dice.between(0, 1_000_000_000));
+    var margin = world.mutation == Mutation.GUARDIAN_WITHOUT_MARGIN ? Duration.ZERO : world.conditions.margin();
+    guardian = new Guardian(world.time, world.dice, margin, new Guarded());
+    postgres = new Postgres(this);
+  }
+
+  private final class Guarded implements Guardian.Ward {
+    @Override
+    public HostClock clock() {
+      return clock;
+    }
+
+    @Override
+    public boolean isStoppable() {
+      return postgres.runs() && !postgres.stopping && !isStubborn();
+    }
+
+    @Override
+    public void stop() {
+      world.marks.reached(Mark.GUARDIAN_STOPPED);
+      note(() -> "the guardian stops PostgreSQL: its deadline is near");
+      postgres.stop(world.dice.hits(0.5));
+    }
+  }
+
+  public abstract Program agent();
+
+  public Tags tags() {
+    return Tags.NONE;
+  }
+
+  /** Whether the end of its lease fails to stop its primary. */
+  protected boolean isStubborn() {
+    return false;
+  }
+
+  public final Duration now() {
+    return clock.at(world.time.nowUs());
+  }
+
+  public final void note(Supplier<String> text) {
+    world.trace.note(id, text);
+  }
+
+  public final void start() {
+    if (!on) {
+      on = true;
+      agent().start();
+    }
+  }
+
+  /** The power fails, and returns after {@code forUs}. */
+  public void crash(long forUs) {
+    on = false;
+    agent().crash();
+    postgres.died();
+    world.time.after(forUs, () -> {
+      clock = clock.rebooted(world.time.nowUs(), world.dice.between(0, 20_000_000));
+      start();
+    });
+  }
+
+  /** The agent dies, and is started again after {@code afterUs}. */
+  public final void restartAgent(long afterUs) {
+    if (agent().isUp()) {
+      world.trace.step(id, () -> "the agent dies");
+      agent().crash();
+      agent().inThisLife(afterUs, agent()::start);
+    }
+  }
+}

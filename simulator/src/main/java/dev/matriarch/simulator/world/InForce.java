@@ -1,0 +1,129 @@
+package dev.matriarch.simulator.world;
+
+import dev.matriarch.protocol.sync.ActiveStandbyNames;
+import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.sync.IncarnationName;
+import java.util.List;
+import dev.matriarch.simulator.mark.Mark;
+import dev.matriarch.simulator.mutation.Mutation;
+import java.util.Optional;
+import dev.matriarch.protocol.sync.StandbyNames;
+import dev.matriarch.protocol.sync.SyncSetting;
+import dev.matriarch.simulator.basis.Wal;
+
+/**
+ * The {@code synchronous_standby_names} of one server. A change reaches each of its processes at a
+ * different time; the sequence of intermediate values is the agent's own.
+ */
+public final class InForce {
+  /**
+   * What commits wait for while values are mixed. A WAL sender uses its own number, and counts every
+   * connection that finds itself named.
+   *
+   * @param awaited the smallest number of any value
+   * @param inOrder only if there is a single value
+   * @param named by any value
+   */
+  public record Waiting(int awaited, boolean inOrder, List<Incarnation> named) {}
+
+  private final Host host;
+  private StandbyNames names = StandbyNames.NONE;
+  private ActiveStandbyNames values = ActiveStandbyNames.only(names, names);
+  private Optional<Waiting> waiting = Optional.empty();
+  private boolean wasSet;
+  private long change;
+
+  /** Where the WAL ended once all processes used the newest value. */
+  private Optional<Long> sinceEnd = Optional.empty();
+
+  InForce(Host host) {
+    this.host = host;
+  }
+
+  /** On a server that is not a primary yet. */
+  public void configured(StandbyNames next) {
+    ask(next);
+    use(ActiveStandbyNames.only(next, next));
+  }
+
+  void begun(long end) {
+    configured(names);
+    sinceEnd = Optional.of(end);
+  }
+
+  /** On a running primary. */
+  public void set(StandbyNames next) {
+    if (!names.equals(next)) {
+      ask(next);
+      sinceEnd = Optional.empty();
+      step(change);
+      host.world.settingChanges(host);
+    }
+  }
+
+  private void ask(StandbyNames next) {
+    names = next;
+    wasSet |= next.count() > 0;
+    change++;
+    if (next.equals(StandbyNames.HOLD)) {
+      host.world.marks.reached(Mark.COMMITS_HELD);
+    }
+  }
+
+  private void step(long thisChange) {
+    var world = host.world;
+    var next = world.mutation == Mutation.VALUES_MIXED ? names : values.next(names);
+    use(values.with(names, next));
+    world.time.after(world.delayUs(30_000, 0.2, 800_000), () -> {
+      if (thisChange != change) {
+        return;
+      }
+      use(ActiveStandbyNames.only(names, next));
+      if (values.isOnly(names)) {
+        sinceEnd = host.postgres.wal.map(Wal::end);
+      } else {
+        world.marks.reached(Mark.ANOTHER_VALUE_BETWEEN);
+        step(thisChange);
+      }
+    });
+  }
+
+  private void use(ActiveStandbyNames active) {
+    values = active;
+    var counting = active.values().stream().filter(it -> !it.sameAs(StandbyNames.HOLD)).toList();
+    var named = counting.stream().flatMap(it -> it.names().stream()).distinct().flatMap(it -> IncarnationName.parse(it).stream()).toList();
+    waiting = counting.stream().map(StandbyNames::count).min(Integer::compare)
+        .map(least -> new Waiting(least, counting.size() == 1 && counting.getFirst().inOrder(), named));
+  }
+
+  /** The value that was asked for last. */
+  public StandbyNames names() {
+    return names;
+  }
+
+  /** The values that some process may still use; the newest last. */
+  public List<StandbyNames> values() {
+    return values.values();
+  }
+
+  public SyncSetting goal() {
+    return names.meaning(new Incarnation(host.id, host.postgres.replication.incarnation));
+  }
+
+  boolean wasSet() {
+    return wasSet;
+  }
+
+  Optional<Long> sinceEnd() {
+    return sinceEnd;
+  }
+
+  boolean mayBeUnset() {
+    return values.mayBeUnset();
+  }
+
+  /** Empty if all commits are held. */
+  public Optional<Waiting> waiting() {
+    return waiting;
+  }
+}

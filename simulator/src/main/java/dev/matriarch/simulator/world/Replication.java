@@ -1,0 +1,242 @@
+package dev.matriarch.simulator.world;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.time.Duration;
+import java.util.HashMap;
+import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.sync.IncarnationName;
+import java.util.List;
+import java.util.Map;
+import dev.matriarch.simulator.mutation.Mutation;
+import java.util.Optional;
+import dev.matriarch.protocol.timeline.RestoreLimit;
+import dev.matriarch.simulator.stage.Surroundings;
+import dev.matriarch.protocol.record.SyncSet;
+import dev.matriarch.simulator.basis.Wal;
+
+/**
+ * Streaming and synchronous replication of one PostgreSQL. Both continue whatever the agent does: a
+ * superseded primary acknowledges what its standbys confirm, and a standby streams until it is cut
+ * off.
+ */
+public final class Replication {
+  private static final long STREAM_EVERY_US = 50_000;
+
+  /** A connection whose other end is silent counts as established for this long. */
+  private static final long TIMEOUT_US = 2_000_000;
+
+  private static final long NEVER = Long.MIN_VALUE / 2;
+
+  public final InForce inForce;
+
+  /** The ID in the data directory; 0 if it has none. */
+  public long incarnation;
+
+  /** The server that it is configured to stream from. */
+  public Optional<Host> upstream = Optional.empty();
+
+  /** Whether it restores WAL from the archive when none is streamed, and how much. */
+  boolean restores;
+
+  RestoreLimit limit = RestoreLimit.NONE;
+
+  private final Host host;
+  private final World<?> world;
+  private final Postgres postgres;
+  private String name;
+  private Incarnation identity;
+  private long connection;
+  private long heardUs = NEVER;
+  private long upstreamLife;
+  private long streamedLife = -1;
+
+  /** As primary: commits before this position wait for no standby. */
+  private long begunAt;
+
+  private final Map<Incarnation, Long> confirmed = new HashMap<>();
+
+  Replication(Host host, Postgres postgres) {
+    this.host = host;
+    this.postgres = postgres;
+    world = host.world;
+    name = host.id.value();
+    identity = Incarnation.ofMember(host.id);
+    inForce = new InForce(host);
+  }
+
+  /** Its {@code application_name}. */
+  String name() {
+    return name;
+  }
+
+  /** The data that its name stands for. */
+  public Incarnation identity() {
+    return identity;
+  }
+
+  public void follow(Host from, String as, RestoreLimit within) {
+    if (postgres.phase != Postgres.Phase.STANDBY) {
+      return;
+    }
+    upstream = Optional.of(from);
+    name = as;
+    identity = IncarnationName.parse(as).orElseThrow();
+    restores = true;
+    limit = within;
+    heardUs = NEVER;
+    var thisConnection = ++connection;
+    world.time.after(world.dice.between(500, 10_000), () -> stream(thisConnection));
+  }
+
+  /**
+   * Removes the upstream. A fence also clears {@code restore_command}, but safety does not depend on
+   * that: only a WAL receiver confirms commits. Some worlds therefore leave the archive on.
+   */
+  void cutOff() {
+    upstream = Optional.empty();
+    heardUs = NEVER;
+    connection++;
+    restores &= world.conditions.archive() == Surroundings.Feeding.FENCED_STANDBYS_TOO;
+  }
+
+  private void stream(long thisConnection) {
+    if (connection == thisConnection) {
+      receive(!world.hostile || world.dice.hits(0.8));
+      world.time.after(world.delayUs(STREAM_EVERY_US, 0.05, 6 * STREAM_EVERY_US), () -> stream(thisConnection));
+    }
+  }
+
+  private void receive(boolean all) {
+    var from = upstream.orElseThrow();
+    if (!canStreamFrom(from)) {
+      heardUs = from.on && world.linked(from.id, host.id) ? NEVER : heardUs;
+      return;
+    }
+    heardUs = world.time.nowUs();
+    upstreamLife = from.postgres.life();
+    streamedLife = postgres.life();
+    if (!host.stalled) {
+      var theirs = from.postgres.wal.orElseThrow();
+      var next = all ? theirs : postgres.wal.orElseThrow().partOf(theirs, world.dice);
+      postgres.wal = Optional.of(next);
+      confirm(from.postgres, next);
+    }
+  }
+
+  private boolean reaches(Host from) {
+    return from.postgres.runs() && from.postgres.hasReplayed() && !from.postgres.foreign && postgres.hasReplayed() && world.linked(from.id, host.id);
+  }
+
+  /** A standby serves other standbys too. */
+  boolean canStreamFrom(Host from) {
+    return reaches(from) && postgres.wal.orElseThrow().isPrefixOf(from.postgres.wal.orElseThrow());
+  }
+
+  /** The time since the upstream's last message; empty if there is no connection. */
+  public Optional<Duration> silence() {
+    var us = world.time.nowUs() - heardUs;
+    return us < TIMEOUT_US ? Optional.of(Duration.ofNanos(us * 1000)) : Optional.empty();
+  }
+
+  boolean hasStreamed() {
+    return streamedLife == postgres.life();
+  }
+
+  /** The confirmation may arrive late, even after the standby has disconnected. */
+  private void confirm(Postgres primary, Wal flushed) {
+    var run = primary.run();
+    var as = identity;
+    if (primary.phase == Postgres.Phase.PRIMARY && primary.replication.confirmed.getOrDefault(as, -1L) < flushed.end()) {
+      world.time.after(world.dice.between(200, world.hostile ? 20_000 : 2_000), () -> {
+        if (primary.run() == run) {
+          primary.replication.confirmed.merge(as, flushed.end(), Math::max);
+        }
+      });
+    }
+  }
+
+  /** The standbys that have a connection to this server. */
+  public List<Replication> connected() {
+    var standbys = new ArrayList<Replication>();
+    for (var other : world.hosts()) {
+      var it = other.postgres.replication;
+      if (it.follows(host) && it.upstreamLife == postgres.life() && it.silence().isPresent()) {
+        standbys.add(it);
+      }
+    }
+    return standbys;
+  }
+
+  public boolean follows(Host from) {
+    return upstream.isPresent() && upstream.get() == from;
+  }
+
+  /** At a clean shutdown. During the faults, a standby may miss the last WAL. */
+  void sendRest() {
+    connected().forEach(it -> it.receive(!world.hostile || world.dice.hits(0.8)));
+  }
+
+  /** This server starts to run as primary. */
+  void begun() {
+    confirmed.clear();
+    begunAt = postgres.wal.orElseThrow().end();
+    inForce.begun(begunAt);
+  }
+
+  /** The newest setting, if it is in effect and all earlier WAL is on as many standbys as it says. */
+  public Optional<SyncSet> proven() {
+    var set = inForce.goal().waitsFor();
+    if (set.isEmpty() || (inForce.sinceEnd().isEmpty() && world.mutation != Mutation.PROVEN_BEFORE_IN_FORCE)) {
+      return Optional.empty();
+    }
+    long end = inForce.sinceEnd().filter(_ -> world.mutation != Mutation.NO_CATCH_UP).orElse(0L);
+    var copies = set.get().members().stream().filter(it -> it.node().equals(host.id) || confirmed.getOrDefault(it, -1L) >= end).count();
+    return set.filter(it -> copies >= it.copies());
+  }
+
+  /** The end of the commits that were acknowledged to clients, if there are any. */
+  public Optional<Long> acknowledgeable() {
+    var end = inForce.mayBeUnset() ? postgres.wal.map(Wal::end) : inForce.waiting().map(this::heldBy);
+    return end.filter(it -> it > begunAt);
+  }
+
+  /** With {@code FIRST}, only the first of the connected standbys count. */
+  private long heldBy(InForce.Waiting waiting) {
+    var ends = new ArrayList<Long>();
+    for (var standby : waiting.named()) {
+      var end = toldBy(standby);
+      if (end >= 0 && !(waiting.inOrder() && ends.size() == waiting.awaited())) {
+        ends.add(end);
+      }
+    }
+    ends.sort(Comparator.reverseOrder());
+    return ends.size() < waiting.awaited() ? 0 : ends.get(waiting.awaited() - 1);
+  }
+
+  /**
+   * What PostgreSQL counts for a standby; -1 if it is absent. The first message on a connection is
+   * the standby's replay position, whatever WAL that is (walreceiver.c, WalReceiverMain). A diverged
+   * standby sends it again and again, because its connections end at the fork.
+   */
+  private long toldBy(Incarnation standby) {
+    var own = postgres.wal.orElseThrow();
+    var there = world.host(standby.node()).postgres;
+    if (there.replication.follows(host) && there.replication.identity.equals(standby) && there.replication.reaches(host)) {
+      var theirs = there.wal.orElseThrow();
+      if (theirs.isServedBy(own) && !theirs.isPrefixOf(own)) {
+        return Math.min(theirs.end(), own.end());
+      }
+    }
+    return confirmed.getOrDefault(standby, -1L);
+  }
+
+  long confirmedBy(Incarnation standby) {
+    return confirmed.getOrDefault(standby, 0L);
+  }
+
+  /** How many standbys have confirmed all WAL up to {@code end}. */
+  public long copiesOf(long end) {
+    return confirmed.values().stream().filter(it -> it >= end).count();
+  }
+}

@@ -1,0 +1,265 @@
+package dev.matriarch.simulator.world;
+
+import dev.matriarch.simulator.basis.Program;
+import java.util.ArrayDeque;
+import java.util.function.Consumer;
+import dev.matriarch.protocol.node.state.Decision;
+import java.util.Deque;
+import java.time.Duration;
+import dev.matriarch.protocol.election.state.ElectionEffect;
+import dev.matriarch.protocol.election.state.ElectionView;
+import dev.matriarch.protocol.formation.FormationView;
+import java.util.function.Function;
+import dev.matriarch.protocol.node.GuardianRules;
+import java.util.HashMap;
+import java.util.List;
+import dev.matriarch.protocol.lifecycle.state.LocalMember;
+import java.util.Map;
+import dev.matriarch.simulator.mark.Mark;
+import dev.matriarch.protocol.lifecycle.MemberReport;
+import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.simulator.mutation.Mutation;
+import dev.matriarch.protocol.lifecycle.state.NodeEffect;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.simulator.mutation.NodeMutant;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import java.util.Objects;
+import dev.matriarch.protocol.operator.OperatorAnswer;
+import java.util.Optional;
+import dev.matriarch.protocol.lifecycle.state.Readings;
+import dev.matriarch.protocol.status.Rebuilding;
+import dev.matriarch.protocol.record.RecordChange;
+import java.util.Set;
+import java.util.SortedMap;
+import dev.matriarch.protocol.operator.request.SwitchoverRequest;
+import java.util.function.UnaryOperator;
+import dev.matriarch.simulator.basis.Violation;
+
+/** Runs the agent's {@link NodeMachine} on a simulated host, and decides nothing itself. */
+public final class Supervisor {
+  private static final FormationView.Life LIFE = new FormationView.Life("pekko://matriarch@simulated:7400#1", Set.of());
+
+  private final Host host;
+  private final World<?> world;
+  private final Program agent;
+  private final Leadership leadership;
+  private final Mailbox toElection;
+  private final Mailbox fromElection;
+  private final GuardianLink guardian;
+  private final Probe probe;
+  private final Operations operations;
+  private final SyncSettingWork sync;
+  private final Map<Long, Consumer<OperatorAnswer>> replies = new HashMap<>();
+
+  /** Inputs that arrived while this supervisor hung before a line to the guardian. */
+  private final Deque<Function<Duration, NodeInput>> backlog = new ArrayDeque<>();
+
+  private boolean hangs;
+  private boolean stopped;
+  private NodeState node;
+  private Optional<ElectionView> shown = Optional.empty();
+  private Decision last = new Decision.Stay("");
+  private long pollAtUs = Long.MAX_VALUE;
+  private long syncChange;
+private List<?> published = List.of();
+  private Runnable afterStop = () -> {};
+  private UnaryOperator<Optional<NodeId>> successor = UnaryOperator.identity();
+
+  public Supervisor(Host host, Leadership leadership, Set<NodeId> members) {
+    this.host = host;
+    this.leadership = leadership;
+    world = host.world;
+    agent = host.agent();
+    toElection = new Mailbox(host);
+    fromElection = new Mailbox(host);
+    node = world.machine.started(new LocalMember(host.id, host.witness, members, world.founding()));
+    guardian = new GuardianLink(host, node.dynamic().ttl());
+    probe = new Probe(host, this);
+    operations = new Operations(host, this, guardian);
+    sync = new SyncSettingWork(host, this);
+    host.postgres.onExit = () -> {
+      var byGuardian = guardian.exited();
+      later(world.dice.between(100, 3_000), now -> new NodeInput.PostmasterExited(now, byGuardian));
+    };
+    later(0, NodeInput.Poll::new);
+  }
+
+  public NodeState node() {
+    return node;
+  }
+
+  public void show(ElectionView view) {
+    if (!shown.equals(Optional.of(view))) {
+      shown = Optional.of(view);
+      fromElection.send(() -> take(now -> new NodeInput.Leadership(now, view)));
+    }
+  }
+
+  public void heard(SortedMap<NodeId, MemberStatus> members) {
+    fromElection.send(() -> take(now -> new NodeInput.MembersHeard(now, members)));
+  }
+
+  public void decided(long change, ElectionEffect.Verdict verdict) {
+    if (change == syncChange) {
+      fromElection.send(() -> take(now -> new NodeInput.SyncSetDecided(now, verdict)));
+    }
+  }
+
+  public void switchOver(SwitchoverRequest request, Consumer<OperatorAnswer> reply) {
+    var id = expect(reply);
+    later(0, now -> new NodeInput.SwitchoverAsked(now, id, request, false, Duration.ofSeconds(1)));
+  }
+
+  public void restartPostgres(Consumer<OperatorAnswer> reply) {
+    if (node.restart().isEmpty()) {
+      var id = expect(reply);
+      later(0, now -> new NodeInput.RestartAsked(now, id, Duration.ofSeconds(10)));
+    }
+  }
+
+  private long expect(Consumer<OperatorAnswer> reply) {
+    var id = world.nextId();
+    replies.put(id, reply);
+    return id;
+  }
+
+  /**
+   * Shuts this supervisor down in order.
+   *
+   * @param named replaces the successor that a leader chooses, to test the election with bad ones
+   */
+  public void stop(UnaryOperator<Optional<NodeId>> named, Runnable then) {
+    successor = named;
+    afterStop = then;
+    later(0, NodeInput.StopAsked::new);
+  }
+
+  public void later(long delayUs, Function<Duration, NodeInput> input) {
+    agent.later(delayUs, () -> take(input));
+  }
+
+  void take(Function<Duration, NodeInput> input) {
+    if (hangs) {
+      backlog.add(input);
+    } else if (!stopped) {
+      var step = world.machine.step(node, input.apply(host.now()));
+      node = step.state();
+      step.effects().forEach(this::perform);
+    }
+  }
+
+  private void perform(NodeEffect effect) {
+    switch (effect) {
+      case NodeEffect.PrepareDecision(var order) -> tellGuardian(order, () -> take(now -> new NodeInput.Decide(now, readings())));
+      case NodeEffect.Renewed(var order) -> tellGuardian(order, () -> {});
+      case NodeEffect.Observe(var epoch) -> probe.observe(epoch);
+      case NodeEffect.Decided(var decision, _) -> note(decision);
+      case NodeEffect.Publish(_, var pollIn) -> { publish(); pollWithin(pollIn); }
+      case NodeEffect.Answer(var id, var answer) -> {
+        var reply = replies.remove(id);
+        Violation.require(reply != null, () -> host.id + " answers a request twice: " + answer);
+        Objects.requireNonNull(reply).accept(answer);
+      }
+      case NodeEffect.Stopped _ -> {
+        stopped = true;
+        toElection.send(afterStop);
+      }
+      case NodeEffect.Log(_, var text) -> host.note(() -> text);
+      case NodeEffect.OnElection request -> tell(request);
+      case NodeEffect.OnOperation operation -> {
+        if (world.mutation == Mutation.RELEASED_BEFORE_STOPPED && operation instanceof NodeEffect.BeginStop && node.holdsLease()) {
+          NodeMutant.releaseAtOnce(node).forEach(this::tell);
+        }
+        operations.perform(operation);
+      }
+      case NodeEffect.OnSync change -> {
+        if (leadership.scriptedSync().isEmpty()) {
+          sync.perform(change);
+        }
+      }
+      case NodeEffect.OnWrites check -> probe.perform(check);
+    }
+  }
+
+  private void tellGuardian(GuardianRules.Order order, Runnable then) {
+    var line = guardian.line(order, node);
+    var isLate = order instanceof GuardianRules.Order.StopBefore && world.hostile && world.dice.hits(world.conditions.lateLines() / 5);
+    if (!isLate) {
+      line.run();
+      then.run();
+      return;
+    }
+    world.marks.reached(Mark.LINE_WAS_LATE);
+    hangs = true;
+    agent.later(world.dice.between(1_000, 1_500_000), () -> {
+      hangs = false;
+      line.run();
+      then.run();
+      while (!hangs && !backlog.isEmpty()) {
+        take(backlog.remove());
+      }
+    });
+  }
+
+  private Readings readings() {
+    var setting = leadership.scriptedSync().map(it -> new Readings.Sync(it, true, true, List.of())).orElseGet(sync::read);
+    return new Readings(guardian.read(), setting, host.tags(), true, Optional.empty());
+  }
+
+  private void note(Decision decision) {
+    if (!decision.equals(last)) {
+      last = decision;
+      if (decision instanceof Decision.Stay) {
+        world.trace.step(host.id, decision::text);
+      } else {
+        host.note(() -> decision.text(host.id.value()));
+      }
+    }
+  }
+
+  private void tell(NodeEffect.OnElection request) {
+    switch (request) {
+      case NodeEffect.Report(var local) -> {
+        var told = NodeMutant.report(world.mutation, node, local);
+        toElection.send(() -> leadership.report(told));
+      }
+      case NodeEffect.Identify(var change) -> toElection.send(() -> leadership.propose(change));
+      case NodeEffect.RecordFork(var timeline, _) -> probe.fork(timeline).ifPresent(it -> toElection.send(() -> leadership.propose(it)));
+      case NodeEffect.ChangeSyncSet(var set) -> toElection.send(() -> syncChange = leadership.propose(new RecordChange.Synchronise(set)));
+      case NodeEffect.ReleaseLease(var chosen, var upTo, var because, var occasion, var took) -> {
+        var release = new NodeEffect.ReleaseLease(successor.apply(chosen), upTo, because, occasion, took);
+        because.ifPresent(_ -> world.marks.reached(Mark.LEFT_UNABLE_TO_COMMIT));
+        toElection.send(() -> leadership.release(release));
+      }
+      case NodeEffect.Resign() -> toElection.send(leadership::resign);
+      case NodeEffect.ForceElection(var reason) -> toElection.send(() -> leadership.force(reason));
+    }
+  }
+
+  private void publish() {
+// Building the status at every decision would take a tenth of a run.
+var basis = List.of(host.witness ? world.time.nowUs() : probe.count(), node.reported(), node.stop());
+if (basis.equals(published)) { return; }
+published = basis;
+    // The checkpoint after a promotion, and the slots of a successor, take no time here.
+    var ready = node.postgres().primary().isPresent() || (node.postgres().standby().isPresent() && node.isNamedSuccessor());
+    var address = Optional.of(host.address).filter(_ -> !host.witness);
+    var details = new MemberReport.Agent("simulated", host.id.value(), address, LIFE, ready, Rebuilding.Amount.UNKNOWN,
+        Optional.empty(), Optional.empty(), Optional.empty(), List.of(), Optional.empty());
+    leadership.publish(MemberReport.of(node, details, host.now())); }
+
+private void pollWithin(Duration pollIn) {
+var delayUs = pollIn.toNanos() / 1000;
+    var atUs = world.time.nowUs() + delayUs;
+    if (atUs < pollAtUs) {
+      pollAtUs = atUs;
+      agent.later(delayUs, () -> {
+        if (pollAtUs == atUs) {
+          pollAtUs = Long.MAX_VALUE;
+          take(NodeInput.Poll::new);
+        }
+      });
+    }
+  }
+}

@@ -1,0 +1,84 @@
+package dev.matriarch.simulator.world;
+
+import java.time.Duration;
+import java.util.List;
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.simulator.mark.Mark;
+import dev.matriarch.protocol.lifecycle.state.NodeEffect;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import java.util.Optional;
+import dev.matriarch.protocol.lifecycle.state.Readings;
+import dev.matriarch.protocol.sync.StandbyNames;
+import dev.matriarch.protocol.sync.SyncState;
+import dev.matriarch.protocol.sync.SyncStep;
+import dev.matriarch.protocol.sync.SyncView;
+import dev.matriarch.protocol.model.Tags;
+
+/** Performs the node machine's effects on a simulated {@code synchronous_standby_names}. */
+final class SyncSettingWork {
+  private static final Duration SILENCE = Duration.ofMillis(200);
+
+  private final Host host;
+  private final Supervisor supervisor;
+  private final Replication replication;
+  private List<SyncView.Standby> standbys = List.of();
+  private Optional<StandbyNames> proven = Optional.empty();
+  private boolean seen;
+
+  /** The run of PostgreSQL in which this agent applied the setting, and so can prove it. */
+  private long watchedRun = -1;
+
+  SyncSettingWork(Host host, Supervisor supervisor) {
+    this.host = host;
+    this.supervisor = supervisor;
+    replication = host.postgres.replication;
+  }
+
+  Readings.Sync read() {
+    var inForce = replication.inForce;
+    var watched = watchedRun == host.postgres.run();
+    if (!supervisor.node().holdsLease()) {
+      standbys = List.of();
+    }
+    var state = new SyncState(inForce.values(), inForce.names(), proven.filter(it -> watched && it.equals(inForce.names())), seen);
+    return new Readings.Sync(state, watched, inForce.wasSet(), standbys);
+  }
+
+  void perform(NodeEffect.OnSync effect) {
+    switch (effect) {
+      case NodeEffect.SyncPlanned(var step, _) -> {
+        if (step instanceof SyncStep.GiveUp) {
+          host.world.marks.reached(Mark.SYNCHRONOUS_CHANGE_GIVEN_UP);
+        }
+      }
+      case NodeEffect.ApplyStandbyNames(var names) -> {
+        host.note(() -> "sets synchronous_standby_names to '%s'".formatted(names.format()));
+        watchedRun = host.postgres.run();
+        replication.inForce.set(names);
+        observe(30_000);
+      }
+      case NodeEffect.PrepareStandbyNames(var names) -> {
+        if (host.postgres.phase == Postgres.Phase.STANDBY) {
+          replication.inForce.configured(names);
+        }
+        observe(30_000);
+      }
+      case NodeEffect.ObserveStandbys() -> observe(3_000);
+      case NodeEffect.EndSyncSession() -> {}
+    }
+  }
+
+  private void observe(long maxUs) {
+    supervisor.later(host.world.dice.between(500, maxUs), now -> {
+      seen = true;
+      proven = replication.proven().map(_ -> replication.inForce.names());
+      standbys = replication.connected().stream().map(it -> row(it, now)).toList();
+      return new NodeInput.SyncWorkEnded(now, false);
+    });
+  }
+
+  private SyncView.Standby row(Replication standby, Duration now) {
+    var suspected = standby.silence().filter(it -> it.compareTo(SILENCE) > 0).map(now::minus);
+    return new SyncView.Standby(standby.identity(), true, false, new Lsn(replication.confirmedBy(standby.identity())), suspected, Tags.NONE);
+  }
+}

@@ -1,0 +1,96 @@
+package dev.matriarch.simulator.world;
+
+import java.util.ArrayList;
+import dev.matriarch.simulator.stage.Conditions;
+import java.util.function.Consumer;
+import dev.matriarch.simulator.basis.Dice;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import dev.matriarch.simulator.mark.Marks;
+import dev.matriarch.simulator.mutation.Mutation;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.lifecycle.NodeMachine;
+import java.util.Objects;
+import java.util.Optional;
+import dev.matriarch.simulator.basis.Trace;
+import dev.matriarch.simulator.basis.VirtualTime;
+import dev.matriarch.simulator.basis.Wal;
+
+/**
+ * One cluster and everything that happens to it. A subclass adds what decides on leadership, with
+ * the faults and invariants that belong to it.
+ */
+public abstract class World<H extends Host> {
+  public final Dice dice;
+  public final Conditions conditions;
+  public final Mutation mutation;
+  public final VirtualTime time = new VirtualTime();
+  public final Marks marks = new Marks();
+  public final Trace trace;
+
+  /** False once the faults have ended. */
+  public boolean hostile = true;
+
+  final Archive archive = new Archive(this);
+  final NodeMachine machine;
+  private final Map<NodeId, H> byId = new HashMap<>();
+  private final List<H> hosts = new ArrayList<>();
+  private long lastId;
+
+  protected World(Dice dice, Conditions conditions, Mutation mutation, Optional<Consumer<String>> listener) {
+    this.dice = dice;
+    this.conditions = conditions;
+    this.mutation = mutation;
+    trace = new Trace(time, listener);
+    machine = new NodeMachine(this::settings, conditions.timeScale());
+  }
+
+  /** Injects faults for a while, and then requires the cluster to recover. */
+  public abstract void run();
+
+  /** The dynamic configuration of a new cluster. */
+  public abstract Map<String, Object> founding();
+
+  protected abstract DynamicSettings settings(Map<String, Object> config);
+
+  /** Whether the PostgreSQL on {@code to} can reach the one on {@code from}. */
+  public abstract boolean linked(NodeId from, NodeId to);
+
+  /** Clients have written to this primary. */
+  protected abstract void written(Host primary);
+
+  /** A promotion has created a timeline on top of the WAL {@code before}. */
+  protected abstract void promoted(Host primary, Wal before);
+
+  /** Whether the cluster could still elect a leader if this host lost its data. */
+  protected boolean canSpareData(Host host) {
+    return false;
+  }
+
+  /** Some processes of this primary use a new {@code synchronous_standby_names} already. */
+  protected void settingChanges(Host primary) {}
+
+  protected final void add(H host) {
+    hosts.add(host);
+    byId.put(host.id, host);
+  }
+
+  public final List<H> hosts() {
+    return hosts;
+  }
+
+  public final H host(NodeId id) {
+    return Objects.requireNonNull(byId.get(id));
+  }
+
+  public final long nextId() {
+    return ++lastId;
+  }
+
+  /** A delay up to {@code usualUs}, or with this probability during the faults up to {@code lateUs}. */
+  final long delayUs(long usualUs, double probability, long lateUs) {
+    return dice.between(100, hostile && dice.hits(probability) ? lateUs : usualUs);
+  }
+}

@@ -1,0 +1,61 @@
+package dev.matriarch.simulator.election;
+
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.simulator.basis.Dice;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+
+/** Dice that fall alike each time: whatever takes between 1 and 3 ms takes 2. */
+final class LoadedDice extends Dice {
+  private final Map<NodeId, Double> jitters;
+  private long ids;
+
+  /**
+   * @param jitters the part of a rank step by which each node lets others go first
+   */
+  LoadedDice(Map<NodeId, Double> jitters) {
+    super(0);
+    this.jitters = Map.copyOf(jitters);
+  }
+
+  @Override
+  public boolean hits(double probability) {
+    return probability >= 0.5;
+  }
+
+  @Override
+  public long between(long min, long max) {
+    return min + (max - min) / 2;
+  }
+
+  @Override
+  public Duration upTo(Duration max) {
+    return max.dividedBy(2);
+  }
+
+  @Override
+  public Duration jitter(NodeId node, Duration max) {
+    return Duration.ofNanos((long) (max.toNanos() * jitters.getOrDefault(node, 0.5)));
+  }
+
+  @Override
+  public long id() {
+    return ++ids;
+  }
+
+  @Override
+  public double of(double... choices) {
+    return choices[choices.length / 2];
+  }
+
+  @Override
+  public <T> T of(List<T> choices) {
+    return choices.get(choices.size() / 2);
+  }
+
+  @Override
+  public long exponential(long mean) {
+    return mean;
+  }
+}

@@ -1,0 +1,108 @@
+package dev.matriarch.simulator.explore;
+
+import dev.matriarch.protocol.election.state.ElectionRole;
+import dev.matriarch.protocol.election.state.ElectionState;
+import dev.matriarch.protocol.election.state.Grant;
+import dev.matriarch.protocol.election.state.LeaderContact;
+import dev.matriarch.protocol.election.state.Suspicion;
+import dev.matriarch.protocol.record.VoterState;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * States without their times: all deadlines run at {@link #NOW}, and have passed at {@link #LATE}.
+ *
+ * <p>A node's clock is then where the explorer wants it to be at each step, which is more than any
+ * real clock can do. Leases, grants and patience decide nothing in synchronous mode; if one of them
+ * did, it would show here.
+ */
+final class Normal {
+  static final Duration NOW = Duration.ofDays(1);
+  static final Duration LATE = NOW.plusHours(12);
+
+  private static final Duration LONG_AGO = Duration.ZERO;
+
+  /** Before the end of what a voter grants from now on. */
+  private static final Duration LIVE = NOW.plusSeconds(9);
+
+  private static final Grant NO_GRANT = new Grant(Optional.empty(), LONG_AGO);
+  private static final LeaderContact HEARD =
+      new LeaderContact(
+          NOW, Duration.ZERO, false, Optional.empty(), Optional.empty(), Optional.empty(), false);
+
+  private Normal() {}
+
+  static ElectionState of(ElectionState state) {
+    return new ElectionState(
+        state.voter(),
+        NO_GRANT,
+        LONG_AGO,
+        state.local(),
+        HEARD,
+        Suspicion.since(NOW),
+        state.fencing(),
+        state.unfencedTerm(),
+        state.highestTerm(),
+        0,
+        of(state.standing()));
+  }
+
+  static ElectionState with(ElectionState state, VoterState voter, ElectionRole standing) {
+    return new ElectionState(
+        voter,
+        state.grant(),
+        state.silentUntil(),
+        state.local(),
+        state.hearing(),
+        state.suspicion(),
+        state.fencing(),
+        state.unfencedTerm(),
+        state.highestTerm(),
+        state.rounds(),
+        standing);
+  }
+
+  private static ElectionRole of(ElectionRole standing) {
+    return switch (standing) {
+      case ElectionRole.Idle _, ElectionRole.PreVoting _, ElectionRole.Waiting _ ->
+          new ElectionRole.Idle(LONG_AGO);
+      case ElectionRole.Preparing it ->
+          new ElectionRole.Preparing(
+              it.ballot(),
+              of(it.purpose()),
+              NOW,
+              it.promises(),
+              Map.of(),
+              it.fence(),
+              Optional.empty());
+      case ElectionRole.Accepting it ->
+          new ElectionRole.Accepting(of(it.proposal()), of(it.purpose()), Optional.empty());
+      case ElectionRole.Leading it ->
+          new ElectionRole.Leading(
+              it.chosen(),
+              new ElectionRole.Lease(it.lease().ballot(), LIVE),
+              new TreeMap<>(),
+              1,
+              NOW,
+              0,
+              it.proposal().map(Normal::of),
+              it.queue());
+    };
+  }
+
+  private static ElectionRole.Purpose of(ElectionRole.Purpose purpose) {
+    return switch (purpose) {
+      case ElectionRole.Purpose.Lead(_, var acceptsLoss) ->
+          new ElectionRole.Purpose.Lead("the leader is lost", acceptsLoss);
+      case ElectionRole.Purpose.Inherit it -> it;
+      case ElectionRole.Purpose.Care care -> care;
+    };
+  }
+
+  private static ElectionRole.Proposal of(ElectionRole.Proposal it) {
+    return new ElectionRole.Proposal(
+        it.request(), it.value(), it.storedBy(), NOW, NOW.plusSeconds(1));
+  }
+}

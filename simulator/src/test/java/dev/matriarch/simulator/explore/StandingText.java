@@ -1,0 +1,18 @@
+package dev.matriarch.simulator.explore;
+
+import dev.matriarch.protocol.election.state.ElectionRole;
+
+/** A standing in a few words. */
+final class StandingText {
+  private StandingText() {}
+
+  static String of(Site site) {
+    return switch (site.state().standing()) {
+      case ElectionRole.Idle _, ElectionRole.PreVoting _, ElectionRole.Waiting _ -> "follower";
+      case ElectionRole.Preparing it -> "candidate " + it.ballot();
+      case ElectionRole.Accepting it -> "winner " + it.proposal().value().version().ballot();
+      case ElectionRole.Leading it ->
+          "leader " + it.chosen().version() + (it.proposal().isPresent() ? ", proposing" : "");
+    };
+  }
+}

@@ -3,7 +3,7 @@ package dev.matriarch.http.page;
 import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Json;
 import dev.matriarch.http.status.Overview;
-import dev.matriarch.protocol.explain.Happenings;
+import dev.matriarch.protocol.explain.ClusterEvents;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
 import java.time.Instant;
@@ -117,7 +117,7 @@ final class EventStreams {
         return;
       }
       shown
-          .map(before -> Happenings.between(before, view.get()))
+          .map(before -> ClusterEvents.between(before, view.get()))
           .orElse(List.of())
           .forEach(this::remember);
       shown = view;

@@ -36,7 +36,7 @@ final class LeaderRules {
     ProposalRules.tick(turn);
   }
 
-  /** Who is fenced follows once it hears of that, and clients wait. */
+  /** Fenced standbys follow only after this heartbeat, so it is sent at once. */
   static void onLocal(Transition turn, LocalPostgres before) {
     if (turn.standing instanceof ElectionRole.Leading leading
         && leading.lease().isLive(turn.now)

@@ -169,7 +169,7 @@ final class VoterRules {
     if (knows && beat.ttlMs() != ElectionMessage.Beat.NOTHING) {
       grant(turn, beat.from(), beat.ttlMs());
       if (!beat.from().equals(turn.self())) {
-        // Who rests gives others the time to win, and one has: its loss would be another matter.
+        // This node backed off so that another could win. One has, so the back-off ends.
         turn.idle(turn.now, "another member is the leader");
         turn.hearing = heard(turn, beat.position());
         turn.suspicion = turn.suspicion.cleared(turn.now, beat.primary());

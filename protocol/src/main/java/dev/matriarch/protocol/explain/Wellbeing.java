@@ -50,7 +50,7 @@ public record Wellbeing(Weight weight, String headline, List<Concern> concerns) 
   public static Wellbeing of(NodeView view, Limits limits, Duration now) {
     var scene = ExplanationFacts.of(view, limits, now);
     var concerns =
-        Concerns.of(scene).stream()
+        HealthIssues.of(scene).stream()
             .sorted(Comparator.comparing(Concern::weight).reversed())
             .toList();
     var weight = concerns.isEmpty() ? Weight.WELL : concerns.getFirst().weight();

@@ -27,9 +27,9 @@ import java.util.stream.Stream;
  * How a leader goes on while the store is silent: every member that could take its place agrees to
  * wait for another lease.
  *
- * <p>Who could is in the store: a member that is not named there does not stand, {@link Race}, and
- * who takes the key has read the newest names, {@link StandingRules}. So a leader that asks all
- * that may be named there asks everybody.
+ * <p>Who could is in the store: a member that is not named there does not stand, {@link
+ * CandidateCheck}, and who takes the key has read the newest names, {@link LeaderKeyRules}. So a
+ * leader that asks all that may be named there asks everybody.
  */
 final class FailsafeRules {
   private static final Duration ASK_AGAIN = Duration.ofMillis(500);

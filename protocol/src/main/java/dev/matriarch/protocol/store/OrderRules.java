@@ -56,7 +56,7 @@ final class OrderRules {
             && !isPaused(keys)
             && state.local().primaryOn().isEmpty()
             && !state.local().hasNothing()
-            && !Race.backsOff(memory, state.local(), machine.timing(), now);
+            && !CandidateCheck.backsOff(memory, state.local(), machine.timing(), now);
     return isCutOff
         ? Optional.of(
             StoreRecord.ballot(memory.led().map(LeaderKey::created).orElse(0L), machine.self()))

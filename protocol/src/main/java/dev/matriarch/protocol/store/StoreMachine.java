@@ -31,8 +31,8 @@ import java.util.Set;
  * <p>The leader is who the leader's key names, as long as the lease lasts that the key goes with.
  * The claims and where each is kept: a leader counts its lease from the sending of a renewal that
  * the store has confirmed afterwards, {@link LeaseRules}; nobody takes the key before the longest
- * lease after the last sign of a leader is over, {@link Race}, {@link StandingRules}; what a leader
- * writes late changes nothing, {@link ChangeRules}.
+ * lease after the last sign of a leader is over, {@link CandidateCheck}, {@link LeaderKeyRules};
+ * what a leader writes late changes nothing, {@link ChangeRules}.
  *
  * @param founding what a new cluster begins with
  */
@@ -54,7 +54,7 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
       case StoreInput.Written(_, var call, var outcome) -> written(turn, call, outcome);
       case StoreInput.Answered(_, var answers) -> {
         turn.calls.remove(StoreCall.ASK);
-        StandingRules.answered(turn, answers);
+        LeaderKeyRules.answered(turn, answers);
       }
       case StoreInput.Silent(_, var call, var reason) -> {
         turn.calls.remove(call);
@@ -73,9 +73,9 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
       case StoreInput.Propose(_, var id, var change) ->
           turn.requests.add(new StoreRequest(id, change, turn.now, turn.leadsUnder()));
       case StoreInput.GiveUp(_, var successor, var upTo) ->
-          StandingRules.giveUp(turn, successor, upTo);
-      case StoreInput.Resign _ -> StandingRules.resign(turn);
-      case StoreInput.Force _ -> StandingRules.force(turn);
+          LeaderKeyRules.giveUp(turn, successor, upTo);
+      case StoreInput.Resign _ -> LeaderKeyRules.resign(turn);
+      case StoreInput.Force _ -> LeaderKeyRules.force(turn);
     }
     look(turn);
     PauseRules.count(turn, state);
@@ -90,7 +90,7 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
     switch (call) {
       case LEASE -> LeaseRules.confirmed(turn, outcome);
       case ANNOUNCE -> AnnouncementRules.written(turn, outcome);
-      case LEAD -> StandingRules.written(turn, outcome);
+      case LEAD -> LeaderKeyRules.written(turn, outcome);
       case CHANGE -> ChangeRules.written(turn, outcome);
       case WISH -> WishRules.written(turn);
       case PROTECT -> FailsafeRules.written(turn, outcome);
@@ -107,7 +107,7 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
     }
     PauseRules.look(turn);
     LeaseRules.look(turn);
-    StandingRules.look(turn);
+    LeaderKeyRules.look(turn);
     AnnouncementRules.look(turn);
     ChangeRules.look(turn);
     WishRules.look(turn);
@@ -136,7 +136,7 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
             turn.memory
                 .map(it -> it.then(keys, turn.now))
                 .orElseGet(() -> StoreMemory.first(keys, turn.now)));
-    StandingRules.read(turn);
+    LeaderKeyRules.read(turn);
     ChangeRules.read(turn);
   }
 
@@ -166,11 +166,11 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
   /** Whether others are to keep back for this node if it holds more WAL than they do. */
   public boolean couldLead(StoreState state, Duration now) {
     return !state.deaf()
-        && !StandingRules.rests(state, now)
+        && !LeaderKeyRules.rests(state, now)
         && state
             .memory()
             .map(it -> new RaceView(self, it, state.local(), timing, now, Optional.empty()))
-            .filter(it -> Race.obstacle(it).isEmpty())
+            .filter(it -> CandidateCheck.obstacle(it).isEmpty())
             .isPresent();
   }
 

@@ -132,10 +132,10 @@ class RehearsalReasonsTest {
   @Test
   void aFailureAndItsEndAreEvents() {
     var broken = healthy().hears(noFence(B)).view();
-    assertThat(Happenings.between(healthy().view(), broken))
+    assertThat(ClusterEvents.between(healthy().view(), broken))
         .containsExactly("b cannot be fenced: no login");
-    assertThat(Happenings.between(broken, broken)).isEmpty();
-    assertThat(Happenings.between(broken, healthy().view()))
+    assertThat(ClusterEvents.between(broken, broken)).isEmpty();
+    assertThat(ClusterEvents.between(broken, healthy().view()))
         .containsExactly("b passes the failover rehearsal again");
   }
 }

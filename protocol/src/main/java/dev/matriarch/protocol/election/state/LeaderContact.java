@@ -8,8 +8,8 @@ import java.util.Optional;
  * What a node hears of its leader.
  *
  * @param lastAt when the leader was last heard
- * @param widestGap the widest gap between two beats, fading away; an outage counts as what was
- *     borne of it; negative: none was heard yet
+ * @param widestGap the widest gap between two beats, fading away; a longer gap was an outage, and
+ *     counts only as long as this node was willing to wait; negative: no heartbeat has arrived yet
  * @param released the leader gave its lease up
  * @param handOver what it said then, as long as that decides who stands first
  * @param because what it went for; empty: not known

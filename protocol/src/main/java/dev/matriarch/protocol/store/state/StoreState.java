@@ -19,7 +19,8 @@ import java.util.Set;
  * @param calls that are under way
  * @param due when the next call of a kind is to begin, or may at the earliest; absent: at once
  * @param revision nothing older counts: this node has written since
- * @param outdated an answer was older than that all the same; nothing counts before the next one
+ * @param outdated the store answered with an older revision; wait for a second answer before
+ *     believing it
  * @param because why it does not lead, for people
  * @param requests the oldest first
  * @param deaf the store did not answer last, so this node could not lead

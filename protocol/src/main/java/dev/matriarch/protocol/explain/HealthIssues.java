@@ -14,20 +14,20 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** What an operator should know of a cluster. */
-final class Concerns {
+/** The problems of a cluster that need an operator's attention. */
+final class HealthIssues {
   /** An unused slot is no worry before it keeps as much. */
   private static final long SLOT_KEEPS_MAX_BYTES = 1L << 30;
 
   private final ExplanationFacts scene;
   private final List<Concern> found = new ArrayList<>();
 
-  private Concerns(ExplanationFacts scene) {
+  private HealthIssues(ExplanationFacts scene) {
     this.scene = scene;
   }
 
   static List<Concern> of(ExplanationFacts scene) {
-    var concerns = new Concerns(scene);
+    var concerns = new HealthIssues(scene);
     concerns.leadership();
     if (scene.view().pause()) {
       concerns.add(
@@ -162,7 +162,11 @@ final class Concerns {
   /** Before the first look at the disk nothing is known, and PostgreSQL does not run yet. */
   private void disk(MemberStatus status) {
     if (ExplanationFacts.runs(status)
-        && status.ability().filter(it -> !it.roomForWal()).filter(Concerns::isAtWork).isPresent()) {
+        && status
+            .ability()
+            .filter(it -> !it.roomForWal())
+            .filter(HealthIssues::isAtWork)
+            .isPresent()) {
       about(
           Weight.WARNING,
           status,

@@ -10,30 +10,30 @@ import dev.matriarch.protocol.explain.Members.One;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-class HappeningsTest {
+class ClusterEventsTest {
   @Test
   void nothingIsToldWhereNothingHappened() {
-    assertThat(Happenings.between(healthy().view(), healthy().view())).isEmpty();
+    assertThat(ClusterEvents.between(healthy().view(), healthy().view())).isEmpty();
   }
 
   @Test
   void aFailOverIsToldInTheOrderInWhichItWent() {
     var lost = healthy().silent(A).leader(Optional.empty());
-    assertThat(Happenings.between(healthy().view(), lost.view()))
+    assertThat(ClusterEvents.between(healthy().view(), lost.view()))
         .containsExactly("a became unreachable", "No leader: a was lost or stepped down");
     var won = healthy().silent(A).leader(Optional.of(B)).hears(new One(B).primary().timeline(4));
-    assertThat(Happenings.between(lost.view(), won.view()))
+    assertThat(ClusterEvents.between(lost.view(), won.view()))
         .containsExactly("b was elected leader in term 7", "b is accepting writes on timeline 4");
   }
 
   @Test
   void aMemberThatComesBackIsTold() {
-    assertThat(Happenings.between(healthy().silent(C).view(), healthy().view()))
+    assertThat(ClusterEvents.between(healthy().silent(C).view(), healthy().view()))
         .containsExactly("c became reachable");
     var stopped = healthy().hears(new One(C).stopped());
-    assertThat(Happenings.between(healthy().view(), stopped.view()))
+    assertThat(ClusterEvents.between(healthy().view(), stopped.view()))
         .containsExactly("c: PostgreSQL state changed to stopped");
-    assertThat(Happenings.between(stopped.view(), healthy().view()))
+    assertThat(ClusterEvents.between(stopped.view(), healthy().view()))
         .containsExactly("c is streaming on timeline 3");
   }
 
@@ -41,9 +41,9 @@ class HappeningsTest {
   void aPauseIsTold() {
     var paused = healthy();
     paused.paused = true;
-    assertThat(Happenings.between(healthy().view(), paused.view()))
+    assertThat(ClusterEvents.between(healthy().view(), paused.view()))
         .containsExactly("The cluster was paused");
-    assertThat(Happenings.between(paused.view(), healthy().view()))
+    assertThat(ClusterEvents.between(paused.view(), healthy().view()))
         .containsExactly("The cluster was resumed");
   }
 }

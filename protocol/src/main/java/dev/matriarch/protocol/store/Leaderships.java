@@ -8,9 +8,9 @@ import dev.matriarch.protocol.store.state.StoreMemory;
 import dev.matriarch.protocol.store.state.StoreRole;
 import java.util.Optional;
 
-/** What a node leads with once it has the key. */
-final class Reigns {
-  private Reigns() {}
+/** The leadership that a node begins when it has acquired the leader key. */
+final class Leaderships {
+  private Leaderships() {}
 
   /** Whether a primary runs here on a timeline that another one has followed. */
   static boolean isOutdated(LocalPostgres local, StoreMemory memory) {

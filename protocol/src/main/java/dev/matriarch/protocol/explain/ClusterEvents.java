@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/** What has happened between two pictures of a cluster, for people who watch it. */
-public final class Happenings {
-  private Happenings() {}
+/** The events between two views of a cluster, as text for the web UI and {@code top}. */
+public final class ClusterEvents {
+  private ClusterEvents() {}
 
   /** Sentences without a dot, in a sensible order; none if nothing did. */
   public static List<String> between(NodeView before, NodeView after) {

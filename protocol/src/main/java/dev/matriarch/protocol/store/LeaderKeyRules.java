@@ -23,15 +23,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** How a node gets the leader's key, and gives it up. */
-final class StandingRules {
+/** How a node acquires and releases the leader key. */
+final class LeaderKeyRules {
   /** Others have so long to stand after this node gave the leadership up. */
   private static final Duration REST = Duration.ofSeconds(3);
 
   private static final Duration ASK_AGAIN = Duration.ofSeconds(1);
   private static final String GIVEN_UP = "this member has stepped down";
 
-  private StandingRules() {}
+  private LeaderKeyRules() {}
 
   static void look(StoreTurn turn) {
     if (!turn.isUpToDate() || turn.lease.isEmpty() || !turn.isDue(StoreCall.LEAD)) {
@@ -68,7 +68,7 @@ final class StandingRules {
   // ------------------------------------------------------------------------------------
 
   private static void judge(StoreTurn turn, Optional<Map<NodeId, PeerAnswer>> answers) {
-    switch (Race.judge(view(turn, answers))) {
+    switch (CandidateCheck.judge(view(turn, answers))) {
       case RaceVerdict.KeepBack(var because, var leftLog) -> {
         turn.follow(turn.now.plus(ASK_AGAIN), because);
         turn.role = new StoreRole.Following(leftLog);
@@ -111,7 +111,7 @@ final class StandingRules {
   }
 
   private static void take(StoreTurn turn, String because) {
-    var reign = Reigns.next(turn, because);
+    var reign = Leaderships.next(turn, because);
     turn.role = new StoreRole.Taking(reign);
     var write = taking(turn, reign);
     var changes = new ArrayList<>(write.changes());
@@ -174,7 +174,7 @@ final class StandingRules {
   /** The key has this node's name: from before its agent began, or from a write that was lost. */
   private static void resume(StoreTurn turn, LeaderKey key) {
     var unfit =
-        Race.unfitness(view(turn, Optional.empty()))
+        CandidateCheck.unfitness(view(turn, Optional.empty()))
             .or(() ->
                 SyncKeys.isLedBy(turn.self(), turn.keys().orElseThrow().sync())
                     ? Optional.empty()
@@ -199,7 +199,7 @@ final class StandingRules {
       turn.because = "PostgreSQL is running under a longer lease, which must run down first";
       return;
     }
-    var reign = Reigns.next(turn, "its agent has begun anew").since(key.created());
+    var reign = Leaderships.next(turn, "its agent has begun anew").since(key.created());
     turn.role = new StoreRole.Taking(reign);
     turn.write(StoreCall.LEAD, new StoreWrite(turn.leads(key), leading(turn, reign)));
   }

@@ -24,7 +24,7 @@ import java.util.Optional;
  * ours wait besides until the last leader's lease has ended by their own clock, for a store has
  * taken leases away too early.
  */
-final class Race {
+final class CandidateCheck {
   /** How soon others may have cut themselves off from WAL. */
   private static final Duration FENCING = Duration.ofMillis(200);
 
@@ -38,7 +38,7 @@ final class Race {
   private final Optional<FailoverKey> order;
   private final Optional<Acknowledged> acknowledged;
 
-  private Race(RaceView view) {
+  private CandidateCheck(RaceView view) {
     this.view = view;
     keys = view.memory().keys();
     order = keys.failover().value().filter(it -> it.scheduledAt().isEmpty());
@@ -46,17 +46,17 @@ final class Race {
   }
 
   static RaceVerdict judge(RaceView view) {
-    return new Race(view).judge();
+    return new CandidateCheck(view).judge();
   }
 
   /** What keeps this node from leading, whatever the others hold; for people. */
   static Optional<String> obstacle(RaceView view) {
-    return new Race(view).obstacle();
+    return new CandidateCheck(view).obstacle();
   }
 
   /** What keeps it from going on as the leader. */
   static Optional<String> unfitness(RaceView view) {
-    return new Race(view).unfitness();
+    return new CandidateCheck(view).unfitness();
   }
 
   /** As in Patroni: a primary that has lost the leader key but sends WAL may take it back. */
@@ -166,7 +166,7 @@ final class Race {
     if (view.local().hasData().isEmpty() || (!view.local().able() && !isRunning())) {
       return Optional.of("this member cannot be promoted at the moment");
     }
-    return Reigns.isOutdated(view.local(), view.memory())
+    return Leaderships.isOutdated(view.local(), view.memory())
             || (isRunning() && !SyncKeys.isLedBy(view.self(), keys.sync()))
         ? Optional.of("another member has been elected since; PostgreSQL must stop first")
         : Optional.empty();

@@ -26,7 +26,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** For whom a node keeps back. */
-class RaceTest {
+class CandidateCheckTest {
   private static final Duration NOW = Duration.ofHours(1);
 
   private static RaceVerdict judged(boolean running, String systemIdentifier) {
@@ -58,7 +58,7 @@ class RaceTest {
     var further =
         new PeerAnswer(
             false, running, Optional.of(other), Tags.NONE, false, Optional.of(systemIdentifier));
-    return Race.judge(
+    return CandidateCheck.judge(
         new RaceView(
             new NodeId("a"),
             StoreMemory.first(store.keys(), NOW.minus(TTL)),

@@ -9,12 +9,7 @@ import dev.matriarch.actors.postgres.Site;
 import dev.matriarch.actors.postgres.file.AgentDirectory;
 import dev.matriarch.actors.postgres.os.Latest;
 import dev.matriarch.actors.state.NodeState;
-import dev.matriarch.actors.store.LeavingFile;
-import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.settings.AgentSettings;
-import dev.matriarch.persistence.VoterStore;
-import dev.matriarch.protocol.election.ElectionMachine;
-import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
@@ -22,28 +17,21 @@ import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.OperatorRequest;
 import dev.matriarch.protocol.operator.request.ScheduledRestart;
-import dev.matriarch.protocol.operator.request.SwitchoverRequest;
-import dev.matriarch.protocol.record.BootstrapConfig;
 import dev.matriarch.protocol.status.Failover;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.Silence;
 import dev.matriarch.protocol.status.StoreReport;
-import dev.matriarch.protocol.store.key.StoreWrite;
-import dev.matriarch.protocol.store.leaving.Attempt;
-import dev.matriarch.protocol.store.leaving.LeavingNote;
-import dev.matriarch.protocol.store.state.StoreState;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.ChildFailed;
-import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.Terminated;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -59,16 +47,9 @@ public final class Node {
   public static final String ELECTION = "election";
   public static final String MEMBERS = "members";
   public static final String OPERATOR = "operator";
-  private static final Duration STOP_TIMEOUT_AT_LEAST = Duration.ofSeconds(90);
 
   /** The agents have begun then, and a host that boots has other things to do before. */
   private static final Duration REHEARSE_AFTER = Duration.ofSeconds(5);
-
-  /** Nothing that is busy shall cost the lease. */
-  private static final DispatcherSelector OWN_THREAD =
-      DispatcherSelector.fromConfig("matriarch.election-dispatcher");
-
-  private static final Duration HAND_OVER_AT_MOST = Duration.ofSeconds(1);
 
   /** What this actor reacts to. */
   public sealed interface Command {}
@@ -85,21 +66,21 @@ public final class Node {
   /** Asks whether PostgreSQL can be left alone right now, while the agent restarts. */
   public record IsIdle(ActorRef<Boolean> replyTo) implements Command {}
 
-  private record Renew(String because) implements Command {}
+  record Renew(String because) implements Command {}
 
-  private record Leads(ElectionView outlook) implements Command {}
+  record Leads(ElectionView outlook) implements Command {}
 
-  private record Won(Failover failover) implements Command {}
+  record Won(Failover failover) implements Command {}
 
-  private record Hears(Members.Heard heard) implements Command {}
+  record Hears(Members.Heard heard) implements Command {}
 
-  private record PostgresLeft(boolean runsOn) implements Command {}
+  record PostgresLeft(boolean runsOn) implements Command {}
 
-  private record Rehearse() implements Command {}
+  record Rehearse() implements Command {}
 
-  private record TookTooLong() implements Command {}
+  record TookTooLong() implements Command {}
 
-  private record NobodyLeads() implements Command {}
+  record NobodyLeads() implements Command {}
 
   /** How a life of the agent ended. */
   public enum Ending {
@@ -125,19 +106,7 @@ public final class Node {
       String version,
       Latest<Optional<NodeView>> view,
       Latest<Ending> ending,
-      Optional<Keeper> store) {}
-
-  /** Decides on leadership, and passes on what members say of themselves. */
-  public interface Keeper {
-    /**
-     * Begins to.
-     *
-     * @param exit hears what is known of the store, before the listeners hear what follows from it
-     * @return takes {@link Election.Request}, {@link Members.Publish}, a {@link SwitchoverRequest}
-     *     for the leader, and a {@link StoreWrite}
-     */
-    Behavior<Object> begin(AgentSettings settings, Listeners listeners, ActorRef<StoreState> exit);
-  }
+      Optional<LeadershipSource> store) {}
 
   /**
    * Who hears of it.
@@ -158,12 +127,6 @@ public final class Node {
       ActorRef<Ask> operator,
       Latest<Optional<NodeView>> view,
       Latest<Optional<StoreReport>> store) {}
-
-  /** Whom the rest of the node speaks to about leadership and the other members. */
-  private record Leadership(
-      ActorRef<Election.Command> election,
-      ActorRef<Members.Command> members,
-      Optional<ActorRef<Object>> store) {}
 
   private final ActorContext<Command> context;
   private final Parts parts;
@@ -191,17 +154,16 @@ public final class Node {
             context.getSelf().narrow(),
             parts.view(),
             new Latest<>(Optional.empty()));
+    Consumer<String> renew = because -> context.getSelf().tell(new Renew(because));
     var leadership =
         parts
             .store()
-            .map(it -> by(it, listeners))
-            .orElseGet(() -> byElection(Optional.empty(), listeners));
+            .map(it -> LeadershipActors.withStore(context, settings, listeners, it, renew))
+            .orElseGet(() ->
+                LeadershipActors.withElection(context, settings, listeners, Optional.empty()));
     var election = leadership.election();
     var told = leadership.members();
-    joiner =
-        context.spawn(
-            Joiner.create(self, members, because -> context.getSelf().tell(new Renew(because))),
-            "joiner");
+    joiner = context.spawn(Joiner.create(self, members, renew), "joiner");
     var _ = context.spawn(LinkRecovery.create(members.values()), "lines");
     probe =
         leadership.store().isPresent()
@@ -255,71 +217,6 @@ public final class Node {
     return Behaviors.setup(context -> new Node(context, parts).running());
   }
 
-  private Leadership byElection(Optional<Attempt> attempt, Listeners listeners) {
-    var settings = parts.source().get();
-    var self = settings.name();
-    var members = settings.cluster().members();
-    var system = context.getSystem();
-    var store = context.spawn(VoterStore.create(), "voter-store", OWN_THREAD);
-    context.watch(store);
-    var election =
-        context.spawn(
-            Election.beside(
-                attempt,
-                machine(settings),
-                store,
-                Peers.of(system, self, members, ELECTION),
-                listeners.leads(),
-                listeners.wins()),
-            ELECTION,
-            OWN_THREAD);
-    var told =
-        context.spawn(
-            Members.create(
-                Peers.of(system, self, members, MEMBERS), listeners.hears(), listeners.silent()),
-            MEMBERS);
-    return new Leadership(election, told, Optional.empty());
-  }
-
-  private Leadership by(Keeper store, Listeners listeners) {
-    var settings = parts.source().get();
-    var file = new LeavingFile(settings.cluster().dataDir());
-    var note = file.atStart();
-    var exit =
-        context.spawn(
-            StoreExit.create(
-                settings.name(),
-                file,
-                note,
-                listeners,
-                because -> context.getSelf().tell(new Renew(because))),
-            "leadership",
-            OWN_THREAD);
-    var heard = StoreExit.hearingStore(exit, listeners);
-    var keeper = context.spawn(store.begin(settings, heard, exit.narrow()), "store", OWN_THREAD);
-    context.watch(keeper);
-    exit.tell(new StoreExit.Begin(keeper, note.map(it -> beside(it, exit, listeners))));
-    return new Leadership(exit.narrow(), exit.narrow(), Optional.of(exit));
-  }
-
-  /** The own election, which counts once the cluster has left the store. */
-  private StoreExit.Own beside(LeavingNote note, ActorRef<Object> exit, Listeners listeners) {
-    var heard = StoreExit.hearingMembers(context, exit, listeners);
-    var own = byElection(note.beside(), heard);
-    List.of(own.election(), own.members()).forEach(context::watch);
-    return new StoreExit.Own(own.election(), own.members(), heard.silent());
-  }
-
-  private static ElectionMachine machine(AgentSettings settings) {
-    var founding = settings.bootstrap().dcs();
-    var dynamic = DynamicSettingsReader.read(founding).settings();
-    return new ElectionMachine(
-        settings.name(),
-        new TreeSet<>(settings.cluster().members().keySet()),
-        ElectionTiming.of(dynamic.detection()),
-        new BootstrapConfig(dynamic.ttl().toMillis(), founding));
-  }
-
   private Behavior<Command> running() {
     return receive(
         this::whileRunning,
@@ -335,7 +232,7 @@ public final class Node {
   }
 
   /** None of the actors can do without another: a lease would be renewed for a dead primary. */
-  private static Behavior<Command> receive(
+  static Behavior<Command> receive(
       Function<Command, Behavior<Command>> onCommand, Function<String, Behavior<Command>> failed) {
     return Behaviors.receive(Command.class)
         .onAnyMessage(onCommand::apply)
@@ -392,78 +289,8 @@ public final class Node {
     var down =
         context.messageAdapter(Supervisor.Stopped.class, it -> new PostgresLeft(it.runsOn()));
     supervisor.tell(new Supervisor.Stop(down));
-    context.scheduleOnce(stopTimeout(), context.getSelf(), new TookTooLong());
-    return receive(
-        this::whileStopping,
-        failed -> {
-          context
-              .getLog()
-              .error(
-                  "the internal component \"{}\" has failed; PostgreSQL may still be running",
-                  failed);
-          return Behaviors.stopped();
-        });
-  }
-
-  private Behavior<Command> whileStopping(Command command) {
-    return switch (command) {
-      case Leads(var outlook) -> leads(outlook);
-      case Hears(var heard) -> pass(new Supervisor.Saw(heard));
-      case PostgresLeft(var runsOn) when runsOn -> {
-        context.getLog().info("the cluster is paused: PostgreSQL keeps running without the agent");
-        yield Behaviors.stopped();
-      }
-      case PostgresLeft _ -> {
-        context.getLog().info("PostgreSQL is stopped");
-        yield anotherLeads ? Behaviors.stopped() : handingOver();
-      }
-      case TookTooLong() -> {
-        context.getLog().error("could not stop PostgreSQL in time; the agent exits anyway");
-        yield Behaviors.stopped();
-      }
-      case Won _, Shutdown(), Renew _, NobodyLeads(), Ask _, IsIdle _, Rehearse(), Reloaded() ->
-          Behaviors.same();
-    };
-  }
-
-  /**
-   * The lease's release must reach the others before the transport ends, and this node's vote may
-   * be the one that the next leader lacks: else nobody leads before the lease would have ended.
-   */
-  private Behavior<Command> handingOver() {
-    context.scheduleOnce(HAND_OVER_AT_MOST, context.getSelf(), new NobodyLeads());
-    return receive(this::whileHandingOver, _ -> Behaviors.stopped());
-  }
-
-  private Behavior<Command> whileHandingOver(Command command) {
-    return switch (command) {
-      case Leads(ElectionView(LeaseView.Theirs(var leader, _), _, _, _, _, _, _, _, _, _)) -> {
-        context.getLog().info("{} is the new leader; the agent exits", leader);
-        yield Behaviors.stopped();
-      }
-      case NobodyLeads() -> {
-        context.getLog().info("no new leader has been elected yet; the agent exits");
-        yield Behaviors.stopped();
-      }
-      case Leads _,
-          Won _,
-          Hears _,
-          Shutdown(),
-          Renew _,
-          PostgresLeft _,
-          TookTooLong(),
-          Ask _,
-          IsIdle _,
-          Rehearse(),
-          Reloaded() ->
-          Behaviors.same();
-    };
-  }
-
-  private Duration stopTimeout() {
-    var configured = parts.source().get().postgresql().map(it -> it.pgCtlTimeout().plusSeconds(30));
-    return configured
-        .filter(it -> it.compareTo(STOP_TIMEOUT_AT_LEAST) > 0)
-        .orElse(STOP_TIMEOUT_AT_LEAST);
+    return new NodeShutdown(
+            context, this::leads, heard -> pass(new Supervisor.Saw(heard)), () -> anotherLeads)
+        .begin(parts.source().get());
   }
 }

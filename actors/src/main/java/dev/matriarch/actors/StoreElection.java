@@ -1,11 +1,14 @@
 package dev.matriarch.actors;
 
+import static dev.matriarch.actors.postgres.os.HostClock.now;
+
 import dev.matriarch.actors.postgres.os.BlockingWork;
-import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.actors.store.FailoverWatch;
+import dev.matriarch.actors.store.FailsafeEndpoint;
 import dev.matriarch.actors.store.LeaderNote;
 import dev.matriarch.actors.store.MemberCalls;
-import dev.matriarch.actors.store.StoreDesk;
+import dev.matriarch.actors.store.MemberPresence;
+import dev.matriarch.actors.store.PatroniSlots;
 import dev.matriarch.actors.store.StoreFailures;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.persistence.store.Store;
@@ -15,19 +18,12 @@ import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.ResumePolicy;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
-import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.record.ClusterRecord;
-import dev.matriarch.protocol.slot.SlotNames;
-import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.protocol.status.Silence;
 import dev.matriarch.protocol.status.StoreReport;
 import dev.matriarch.protocol.store.StoreMachine;
 import dev.matriarch.protocol.store.StoreTiming;
-import dev.matriarch.protocol.store.key.FailoverKey;
-import dev.matriarch.protocol.store.key.StoreChange;
 import dev.matriarch.protocol.store.key.StoreWrite;
 import dev.matriarch.protocol.store.state.FailsafeAnswer;
 import dev.matriarch.protocol.store.state.StoreCall;
@@ -36,14 +32,9 @@ import dev.matriarch.protocol.store.state.StoreInput;
 import dev.matriarch.protocol.store.state.StoreRole;
 import dev.matriarch.protocol.store.state.StoreState;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.Collections;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -92,9 +83,6 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
   /** For the leader, which may be an agent of another kind. */
   private record Wished(SwitchoverRequest request) implements Command {}
 
-  /** What the store had for this node as the leader was carried out, or not. */
-  private record Answered(long wish, OperatorAnswer answer) implements Command {}
-
   private record Wake() implements Command {}
 
   private record CheckMembers() implements Command {}
@@ -104,40 +92,47 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
 
   private final Store store;
   private final MemberCalls calls;
-  private final StoreDesk desk;
+  private final FailsafeEndpoint failsafe;
   private final Node.Listeners listeners;
   private final ActorRef<StoreState> exit;
+  private final FailoverKeyRequests requests;
+  private final MemberPresence presence;
+  private final PatroniSlots slots;
   private final Map<Long, ActorRef<ElectionEffect.Verdict>> asked = new HashMap<>();
   private StoreMachine machine;
   private StoreState state = StoreState.started();
   private final FailoverWatch failovers = new FailoverWatch();
   private final StoreFailures failures = new StoreFailures();
   private Optional<ElectionView> shown = Optional.empty();
-  private SortedMap<NodeId, MemberStatus> heard = new TreeMap<>();
   private Map<String, Object> timedBy;
   private long nextId = 1;
-
-  /** The revision of the store that has what an operator wants of this node as the leader. */
-  private long wishInHand;
 
   private StoreElection(
       ActorContext<Command> context,
       StoreMachine machine,
       Store store,
       MemberCalls calls,
-      StoreDesk desk,
+      FailsafeEndpoint failsafe,
       Node.Listeners listeners,
       ActorRef<StoreState> exit) {
     super(context);
     this.machine = machine;
     this.store = store;
     this.calls = calls;
-    this.desk = desk;
+    this.failsafe = failsafe;
     this.listeners = listeners;
     this.exit = exit;
     timedBy = machine.founding().config();
     var self = context.getSelf();
-    desk.open(it -> self.tell(new AskedToWait(it)));
+    requests =
+        new FailoverKeyRequests(
+            context,
+            store,
+            listeners.operator(),
+            revision -> self.tell(new Ended(now -> new StoreInput.WishEnded(now, revision))));
+    presence = new MemberPresence(listeners.silent());
+    slots = new PatroniSlots(machine.self(), listeners.view());
+    failsafe.open(it -> self.tell(new AskedToWait(it)));
     store.watch(() -> self.tell(new Ended(StoreInput.Rang::new)));
   }
 
@@ -151,15 +146,15 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
       StoreMachine machine,
       Store store,
       MemberCalls calls,
-      StoreDesk desk,
+      FailsafeEndpoint failsafe,
       Node.Listeners listeners,
       ActorRef<StoreState> exit) {
     var behavior =
         Behaviors.<Command>withTimers(timers -> {
           timers.startTimerWithFixedDelay(new Wake(), TICK_EVERY);
           timers.startTimerWithFixedDelay(new CheckMembers(), FIRST_CHECK, CHECK_EVERY);
-          return Behaviors.setup(
-              context -> new StoreElection(context, machine, store, calls, desk, listeners, exit));
+          return Behaviors.setup(context ->
+              new StoreElection(context, machine, store, calls, failsafe, listeners, exit));
         });
     return Behaviors.transformMessages(
         Object.class,
@@ -172,7 +167,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
                 .match(StoreWrite.class, Write::new));
   }
 
-  /** The clockwork that a dynamic configuration asks for. */
+  /** The timeouts that a dynamic configuration sets. */
   public static StoreTiming timing(Map<String, Object> config) {
     var dynamic = DynamicSettingsReader.read(config).settings();
     return new StoreTiming(
@@ -215,7 +210,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
         }
         reply.completeAsync(() -> answer);
       }
-      case Wished(var request) -> wish(request);
+      case Wished(var request) -> requests.write(request, shown.map(ElectionView::lease));
       case Write(var write) -> {
         var self = getContext().getSelf();
         BlockingWork.start(
@@ -228,18 +223,13 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
         listeners.store().set(Optional.empty());
         return Behaviors.stopped();
       }
-      case Answered(var wish, var answer) -> {
-        LOG.info("result of the request in the etcd key \"failover\": {}", answer.text());
-        take(new StoreInput.WishEnded(now(), wish));
-      }
     }
     return this;
   }
 
   /** A member that cannot be called is logged now, not only when a failover depends on it. */
   private void checkMembers() {
-    var apis = new HashMap<NodeId, String>();
-    heard.forEach((node, status) -> apis.put(node, status.apiUrl()));
+    var apis = presence.apiUrls();
     apis.remove(machine.self());
     BlockingWork.start(
         "member-check",
@@ -260,8 +250,8 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
     }
     var member = needed.get();
     var api =
-        Optional.ofNullable(heard.get(member))
-            .map(it -> Map.of(member, it.apiUrl()))
+        Optional.ofNullable(presence.apiUrls().get(member))
+            .map(it -> Map.of(member, it))
             .orElse(Map.of());
     var refusal = new ElectionEffect.Verdict.Refused(ResumePolicy.refusal(member));
     var self = getContext().getSelf();
@@ -312,63 +302,16 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
       shown = Optional.of(view);
       listeners.leads().tell(view);
     }
-    tellWhoIsThere();
-    desk.show(machine.facts(state, now()));
+    presence.update(state).map(Members.Heard::new).ifPresent(listeners.hears()::tell);
+    failsafe.show(machine.facts(state, now()));
     machine
         .wish(state, now())
-        .filter(it -> it.modified() != wishInHand)
-        .ifPresent(it -> carryOut(it.modified(), it.value().orElseThrow()));
+        .ifPresent(it -> requests.carryOut(it.modified(), it.value().orElseThrow()));
   }
 
   private Optional<String> waiting() {
     return Optional.of(state.because())
         .filter(it -> state.role() instanceof StoreRole.Following && !it.isEmpty());
-  }
-
-  private void carryOut(long wish, FailoverKey order) {
-    wishInHand = wish;
-    if (order.scheduledAt().isPresent()) {
-      LOG.warn("canceled a switchover that another agent had scheduled. Schedule it again.");
-      getContext().getSelf().tell(new Ended(now -> new StoreInput.WishEnded(now, wish)));
-      return;
-    }
-    var kind =
-        order.leader().isPresent()
-            ? SwitchoverRequest.Kind.SWITCHOVER
-            : SwitchoverRequest.Kind.FAILOVER;
-    var request = new SwitchoverRequest(kind, order.leader(), order.member());
-    var self = getContext().getSelf();
-    ActorRef<OperatorAnswer> answered =
-        getContext()
-            .spawnAnonymous(
-                Behaviors.receiveMessage(answer -> {
-                  self.tell(new Answered(wish, answer));
-                  return Behaviors.stopped();
-                }));
-    listeners.operator().tell(new Node.Ask(request, answered));
-  }
-
-  /** As operators of the store do it themselves; whoever leads looks at that key. */
-  private void wish(SwitchoverRequest request) {
-    var leader =
-        request.kind() == SwitchoverRequest.Kind.FAILOVER
-            ? Optional.<NodeId>empty()
-            : request
-                .leader()
-                .or(() -> shown.map(ElectionView::lease).flatMap(StoreElection::leader));
-    var order = new FailoverKey(leader, request.candidate(), Optional.empty());
-    var write = new StoreWrite(List.of(), List.of(new StoreChange.Order(order)));
-    BlockingWork.start(
-        "store-order",
-        () -> store.write(write),
-        outcome -> LOG.info("requested a switchover from the leader through etcd: {}", outcome),
-        e -> LOG.error("could not request a switchover from the leader through etcd", e));
-  }
-
-  private static Optional<NodeId> leader(LeaseView lease) {
-    return lease instanceof LeaseView.Theirs(var leader, _)
-        ? Optional.of(leader)
-        : Optional.empty();
   }
 
   private void perform(StoreEffect effect) {
@@ -398,7 +341,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
                 return now -> new StoreInput.Confirmed(now, keys);
               });
       case StoreEffect.Write(var call, var write) -> {
-        var whole = withSlots(write);
+        var whole = slots.addTo(write);
         call(
             call,
             () -> {
@@ -435,7 +378,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
   private void letGoOn(Map<NodeId, String> apis) {
     var own = state.own().orElseThrow();
     var end = own.location().orElse(Lsn.ZERO);
-    var note = new LeaderNote(own.node(), own.postgres(), own.apiUrl(), slots(end));
+    var note = new LeaderNote(own.node(), own.postgres(), own.apiUrl(), slots.positions(end));
     call(
         StoreCall.FAILSAFE,
         () -> {
@@ -447,31 +390,6 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
               agreed);
           return now -> new StoreInput.Agreed(now, sentAt, agreed);
         });
-  }
-
-  /**
-   * Standbys of Patroni keep a slot for each member, and move it on by what the leader says: one
-   * that it does not name holds WAL there for ever.
-   */
-  private StoreWrite withSlots(StoreWrite write) {
-    return new StoreWrite(
-        write.conditions(),
-        write.changes().stream()
-            .map(it ->
-                it instanceof StoreChange.Report(var status)
-                    ? new StoreChange.Report(status.with(slots(status.end())))
-                    : it)
-            .toList());
-  }
-
-  private Map<String, Lsn> slots(Lsn end) {
-    var slots = new TreeMap<String, Lsn>();
-    listeners.view().get().map(it -> it.detail().slots()).stream()
-        .flatMap(List::stream)
-        .filter(ReplicationSlot::physical)
-        .forEach(slot -> slot.restartLsn().ifPresent(it -> slots.put(slot.name(), it)));
-    slots.put(SlotNames.of(machine.self()), end);
-    return slots;
   }
 
   /** What is asked of the store. */
@@ -494,41 +412,17 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
         });
   }
 
-  /** The dynamic configuration sets the clockwork. */
+  /** Applies the timeouts of a changed dynamic configuration. */
   private void retime() {
-    var config = shownRecord().map(ClusterRecord::config).filter(it -> !it.equals(timedBy));
+    var config =
+        shown
+            .map(ElectionView::lease)
+            .flatMap(LeaseView::known)
+            .map(ClusterRecord::config)
+            .filter(it -> !it.equals(timedBy));
     if (config.isPresent()) {
       timedBy = config.get();
       machine = new StoreMachine(machine.self(), timing(timedBy), machine.founding());
     }
-  }
-
-  private Optional<ClusterRecord> shownRecord() {
-    return shown.map(ElectionView::lease).flatMap(LeaseView::known);
-  }
-
-  private void tellWhoIsThere() {
-    var there = new TreeMap<NodeId, MemberStatus>();
-    state
-        .memory()
-        .ifPresent(it -> it.keys().members().forEach((node, key) -> there.put(node, key.status())));
-    state.own().ifPresent(it -> there.put(it.node(), it));
-    if (there.equals(heard)) {
-      return;
-    }
-    var gone = new TreeMap<>(listeners.silent().get());
-    heard.forEach((node, last) -> {
-      if (!there.containsKey(node)) {
-        gone.put(node, new Silence(Instant.now(), Optional.of(last)));
-      }
-    });
-    there.keySet().forEach(gone::remove);
-    listeners.silent().set(Collections.unmodifiableSortedMap(gone));
-    heard = Collections.unmodifiableSortedMap(there);
-    listeners.hears().tell(new Members.Heard(heard));
-  }
-
-  private static Duration now() {
-    return Duration.ofNanos(HostClock.bootNanos());
   }
 }

@@ -2,6 +2,7 @@ package dev.matriarch.deploy;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import dev.matriarch.actors.LeadershipSource;
 import dev.matriarch.actors.Node;
 import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.os.HostClock;
@@ -9,7 +10,7 @@ import dev.matriarch.actors.postgres.os.Latest;
 import dev.matriarch.actors.postgres.os.Priority;
 import dev.matriarch.actors.postgres.process.RunningPostmaster;
 import dev.matriarch.actors.postgres.sql.ProgressQuery;
-import dev.matriarch.actors.store.StoreDesk;
+import dev.matriarch.actors.store.FailsafeEndpoint;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.ClusterSettings;
@@ -76,7 +77,7 @@ final class Agent {
   private final Latest<Optional<ActorSystem<Node.Command>>> running =
       new Latest<>(Optional.empty());
   private final Latest<Boolean> stopping = new Latest<>(false);
-  private final StoreDesk desk = new StoreDesk();
+  private final FailsafeEndpoint failsafe = new FailsafeEndpoint();
   private final AtomicBoolean reloadIsDue = new AtomicBoolean();
 
   private final Callbacks callbacks;
@@ -211,7 +212,7 @@ final class Agent {
   private boolean oneLife() {
     ending.set(Node.Ending.FAILED);
     file.beginLife();
-    var store = file.get().store().<Node.Keeper>map(it -> new EtcdLease(it, desk, file));
+    var store = file.get().store().<LeadershipSource>map(it -> new EtcdLease(it, failsafe, file));
     var parts = new Node.Parts(file, guardian(), Version.current(), view, ending, store);
     ActorSystem<Node.Command> system;
     try {
@@ -315,7 +316,7 @@ final class Agent {
         this::ask,
         this::reload,
         restart::request,
-        settings.store().map(_ -> desk),
+        settings.store().map(_ -> failsafe),
         this::certificates,
         new AgentDoctor(file, tls, view::get, this::dynamic, guardian())::request);
   }

@@ -1,8 +1,9 @@
 package dev.matriarch.deploy;
 
+import dev.matriarch.actors.LeadershipSource;
 import dev.matriarch.actors.Node;
 import dev.matriarch.actors.StoreElection;
-import dev.matriarch.actors.store.StoreDesk;
+import dev.matriarch.actors.store.FailsafeEndpoint;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.EtcdSettings;
 import dev.matriarch.http.ApiClient;
@@ -18,7 +19,8 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 
 /** Leadership of a cluster whose lease etcd keeps. */
-record EtcdLease(EtcdSettings etcd, StoreDesk desk, MemberFile file) implements Node.Keeper {
+record EtcdLease(EtcdSettings etcd, FailsafeEndpoint failsafe, MemberFile file)
+    implements LeadershipSource {
   @Override
   public Behavior<Object> begin(
       AgentSettings settings, Node.Listeners listeners, ActorRef<StoreState> exit) {
@@ -31,7 +33,7 @@ record EtcdLease(EtcdSettings etcd, StoreDesk desk, MemberFile file) implements 
         machine,
         new EtcdStore(etcd),
         new PeerCalls(new ApiClient(file::memberTls), () -> file.get().restApi().authentication()),
-        desk,
+        failsafe,
         listeners,
         exit);
   }

@@ -1,7 +1,7 @@
 package dev.matriarch.http.control;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.matriarch.actors.store.StoreDesk;
+import dev.matriarch.actors.store.FailsafeEndpoint;
 import dev.matriarch.config.dynamic.RequestJson;
 import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Answer;
@@ -101,7 +101,7 @@ public final class ControlApi {
       case FAILSAFE ->
           sources
               .store()
-              .map(StoreDesk::letGoOn)
+              .map(FailsafeEndpoint::letGoOn)
               .map(it -> it.thenApply(this::toLeader))
               .orElseThrow();
       case CONFIG -> configure(method.equals("PUT"), json, query);

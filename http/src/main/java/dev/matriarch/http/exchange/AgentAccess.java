@@ -1,6 +1,6 @@
 package dev.matriarch.http.exchange;
 
-import dev.matriarch.actors.store.StoreDesk;
+import dev.matriarch.actors.store.FailsafeEndpoint;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.OperatorRequest;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -41,7 +41,7 @@ public record AgentAccess(
     Function<OperatorRequest, CompletionStage<OperatorAnswer>> operator,
     Runnable reload,
     Supplier<CompletionStage<OperatorAnswer>> restart,
-    Optional<StoreDesk> store,
+    Optional<FailsafeEndpoint> store,
     Supplier<Map<String, Instant>> certificates,
     Supplier<CompletionStage<Answer>> doctor) {
   /** Of a member that cannot restart itself, in a cluster that elects its leader. */
@@ -73,6 +73,6 @@ public record AgentAccess(
 
   /** What others may ask of a node whose lease a store keeps. */
   public Optional<StoreFacts> storeFacts() {
-    return store.flatMap(StoreDesk::facts);
+    return store.flatMap(FailsafeEndpoint::facts);
   }
 }

@@ -2,7 +2,7 @@ package dev.matriarch.http.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.store.StoreDesk;
+import dev.matriarch.actors.store.FailsafeEndpoint;
 import dev.matriarch.http.LiveServer;
 import dev.matriarch.http.Views;
 import dev.matriarch.http.exchange.AgentAccess;
@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** What a node says whose lease a store keeps. */
 class FailsafeApiTest {
-  private final StoreDesk desk = new StoreDesk();
+  private final FailsafeEndpoint failsafe = new FailsafeEndpoint();
   private final AgentAccess sources = sources();
 
   private AgentAccess sources() {
@@ -33,7 +33,7 @@ class FailsafeApiTest {
         it.operator(),
         it.reload(),
         it.restart(),
-        Optional.of(desk),
+        Optional.of(failsafe),
         it.certificates(),
         it.doctor());
   }
@@ -53,7 +53,7 @@ class FailsafeApiTest {
     "OFF, 502, failsafe mode is not enabled"
   })
   void aLeaderIsAnsweredInPatronisWords(FailsafeAnswer answer, int status, String text) {
-    desk.open(it -> it.complete(answer));
+    failsafe.open(it -> it.complete(answer));
     var orders = new ControlApi(sources);
 
     assertThat(orders.takes("POST", "/failsafe")).isTrue();
@@ -75,7 +75,7 @@ class FailsafeApiTest {
   void itTellsWhoIsAskedAndWhetherItCouldLead() {
     var self = Views.replica().view().self().node();
     var api = "http://10.0.0.1:8008/patroni";
-    desk.show(new StoreFacts(false, false, false, true, true, Optional.of(Map.of(self, api))));
+    failsafe.show(new StoreFacts(false, false, false, true, true, Optional.of(Map.of(self, api))));
 
     assertThat(get("/failsafe")).isEqualTo("{\"%s\": \"%s\"}".formatted(self, api));
     assertThat(get("/patroni"))
@@ -87,7 +87,7 @@ class FailsafeApiTest {
         .hasSize(3)
         .allMatch(it -> it.endsWith(" 1"));
 
-    desk.show(
+    failsafe.show(
         new StoreFacts(true, true, true, false, false, Optional.of(Map.of(new NodeId("x"), api))));
     assertThat(get("/patroni"))
         .doesNotContain("failsafe", "watchdog")

@@ -1,5 +1,7 @@
 package dev.matriarch.actors.postgres.os;
 
+import java.time.Duration;
+
 /**
  * The clock of leases: {@code CLOCK_BOOTTIME}, the time since the host's boot.
  *
@@ -17,5 +19,10 @@ public final class HostClock {
   /** Rounded down. */
   public static long bootMillis() {
     return bootNanos() / 1_000_000;
+  }
+
+  /** {@link #bootNanos} as a duration. */
+  public static Duration now() {
+    return Duration.ofNanos(bootNanos());
   }
 }

@@ -8,17 +8,17 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
- * Where other members reach the part of an agent that speaks to the store. It outlives that part,
- * which begins anew with each life of the agent.
+ * Connects the REST API to the actor that uses etcd, for the failsafe requests of other members. It
+ * outlives that actor, which is created again with each actor system.
  */
-public final class StoreDesk {
+public final class FailsafeEndpoint {
   private volatile Optional<StoreFacts> facts = Optional.empty();
-  private volatile Consumer<CompletableFuture<FailsafeAnswer>> keeper =
+  private volatile Consumer<CompletableFuture<FailsafeAnswer>> handler =
       it -> it.complete(FailsafeAnswer.OFF);
 
-  /** Whoever answers from now on. */
+  /** Replaces the handler of failsafe requests. */
   public void open(Consumer<CompletableFuture<FailsafeAnswer>> next) {
-    keeper = next;
+    handler = next;
   }
 
   public void show(StoreFacts newest) {
@@ -33,7 +33,7 @@ public final class StoreDesk {
   /** A leader asks this node to wait for another lease. */
   public CompletionStage<FailsafeAnswer> letGoOn() {
     var answer = new CompletableFuture<FailsafeAnswer>();
-    keeper.accept(answer);
+    handler.accept(answer);
     return answer;
   }
 }

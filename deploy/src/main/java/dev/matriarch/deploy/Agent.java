@@ -1,7 +1,5 @@
 package dev.matriarch.deploy;
 
-import com.typesafe.config.Config;
-import com.typesafe.config.ConfigFactory;
 import dev.matriarch.actors.LeadershipSource;
 import dev.matriarch.actors.Node;
 import dev.matriarch.actors.postgres.connection.PgConnection;
@@ -13,7 +11,6 @@ import dev.matriarch.actors.postgres.sql.ProgressQuery;
 import dev.matriarch.actors.store.FailsafeEndpoint;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.settings.AgentSettings;
-import dev.matriarch.config.settings.ClusterSettings;
 import dev.matriarch.config.source.ConfigurationSource;
 import dev.matriarch.config.takeover.Takeover;
 import dev.matriarch.deploy.callback.Callbacks;
@@ -23,36 +20,28 @@ import dev.matriarch.deploy.tls.Expiry;
 import dev.matriarch.http.RestServer;
 import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Identity;
-import dev.matriarch.persistence.VoterStoreConfig;
 import dev.matriarch.persistence.file.StateFile;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.OperatorRequest;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.Progress;
-import dev.matriarch.protocol.store.leaving.Attempt;
-import java.io.IOException;
-import java.net.BindException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.security.CodeSource;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.apache.pekko.actor.BootstrapSetup;
-import org.apache.pekko.actor.setup.ActorSystemSetup;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
@@ -78,9 +67,9 @@ final class Agent {
       new Latest<>(Optional.empty());
   private final Latest<Boolean> stopping = new Latest<>(false);
   private final FailsafeEndpoint failsafe = new FailsafeEndpoint();
-  private final AtomicBoolean reloadIsDue = new AtomicBoolean();
 
   private final Callbacks callbacks;
+  private final Reloader reloader;
   private final AgentRestart restart;
   private final Instant started = Instant.now();
 
@@ -92,11 +81,12 @@ final class Agent {
   /** Until the settings of the cluster are known. */
   private final DynamicSettings founding;
 
-  Agent(MemberFile file, Optional<AgentTls> tls, Optional<Launcher> launcher) {
+  private Agent(MemberFile file, Optional<AgentTls> tls, Optional<Launcher> launcher) {
     this.file = file;
     var settings = file.get();
     this.tls = tls;
     callbacks = new Callbacks(file, view::get);
+    reloader = new Reloader(file, tls, this::awaitFirstLook, this::applyReloaded);
     restart =
         new AgentRestart(
             launcher,
@@ -187,7 +177,7 @@ final class Agent {
    */
   private int live() {
     Runtime.getRuntime().addShutdownHook(new Thread(this::stopInOrder, "stop"));
-    HangUp.handle(this::reload);
+    HangUp.handle(reloader::request);
     var settings = file.get();
     LOG.info(
         "starting matriarch {} as member {} of cluster {}",
@@ -216,9 +206,9 @@ final class Agent {
     var parts = new Node.Parts(file, guardian(), Version.current(), view, ending, store);
     ActorSystem<Node.Command> system;
     try {
-      system = ActorSystem.create(Node.create(parts), SYSTEM, setup());
+      system = ActorSystem.create(Node.create(parts), SYSTEM, PekkoSetup.of(file, tls));
     } catch (RuntimeException e) {
-      LOG.error("could not start the agent: {}", reason(e));
+      LOG.error("could not start the agent: {}", PekkoSetup.explain(e, file.get().cluster()));
       return false;
     }
     running.set(Optional.of(system));
@@ -243,7 +233,7 @@ final class Agent {
   private void tellReady() {
     awaitFirstLook();
     Priority.raise();
-    tell(ServiceNotice.READY);
+    ServiceNotice.tell(ServiceNotice.READY);
     restart.resumeAfterStart();
   }
 
@@ -253,56 +243,9 @@ final class Agent {
     }
   }
 
-  private static void tell(String notice) {
-    var socket = System.getProperty("matriarch.notify", "");
-    if (socket.isEmpty()) {
-      return;
-    }
-    try {
-      ServiceNotice.send(socket, notice);
-    } catch (IOException e) {
-      LOG.warn(
-          "could not notify systemd of the agent's state, so systemd keeps waiting: {}",
-          e.getMessage());
-    }
-  }
-
-  /**
-   * Has the member's file read again, and returns at once. However often that is asked for while
-   * one reading is under way, one more follows.
-   */
-  private void reload() {
-    if (!reloadIsDue.getAndSet(true)) {
-      Thread.ofVirtual().name("reload").start(this::reloadInTurn);
-    }
-  }
-
-  private void reloadInTurn() {
-    awaitFirstLook(); // systemd would take the end of a reload for that of the start
-    synchronized (file) {
-      reloadIsDue.set(false);
-      tell(ServiceNotice.reloading());
-      try {
-        if (file.readAgain()) {
-          running.get().ifPresent(system -> system.tell(new Node.Reloaded()));
-          callbacks.reloaded();
-        }
-        tls.ifPresent(AgentTls::look);
-      } finally {
-        tell(ServiceNotice.READY);
-      }
-    }
-  }
-
-  private String reason(RuntimeException failure) {
-    for (Throwable it = failure; it != null; it = it.getCause()) {
-      if (it instanceof BindException) {
-        return ("could not bind to %s (cluster.listen): %s. Check that the address belongs to this"
-                + " host and that no other process uses the port.")
-            .formatted(file.get().cluster().listen(), it.getMessage());
-      }
-    }
-    return failure.toString();
+  private void applyReloaded() {
+    running.get().ifPresent(system -> system.tell(new Node.Reloaded()));
+    callbacks.reloaded();
   }
 
   private AgentAccess sources() {
@@ -310,11 +253,11 @@ final class Agent {
     return new AgentAccess(
         new Identity(Version.current(), settings.scope(), settings.name(), Optional.of(started)),
         view::get,
-        () -> Duration.ofNanos(HostClock.bootNanos()),
+        HostClock::now,
         progress,
         this::dynamic,
         this::ask,
-        this::reload,
+        reloader::request,
         restart::request,
         settings.store().map(_ -> failsafe),
         this::certificates,
@@ -361,34 +304,6 @@ final class Agent {
 
   private DynamicSettings dynamic() {
     return view.get().map(NodeView::settings).orElse(founding);
-  }
-
-  /** What its actor systems are made with. */
-  ActorSystemSetup setup() {
-    var setup = ActorSystemSetup.create(BootstrapSetup.create(config()));
-    return tls.map(it -> setup.and(it.setup())).orElse(setup);
-  }
-
-  private Config config() {
-    var settings = file.get();
-    var cluster = settings.cluster();
-    var values = new HashMap<String, Object>();
-    values.put("pekko.remote.artery.canonical.hostname", cluster.connectAddress().urlHost());
-    values.put("pekko.remote.artery.canonical.port", cluster.connectAddress().port());
-    values.put("pekko.remote.artery.bind.hostname", bindHost(cluster));
-    values.put("pekko.remote.artery.bind.port", cluster.listen().port());
-    tls.ifPresent(_ -> values.put("pekko.remote.artery.transport", "tls-tcp"));
-    return VoterStoreConfig.named(
-            file.attempt().map(Attempt::prefix).orElse(""),
-            voterFile(settings),
-            settings.scope(),
-            settings.name())
-        .withFallback(ConfigFactory.parseMap(values, "the agent's configuration file"))
-        .withFallback(ConfigFactory.load());
-  }
-
-  private static String bindHost(ClusterSettings cluster) {
-    return cluster.listen().host().equals("*") ? "0.0.0.0" : cluster.listen().host();
   }
 
   /**

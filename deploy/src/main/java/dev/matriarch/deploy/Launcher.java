@@ -1,5 +1,7 @@
 package dev.matriarch.deploy;
 
+import static dev.matriarch.actors.postgres.os.PosixCalls.call;
+import static dev.matriarch.actors.postgres.os.PosixCalls.function;
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
@@ -8,7 +10,6 @@ import dev.matriarch.actors.postgres.os.Priority;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -88,15 +89,8 @@ record Launcher(Path program, Optional<Path> file) {
       for (var i = 0; i < argv.size(); i++) {
         pointers.setAtIndex(ADDRESS, i, arena.allocateFrom(argv.get(i)));
       }
-      var _ =
-          (int)
-              ServiceNotice.function("execv", FunctionDescriptor.of(JAVA_INT, ADDRESS, ADDRESS))
-                  .invokeExact(
-                      arena.allocate(Linker.Option.captureStateLayout()),
-                      pointers.get(ADDRESS, 0),
-                      pointers);
-    } catch (Throwable e) {
-      throw new IllegalStateException("a native call failed", e);
+      var execv = function("execv", FunctionDescriptor.of(JAVA_INT, ADDRESS, ADDRESS));
+      var _ = call(state -> (int) execv.invokeExact(state, pointers.get(ADDRESS, 0), pointers));
     }
     throw new IllegalStateException("could not execute /bin/bash");
   }
@@ -112,15 +106,7 @@ record Launcher(Path program, Optional<Path> file) {
   }
 
   private static void reap(int pid) {
-    var waitpid = FunctionDescriptor.of(JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
-    try (var arena = Arena.ofConfined()) {
-      var state = arena.allocate(Linker.Option.captureStateLayout());
-      var _ =
-          (int)
-              ServiceNotice.function("waitpid", waitpid)
-                  .invokeExact(state, pid, MemorySegment.NULL, 0);
-    } catch (Throwable e) {
-      throw new IllegalStateException("a native call failed", e);
-    }
+    var waitpid = function("waitpid", FunctionDescriptor.of(JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT));
+    var _ = call(state -> (int) waitpid.invokeExact(state, pid, MemorySegment.NULL, 0));
   }
 }

@@ -72,7 +72,7 @@ final class MemberFile implements Supplier<AgentSettings> {
 
   /** A file that names the members says itself who leads. */
   private static Optional<LeavingNote> exit(AgentSettings file) {
-    return file.store().flatMap(_ -> new LeavingFile(file.cluster().dataDir()).atStart());
+    return LeftStore.of(file).note();
   }
 
   /** The cluster may be about to leave its store, and a new life of the agent begins with that. */

@@ -1,19 +1,22 @@
 package dev.matriarch.deploy;
 
+import static dev.matriarch.actors.postgres.os.PosixCalls.call;
+import static dev.matriarch.actors.postgres.os.PosixCalls.function;
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 
+import dev.matriarch.actors.postgres.os.PosixCalls;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
-import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
 import java.nio.charset.StandardCharsets;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * What the agent tells systemd, which started it: sd_notify(3). Java has no datagrams to a path,
@@ -31,6 +34,7 @@ final class ServiceNotice {
     return "RELOADING=1\nMONOTONIC_USEC=" + System.nanoTime() / 1000;
   }
 
+  private static final Logger LOG = LoggerFactory.getLogger(ServiceNotice.class);
   private static final short AF_UNIX = 1;
   private static final int SOCK_DGRAM = 2;
   private static final int SOCK_CLOEXEC = 0x80000;
@@ -44,43 +48,53 @@ final class ServiceNotice {
           "sendto",
           FunctionDescriptor.of(
               JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT));
-  private static final MethodHandle CLOSE =
-      function("close", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
 
   private ServiceNotice() {}
 
+  /** Sends a notice if systemd has started the agent, and logs a failure. */
+  static void tell(String notice) {
+    var socket = System.getProperty("matriarch.notify", "");
+    if (socket.isEmpty()) {
+      return;
+    }
+    try {
+      send(socket, notice);
+    } catch (IOException e) {
+      LOG.warn(
+          "could not notify systemd of the agent's state, so systemd keeps waiting: {}",
+          e.getMessage());
+    }
+  }
+
   /**
-   * Sends it.
+   * Sends one datagram.
    *
-   * @param socket the value of {@code NOTIFY_SOCKET}: a path, or an abstract name behind an @
-   * @throws IOException when nobody got it
+   * @param socket the value of {@code NOTIFY_SOCKET}: a path, or an abstract name after an @
+   * @throws IOException if it was not delivered
    */
   static void send(String socket, String text) throws IOException {
     try (var arena = Arena.ofConfined()) {
-      var address = address(socket, arena);
+      var to = address(socket, arena);
+      var toSize = (int) to.byteSize();
       var message = arena.allocateFrom(text, StandardCharsets.UTF_8);
-      var state = arena.allocate(Linker.Option.captureStateLayout());
-      var fd = (int) SOCKET.invokeExact(state, (int) AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-      check(fd, state, socket);
+      var size = message.byteSize() - 1;
+      var type = SOCK_DGRAM | SOCK_CLOEXEC;
+      var fd = (int) call(state -> (int) SOCKET.invokeExact(state, (int) AF_UNIX, type, 0));
+      check(fd, socket);
       try {
-        var sent =
-            (long)
-                SENDTO.invokeExact(
-                    state,
-                    fd,
-                    message,
-                    message.byteSize() - 1,
-                    MSG_NOSIGNAL,
-                    address,
-                    (int) address.byteSize());
-        check(sent, state, socket);
+        check(
+            call(state ->
+                (long) SENDTO.invokeExact(state, fd, message, size, MSG_NOSIGNAL, to, toSize)),
+            socket);
       } finally {
-        var _ = (int) CLOSE.invokeExact(state, fd);
+        PosixCalls.close(fd);
       }
-    } catch (IOException | RuntimeException | Error e) {
-      throw e;
-    } catch (Throwable e) {
-      throw new IllegalStateException("a native call failed", e);
+    }
+  }
+
+  private static void check(long result, String socket) throws IOException {
+    if (result < 0) {
+      throw new IOException("%s: errno %d".formatted(socket, -result));
     }
   }
 
@@ -97,23 +111,5 @@ final class ServiceNotice {
     address.set(JAVA_SHORT, 0, AF_UNIX);
     MemorySegment.copy(name, 0, address, JAVA_BYTE, JAVA_SHORT.byteSize(), name.length);
     return address;
-  }
-
-  @SuppressWarnings("restricted")
-  static MethodHandle function(String name, FunctionDescriptor descriptor) {
-    var linker = Linker.nativeLinker();
-    return linker.downcallHandle(
-        linker.defaultLookup().findOrThrow(name),
-        descriptor,
-        Linker.Option.captureCallState("errno"));
-  }
-
-  private static void check(long result, MemorySegment state, String socket) throws IOException {
-    if (result < 0) {
-      var errno =
-          Linker.Option.captureStateLayout()
-              .varHandle(MemoryLayout.PathElement.groupElement("errno"));
-      throw new IOException("%s: errno %d".formatted(socket, (int) errno.get(state, 0L)));
-    }
   }
 }

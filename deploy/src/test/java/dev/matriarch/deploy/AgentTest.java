@@ -61,8 +61,7 @@ final class AgentTest {
     return switch (AgentFile.read(source)) {
       case AgentFile.Usable(var settings, var opened, var rest, _) ->
           ActorSystem.create(
-              "matriarch",
-              new Agent(new MemberFile(source, settings, rest), opened, Optional.empty()).setup());
+              "matriarch", PekkoSetup.of(new MemberFile(source, settings, rest), opened));
       case AgentFile.Refused(var problems, _) -> throw new AssertionError(problems);
     };
   }

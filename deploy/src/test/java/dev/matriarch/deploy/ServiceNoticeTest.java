@@ -7,6 +7,7 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.matriarch.actors.postgres.os.PosixCalls;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
@@ -42,7 +43,7 @@ final class ServiceNoticeTest {
       var clock = FunctionDescriptor.of(JAVA_INT, JAVA_INT, ADDRESS);
       assertThat(
               (int)
-                  ServiceNotice.function("clock_gettime", clock)
+                  PosixCalls.function("clock_gettime", clock)
                       .invoke(arena.allocate(64), CLOCK_MONOTONIC, now))
           .isZero();
       assertThat(Long.parseLong(ServiceNotice.reloading().replaceAll("(?s).*=", "")) / 1_000_000)
@@ -71,20 +72,19 @@ final class ServiceNoticeTest {
     try (var arena = Arena.ofConfined()) {
       var state = arena.allocate(64);
       var name = ServiceNotice.address(address, arena);
-      var fd = (int) ServiceNotice.function("socket", socket).invoke(state, AF_UNIX, SOCK_DGRAM, 0);
+      var fd = (int) PosixCalls.function("socket", socket).invoke(state, AF_UNIX, SOCK_DGRAM, 0);
       try {
         var size = (int) name.byteSize();
-        assertThat((int) ServiceNotice.function("bind", bind).invoke(state, fd, name, size))
-            .isZero();
+        assertThat((int) PosixCalls.function("bind", bind).invoke(state, fd, name, size)).isZero();
         ServiceNotice.send(address, ServiceNotice.READY);
         var text = arena.allocate(LONGEST);
         var length =
             (long)
-                ServiceNotice.function("recv", recv)
+                PosixCalls.function("recv", recv)
                     .invoke(state, fd, text, (long) LONGEST, MSG_DONTWAIT);
         return new String(text.asSlice(0, length).toArray(JAVA_BYTE), StandardCharsets.UTF_8);
       } finally {
-        assertThat((int) ServiceNotice.function("close", close).invoke(state, fd)).isZero();
+        assertThat((int) PosixCalls.function("close", close).invoke(state, fd)).isZero();
       }
     }
   }

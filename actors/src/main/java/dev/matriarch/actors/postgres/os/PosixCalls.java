@@ -20,9 +20,6 @@ import java.nio.charset.StandardCharsets;
  * the C function returns, or the negative {@code errno}.
  */
 public final class PosixCalls {
-  static final int ENOENT = 2;
-  static final int ESRCH = 3;
-  static final int ENXIO = 6;
   public static final int EAGAIN = 11;
   public static final int EBUSY = 16;
   public static final int EPIPE = 32;
@@ -277,11 +274,12 @@ public final class PosixCalls {
     long invoke(MemorySegment address, MemorySegment size);
   }
 
-  private interface NativeCall {
+  /** Invokes a handle of {@link #function}, with {@code state} as its first argument. */
+  public interface NativeCall {
     long invoke(MemorySegment state) throws Throwable;
   }
 
-  private static long call(NativeCall nativeCall) {
+  public static long call(NativeCall nativeCall) {
     try (var arena = Arena.ofConfined()) {
       var state = arena.allocate(CALL_STATE);
       var result = nativeCall.invoke(state);
@@ -294,7 +292,7 @@ public final class PosixCalls {
   }
 
   @SuppressWarnings("restricted")
-  private static MethodHandle function(
+  public static MethodHandle function(
       String name, FunctionDescriptor descriptor, Linker.Option... options) {
     var all = new Linker.Option[options.length + 1];
     System.arraycopy(options, 0, all, 0, options.length);

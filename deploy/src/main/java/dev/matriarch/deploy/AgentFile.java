@@ -8,6 +8,7 @@ import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.RestApiSettings;
 import dev.matriarch.config.source.ConfigurationSource;
 import dev.matriarch.config.yaml.Problem;
+import dev.matriarch.deploy.cli.client.CliFailure;
 import dev.matriarch.deploy.tls.AgentTls;
 import dev.matriarch.deploy.tls.Credentials;
 import dev.matriarch.persistence.store.etcd.EtcdTls;
@@ -40,6 +41,19 @@ sealed interface AgentFile {
       case SettingsResult.Invalid(var problems, var warnings) -> new Refused(problems, warnings);
       case SettingsResult.Loaded(var settings, var warnings) ->
           withCertificates(settings, warnings);
+    };
+  }
+
+  /**
+   * The settings in a file, for a command.
+   *
+   * @throws CliFailure with the problems if the file is not valid
+   */
+  static AgentSettings settingsIn(ConfigurationSource source) {
+    return switch (read(source)) {
+      case Usable usable -> usable.settings();
+      case Refused(var problems, _) ->
+          throw new CliFailure(String.join("\n", problems.stream().map(Problem::format).toList()));
     };
   }
 

@@ -8,9 +8,9 @@ import dev.matriarch.config.yaml.Section;
 import dev.matriarch.config.yaml.YamlValue;
 import dev.matriarch.deploy.cli.client.AgentClient;
 import dev.matriarch.deploy.cli.client.CliFailure;
-import dev.matriarch.deploy.cli.client.Connection;
+import dev.matriarch.deploy.cli.client.ClusterCommand;
 import dev.matriarch.deploy.cli.client.TargetCluster;
-import dev.matriarch.deploy.cli.table.OutputFormat;
+import dev.matriarch.deploy.cli.table.FormatOption;
 import dev.matriarch.deploy.doctor.Account;
 import dev.matriarch.deploy.doctor.Check;
 import dev.matriarch.deploy.doctor.ClusterChecks;
@@ -26,13 +26,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /**
  * {@code doctor}: each running agent checks its host, and the command checks this one if needed.
@@ -42,19 +39,11 @@ import picocli.CommandLine.Spec;
     description = {
       "Check a running cluster, or a host before its first start. Makes no changes.",
       "Exit status: 0 if there is no error, otherwise 1."
-    },
-    mixinStandardHelpOptions = true)
-final class DoctorCommand implements Callable<Integer> {
+    })
+final class DoctorCommand extends ClusterCommand {
   private static final int LISTEN_MAX_SECONDS = 3600;
 
-  @Spec private CommandSpec spec = CommandSpec.create();
-  @Mixin private final Connection connection = new Connection();
-
-  @Option(
-      names = {"-f", "--format"},
-      paramLabel = "FORMAT",
-      description = "Output format: ${COMPLETION-CANDIDATES}.")
-  private OutputFormat format = OutputFormat.PRETTY;
+  @Mixin private final FormatOption format = new FormatOption();
 
   @Option(
       names = {"-v", "--verbose"},
@@ -95,7 +84,7 @@ final class DoctorCommand implements Callable<Integer> {
     Optional<MemberAgents> agents = Optional.empty();
     try {
       try {
-        client = Optional.of(TargetCluster.agents(connection, spec));
+        client = Optional.of(agents());
         agents = client.map(MemberAgents::find);
       } catch (CliFailure failure) {
         if (source.isEmpty()) {
@@ -112,7 +101,7 @@ final class DoctorCommand implements Callable<Integer> {
       client.ifPresent(AgentClient::close);
     }
     var diagnosis = new Diagnosis(findings);
-    spec.commandLine().getOut().println(diagnosis.render(format, verbose));
+    out().println(diagnosis.render(format.get(), verbose));
     return diagnosis.fails(strict) ? 1 : 0;
   }
 

@@ -2,7 +2,7 @@ package dev.matriarch.deploy;
 
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.deploy.cli.client.CliFailure;
-import dev.matriarch.deploy.cli.client.Connection;
+import dev.matriarch.deploy.cli.client.ClusterCommand;
 import dev.matriarch.deploy.cli.client.Prompt;
 import dev.matriarch.deploy.cli.client.TargetCluster;
 import dev.matriarch.persistence.file.FileDisk;
@@ -20,13 +20,9 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** {@code recover-majority}: one survivor goes on alone after most members were lost for good. */
 @Command(
@@ -34,12 +30,8 @@ import picocli.CommandLine.Spec;
     description = {
       "Recover the cluster from this member after a majority of the members was lost permanently.",
       "Commits that exist only on the lost members are lost. This member's agent must be stopped."
-    },
-    mixinStandardHelpOptions = true)
-final class RecoverMajorityCommand implements Callable<Integer> {
-  @Spec private CommandSpec spec = CommandSpec.create();
-
-  @Mixin private final Connection connection = new Connection();
+    })
+final class RecoverMajorityCommand extends ClusterCommand {
 
   @Option(
       names = "--show",
@@ -54,7 +46,7 @@ final class RecoverMajorityCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    var settings = settings();
+    var settings = AgentFile.settingsIn(TargetCluster.agentFile(connection, spec));
     var path = Agent.voterFile(settings);
     if (!Files.exists(path)) {
       throw new CliFailure(
@@ -75,30 +67,20 @@ final class RecoverMajorityCommand implements Callable<Integer> {
     }
   }
 
-  private AgentSettings settings() {
-    return switch (AgentFile.read(TargetCluster.agentFile(connection, spec))) {
-      case AgentFile.Usable(var settings, _, _, _) -> settings;
-      case AgentFile.Refused(var problems, _) ->
-          throw new CliFailure(
-              problems.stream().map(Object::toString).collect(Collectors.joining("\n")));
-    };
-  }
-
   private void recover(AgentSettings settings, Path path, StateFile store) throws IOException {
-    var out = spec.commandLine().getOut();
     var survivor = store.stored().state();
     var record =
         survivor
             .record()
             .filter(it -> it.systemIdentifier().isPresent())
             .orElseThrow(() -> new CliFailure(path + " contains no cluster state"));
-    show(out, survivor, record);
+    show(out(), survivor, record);
     if (shows) {
       return;
     }
     var name =
         given.orElseGet(() ->
-            new Prompt(out)
+            new Prompt(out())
                 .text("To continue without the other members, type the cluster name", "-"));
     if (!name.equals(settings.scope())) {
       throw new CliFailure(
@@ -107,10 +89,11 @@ final class RecoverMajorityCommand implements Callable<Integer> {
     var kept = path.resolveSibling(path.getFileName() + "." + Instant.now().getEpochSecond());
     Files.copy(path, kept);
     store.save(store.stored().revision() + 1, MajorityRecovery.of(survivor));
-    out.println(
-        ("Success: %s is the only voting member. Start its agent; the other members will follow"
-                + " it. The previous voter state file is saved as %s")
-            .formatted(settings.name(), kept));
+    out()
+        .println(
+            ("Success: %s is the only voting member. Start its agent; the other members will follow"
+                    + " it. The previous voter state file is saved as %s")
+                .formatted(settings.name(), kept));
   }
 
   private static void show(PrintWriter out, VoterState survivor, ClusterRecord record) {

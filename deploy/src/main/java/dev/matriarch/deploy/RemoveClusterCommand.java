@@ -2,9 +2,8 @@ package dev.matriarch.deploy;
 
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.EtcdSettings;
-import dev.matriarch.config.yaml.Problem;
 import dev.matriarch.deploy.cli.client.CliFailure;
-import dev.matriarch.deploy.cli.client.Connection;
+import dev.matriarch.deploy.cli.client.ClusterCommand;
 import dev.matriarch.deploy.cli.client.Prompt;
 import dev.matriarch.deploy.cli.client.TargetCluster;
 import dev.matriarch.deploy.cli.table.OutputFormat;
@@ -19,26 +18,18 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code patronictl remove}: removes the state of a cluster, and leaves its data directories. */
 @Command(
     name = "remove",
     description =
-        "Remove the state of a cluster: its keys in etcd, or this member's voter state file.",
-    mixinStandardHelpOptions = true)
-final class RemoveClusterCommand implements Callable<Integer> {
+        "Remove the state of a cluster: its keys in etcd, or this member's voter state file.")
+final class RemoveClusterCommand extends ClusterCommand {
   private static final String PHRASE = "Yes I am aware";
-
-  @Spec private CommandSpec spec = CommandSpec.create();
-  @Mixin private final Connection connection = new Connection();
 
   @Option(
       names = {"-f", "--format"},
@@ -51,15 +42,7 @@ final class RemoveClusterCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    var settings =
-        switch (AgentFile.read(TargetCluster.agentFile(connection, spec))) {
-          case AgentFile.Usable usable -> usable.settings();
-          case AgentFile.Refused refused ->
-              throw new CliFailure(
-                  refused.problems().stream()
-                      .map(Problem::format)
-                      .collect(Collectors.joining("\n")));
-        };
+    var settings = AgentFile.settingsIn(TargetCluster.agentFile(connection, spec));
     if (!scope.equals(settings.scope())) {
       throw new CliFailure(
           "the configuration is for cluster %s, not %s. To remove a member, use `matriarch remove`."
@@ -89,7 +72,6 @@ final class RemoveClusterCommand implements Callable<Integer> {
 
   private void removeVoterFile(AgentSettings settings, Path file) {
     confirm(Optional.empty());
-    var err = spec.commandLine().getErr();
     if (!Files.notExists(file)) {
       var kept = file.resolveSibling(file.getFileName() + "." + Instant.now().getEpochSecond());
       try (var _ = new FileDisk().lock(file)) {
@@ -100,7 +82,7 @@ final class RemoveClusterCommand implements Callable<Integer> {
       } catch (IOException e) {
         throw new CliFailure("could not rename %s: %s".formatted(file, e));
       }
-      err.println("renamed %s to %s".formatted(file, kept));
+      err().println("renamed %s to %s".formatted(file, kept));
     }
     var others =
         settings.cluster().members().keySet().stream()
@@ -108,15 +90,16 @@ final class RemoveClusterCommand implements Callable<Integer> {
             .map(NodeId::value)
             .collect(Collectors.joining(", "));
     if (!others.isEmpty()) {
-      err.println(
-          "warning: each member stores the cluster's state. Before any agent starts, run this"
-              + " command also on "
-              + others);
+      err()
+          .println(
+              "warning: each member stores the cluster's state. Before any agent starts, run this"
+                  + " command also on "
+                  + others);
     }
   }
 
   private boolean isAnyAgentRunning() {
-    try (var agents = TargetCluster.agents(connection, spec)) {
+    try (var agents = agents()) {
       return agents.cluster().scope().equals(scope);
     } catch (CliFailure noAgent) {
       return false;
@@ -136,7 +119,7 @@ final class RemoveClusterCommand implements Callable<Integer> {
   }
 
   private void require(String question, String expected) {
-    if (!new Prompt(spec.commandLine().getOut()).text(question).equals(expected)) {
+    if (!new Prompt(out()).text(question).equals(expected)) {
       throw new CliFailure("the answer is not \"%s\"; nothing was removed".formatted(expected));
     }
   }

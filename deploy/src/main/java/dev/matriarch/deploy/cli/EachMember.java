@@ -4,9 +4,7 @@ import dev.matriarch.deploy.cli.client.AgentClient.Reply;
 import dev.matriarch.deploy.cli.client.CliFailure;
 import dev.matriarch.deploy.cli.client.ClusterReport.Member;
 import dev.matriarch.deploy.cli.client.Dialect;
-import dev.matriarch.deploy.cli.client.Prompt;
 import dev.matriarch.deploy.cli.restart.ChosenMembers;
-import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiFunction;
@@ -16,19 +14,6 @@ import picocli.CommandLine;
 /** One order for several members, one after the other, in {@code patronictl}'s words. */
 final class EachMember {
   private EachMember() {}
-
-  /**
-   * Asks whether it shall be done.
-   *
-   * @throws CliFailure when not
-   */
-  static void confirm(String action, List<Member> members, PrintWriter out) {
-    var question =
-        "Are you sure you want to %s members %s?".formatted(action, ChosenMembers.names(members));
-    if (!new Prompt(out).confirm(question)) {
-      throw new CliFailure("Aborting " + action);
-    }
-  }
 
   /** Prints each answer, and continues after a failure; returns the members that succeeded. */
   static List<Member> order(

@@ -3,49 +3,36 @@ package dev.matriarch.deploy.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import dev.matriarch.deploy.cli.client.CliFailure;
-import dev.matriarch.deploy.cli.client.Connection;
-import dev.matriarch.deploy.cli.client.TargetCluster;
-import dev.matriarch.deploy.cli.table.OutputFormat;
+import dev.matriarch.deploy.cli.client.ClusterCommand;
+import dev.matriarch.deploy.cli.table.FormatOption;
 import dev.matriarch.deploy.cli.table.Table;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.SequencedMap;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code explain}: why each member is what it is. */
 @Command(
     name = "explain",
     description =
         "Explain why each member is or is not the leader, a failover candidate and a synchronous"
-            + " standby.",
-    mixinStandardHelpOptions = true)
-public final class ExplainCommand implements Callable<Integer> {
+            + " standby.")
+public final class ExplainCommand extends ClusterCommand {
   private static final List<String> QUESTIONS = List.of("leader", "candidate", "synchronous");
   private static final List<String> COLUMNS = List.of("Member", "Question", "Answer", "Because");
 
-  @Spec private CommandSpec spec = CommandSpec.create();
-  @Mixin private final Connection connection = new Connection();
-
-  @Option(
-      names = {"-f", "--format"},
-      paramLabel = "FORMAT",
-      description = "Output format: ${COMPLETION-CANDIDATES}.")
-  private OutputFormat format = OutputFormat.PRETTY;
+  @Mixin private final FormatOption format = new FormatOption();
 
   @Parameters(arity = "0..1", paramLabel = "MEMBER", description = "Show only this member.")
   private Optional<String> node = Optional.empty();
 
   @Override
   public Integer call() {
-    try (var agents = TargetCluster.agents(connection, spec)) {
+    try (var agents = agents()) {
       var explanation = agents.explanation();
       var title =
           " Cluster: %s, as seen by %s, term %d "
@@ -53,7 +40,7 @@ public final class ExplainCommand implements Callable<Integer> {
                   explanation.path("scope").asText(),
                   explanation.path("seen_by").asText(),
                   explanation.path("term").asLong());
-      spec.commandLine().getOut().println(rows(explanation, node).render(format, title));
+      out().println(rows(explanation, node).render(format.get(), title));
     }
     return 0;
   }

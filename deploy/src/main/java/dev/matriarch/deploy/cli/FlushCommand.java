@@ -2,41 +2,28 @@ package dev.matriarch.deploy.cli;
 
 import dev.matriarch.deploy.cli.client.AgentClient;
 import dev.matriarch.deploy.cli.client.CliFailure;
+import dev.matriarch.deploy.cli.client.ClusterCommand;
 import dev.matriarch.deploy.cli.client.ClusterReport.Member;
-import dev.matriarch.deploy.cli.client.Connection;
+import dev.matriarch.deploy.cli.client.Consent;
 import dev.matriarch.deploy.cli.client.Dialect;
 import dev.matriarch.deploy.cli.client.TargetCluster;
 import dev.matriarch.deploy.cli.restart.ChosenMembers;
+import dev.matriarch.deploy.cli.restart.RoleOption;
 import dev.matriarch.deploy.cli.table.MemberListing;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code flush}: what is scheduled does not happen. */
-@Command(
-    name = "flush",
-    description = "Cancel a scheduled switchover or scheduled restarts.",
-    mixinStandardHelpOptions = true)
-public final class FlushCommand implements Callable<Integer> {
-  @Spec private CommandSpec spec = CommandSpec.create();
-  @Mixin private final Connection connection = new Connection();
+@Command(name = "flush", description = "Cancel a scheduled switchover or scheduled restarts.")
+public final class FlushCommand extends ClusterCommand {
 
-  @Option(
-      names = {"-r", "--role"},
-      paramLabel = "ROLE",
-      description = "Only members with this role: ${COMPLETION-CANDIDATES}.")
-  private ChosenMembers.Role role = ChosenMembers.Role.ANY;
-
-  @Option(names = "--force", description = "Do not ask for confirmation.")
-  private boolean force;
+  @Mixin private final RoleOption role = new RoleOption();
+  @Mixin private final Consent consent = new Consent();
 
   @Parameters(
       arity = "1..*",
@@ -49,10 +36,10 @@ public final class FlushCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     var names = words.subList(0, words.size() - 1);
-    try (var agents = TargetCluster.agents(connection, spec)) {
+    try (var agents = agents()) {
       switch (words.getLast()) {
         case "restart" -> {
-          if (Dialect.of(spec).isPatroni()) {
+          if (dialect().isPatroni()) {
             restartsAsPatroni(agents, names);
           } else {
             restarts(agents, names);
@@ -71,12 +58,11 @@ public final class FlushCommand implements Callable<Integer> {
     TargetCluster.cluster(agents, scopes);
     var reply = agents.delete(Optional.empty(), "/switchover");
     switch (reply.status()) {
-      case 200 -> spec.commandLine().getOut().println("Success: " + reply.text());
+      case 200 -> out().println("Success: " + reply.text());
       case 404 ->
-          spec.commandLine()
-              .getOut()
+          out()
               .println(
-                  Dialect.of(spec).isPatroni()
+                  dialect().isPatroni()
                       ? "No pending scheduled switchover"
                       : "No switchover is scheduled");
       default ->
@@ -87,37 +73,29 @@ public final class FlushCommand implements Callable<Integer> {
   }
 
   private void restarts(AgentClient agents, List<String> names) {
-    var out = spec.commandLine().getOut();
     var chosen =
-        ChosenMembers.of(agents.cluster(), names, role).stream()
+        ChosenMembers.of(agents.cluster(), names, role.get()).stream()
             .filter(it -> it.json().has("scheduled_restart"))
             .toList();
     if (chosen.isEmpty()) {
-      out.println("No restart is scheduled");
+      out().println("No restart is scheduled");
       return;
     }
-    if (!force) {
-      EachMember.confirm("flush the scheduled restarts of", chosen, out);
-    }
+    consent.requireFor("flush the scheduled restarts of", chosen, out());
     EachMember.requireAll("canceled", chosen, flush(agents, chosen));
   }
 
   /** Asks for a confirmation also if nothing is scheduled, and prints a line for each member. */
   private void restartsAsPatroni(AgentClient agents, List<String> names) {
-    var out = spec.commandLine().getOut();
     var cluster = agents.cluster();
-    MemberListing.print(cluster, Dialect.PATRONICTL, out);
-    var chosen =
-        ChosenMembers.asPatroni(
-            cluster, names, role, it -> !it.isWitness(), spec.commandLine().getErr());
-    if (!force) {
-      EachMember.confirm("flush", chosen, out);
-    }
+    MemberListing.print(cluster, Dialect.PATRONICTL, out());
+    var chosen = ChosenMembers.asPatroni(cluster, names, role.get(), it -> !it.isWitness(), err());
+    consent.requireFor("flush", chosen, out());
     for (var member : chosen) {
       if (member.json().has("scheduled_restart")) {
         flush(agents, List.of(member));
       } else {
-        out.println("No scheduled restart for member " + member.name());
+        out().println("No scheduled restart for member " + member.name());
       }
     }
   }

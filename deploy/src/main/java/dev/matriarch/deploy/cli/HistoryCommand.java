@@ -2,35 +2,29 @@ package dev.matriarch.deploy.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
-import dev.matriarch.deploy.cli.client.Connection;
-import dev.matriarch.deploy.cli.client.Dialect;
+import dev.matriarch.deploy.cli.client.ClusterCommand;
+import dev.matriarch.deploy.cli.client.ClusterName;
 import dev.matriarch.deploy.cli.client.TargetCluster;
 import dev.matriarch.deploy.cli.table.FailoverColumns;
+import dev.matriarch.deploy.cli.table.FormatOption;
 import dev.matriarch.deploy.cli.table.OutputFormat;
 import dev.matriarch.deploy.cli.table.Table;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code history}: the fail-overs and switchovers of the past. */
-@Command(
-    name = "history",
-    description = "Show the history of failovers and switchovers.",
-    mixinStandardHelpOptions = true)
-public final class HistoryCommand implements Callable<Integer> {
+@Command(name = "history", description = "Show the history of failovers and switchovers.")
+public final class HistoryCommand extends ClusterCommand {
   private static final List<String> COLUMNS =
       List.of("TL", "LSN", "Reason", "Timestamp", "New Leader");
 
-  @Spec private CommandSpec spec = CommandSpec.create();
-  @Mixin private final Connection connection = new Connection();
+  @Mixin private final FormatOption format = new FormatOption();
+  @Mixin private final ClusterName clusterName = new ClusterName();
 
   @Option(
       names = {"-e", "--extended"},
@@ -40,33 +34,21 @@ public final class HistoryCommand implements Callable<Integer> {
               + " detected.")
   private boolean extended;
 
-  @Option(
-      names = {"-f", "--format"},
-      paramLabel = "FORMAT",
-      description = "Output format: ${COMPLETION-CANDIDATES}.")
-  private OutputFormat format = OutputFormat.PRETTY;
-
-  @Parameters(
-      arity = "0..1",
-      paramLabel = "CLUSTER",
-      description = "The cluster name; the command fails if it does not match.")
-  private List<String> scopes = new ArrayList<>();
-
   @Override
   public Integer call() {
-    try (var agents = TargetCluster.agents(connection, spec)) {
-      if (!scopes.isEmpty()) {
-        TargetCluster.cluster(agents, scopes);
+    try (var agents = agents()) {
+      if (!clusterName.scopes().isEmpty()) {
+        TargetCluster.cluster(agents, clusterName.scopes());
       }
       var rows = rows(agents.history());
       var shown = extended ? FailoverColumns.beside(rows, agents.failovers()) : rows;
-      if (Dialect.of(spec).isPatroni()) {
+      if (dialect().isPatroni()) {
         shown = shown.withEveryCell(it -> it.orElse(TextNode.valueOf("")));
       }
-      if (format == OutputFormat.PRETTY) {
+      if (format.get() == OutputFormat.PRETTY) {
         shown = FailoverColumns.forPeople(shown);
       }
-      spec.commandLine().getOut().println(shown.render(format, ""));
+      out().println(shown.render(format.get(), ""));
     }
     return 0;
   }

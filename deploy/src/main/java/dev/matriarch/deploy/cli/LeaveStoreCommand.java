@@ -1,13 +1,11 @@
 package dev.matriarch.deploy.cli;
 
 import dev.matriarch.deploy.cli.client.AgentClient;
+import dev.matriarch.deploy.cli.client.ChangeCommand;
 import dev.matriarch.deploy.cli.client.CliFailure;
 import dev.matriarch.deploy.cli.client.ClusterReport;
 import dev.matriarch.deploy.cli.client.ClusterReport.Member;
-import dev.matriarch.deploy.cli.client.Connection;
-import dev.matriarch.deploy.cli.client.OrderConnection;
-import dev.matriarch.deploy.cli.client.Prompt;
-import dev.matriarch.deploy.cli.client.TargetCluster;
+import dev.matriarch.deploy.cli.client.Consent;
 import dev.matriarch.deploy.cli.table.MemberListing;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -15,13 +13,9 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** {@code leave-etcd}: the members elect their leader, and etcd is not needed any more. */
 @Command(
@@ -31,9 +25,8 @@ import picocli.CommandLine.Spec;
       "Switch the cluster from etcd to the built-in leader election.",
       "PostgreSQL keeps running. The cluster stays on etcd unless the members elect the current"
           + " primary."
-    },
-    mixinStandardHelpOptions = true)
-public final class LeaveStoreCommand implements Callable<Integer> {
+    })
+public final class LeaveStoreCommand extends ChangeCommand {
   private static final String PATH = "/leave-store";
   private static final Duration LOOK_EVERY = Duration.ofMillis(500);
   private static final Duration ANSWER = Duration.ofSeconds(3);
@@ -47,43 +40,32 @@ public final class LeaveStoreCommand implements Callable<Integer> {
   private static final int DONE = 200;
   private static final int UNDER_WAY = 409;
 
-  @Spec private CommandSpec spec = CommandSpec.create();
-  @Mixin private final Connection connection = new OrderConnection();
-
-  @Option(names = "--force", description = "Do not ask for confirmation.")
-  private boolean force;
+  @Mixin private final Consent consent = new Consent();
 
   @Override
   public Integer call() {
-    var out = spec.commandLine().getOut();
-    try (var agents = TargetCluster.agents(connection, spec)) {
+    try (var agents = agents()) {
       var cluster = agents.cluster();
-      MemberListing.print(cluster, out);
+      MemberListing.print(cluster, out());
       var silent = cluster.members().stream().filter(Member::isSilent).map(Member::name).toList();
       if (!silent.isEmpty()) {
         throw new CliFailure(
             "unreachable members: %s. All members must be running to leave etcd."
                 .formatted(String.join(", ", silent)));
       }
-      var leader =
-          cluster.members().stream()
-              .filter(Member::leads)
-              .findFirst()
-              .orElseThrow(() -> new CliFailure("the cluster has no leader"));
-      if (!force
-          && !new Prompt(out)
-              .confirm(
-                  "Is this member list complete, and do you want to switch from etcd to the"
-                      + " built-in leader election?")) {
-        throw new CliFailure("Aborting, nothing was changed");
-      }
+      var leader = cluster.leader().orElseThrow(() -> new CliFailure("the cluster has no leader"));
+      consent.require(
+          "Is this member list complete, and do you want to switch from etcd to the"
+              + " built-in leader election?",
+          "Aborting, nothing was changed",
+          out());
       var reply = agents.post(Optional.of(leader.agent()), PATH, Map.of());
       if (reply.status() != DONE) {
         throw new CliFailure(reply.text());
       }
-      out.println(reply.text());
-      out.flush();
-      follow(agents, cluster, out);
+      out().println(reply.text());
+      out().flush();
+      follow(agents, cluster, out());
     }
     return 0;
   }

@@ -1,30 +1,24 @@
 package dev.matriarch.deploy.cli;
 
 import dev.matriarch.deploy.cli.client.AgentClient;
-import dev.matriarch.deploy.cli.client.Connection;
-import dev.matriarch.deploy.cli.client.Dialect;
+import dev.matriarch.deploy.cli.client.ClusterCommand;
 import dev.matriarch.deploy.cli.client.TargetCluster;
+import dev.matriarch.deploy.cli.table.FormatOption;
 import dev.matriarch.deploy.cli.table.MemberListing;
 import dev.matriarch.deploy.cli.table.OutputFormat;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code list}: the members of the cluster. */
-@Command(
-    name = "list",
-    description = "List the members of the cluster.",
-    mixinStandardHelpOptions = true)
-public final class ListCommand implements Callable<Integer> {
-  @Spec private CommandSpec spec = CommandSpec.create();
-  @Mixin private final Connection connection = new Connection();
+@Command(name = "list", description = "List the members of the cluster.")
+public final class ListCommand extends ClusterCommand {
+
   @Mixin private final Watch watch = new Watch();
+  @Mixin private final FormatOption format = new FormatOption();
 
   @Option(
       names = {"-e", "--extended"},
@@ -36,12 +30,6 @@ public final class ListCommand implements Callable<Integer> {
       description = "Print a timestamp before the table.")
   private boolean timestamp;
 
-  @Option(
-      names = {"-f", "--format"},
-      paramLabel = "FORMAT",
-      description = "Output format: ${COMPLETION-CANDIDATES}.")
-  private OutputFormat format = OutputFormat.PRETTY;
-
   @Parameters(
       arity = "0..*",
       paramLabel = "CLUSTER",
@@ -50,25 +38,26 @@ public final class ListCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    try (var agents = TargetCluster.agents(connection, spec)) {
-      watch.print(spec.commandLine().getOut(), timestamp, () -> text(agents));
+    try (var agents = agents()) {
+      watch.print(out(), timestamp, () -> text(agents));
     }
     return 0;
   }
 
   private String text(AgentClient agents) {
     var cluster = TargetCluster.cluster(agents, scopes);
-    var dialect = Dialect.of(spec);
     var table =
-        dialect.isPatroni() && format != OutputFormat.PRETTY && format != OutputFormat.TSV
-            ? MemberListing.withOldLag(cluster, extended, format)
-            : MemberListing.list(cluster, extended, format);
-    var text = new StringBuilder(table.render(format, MemberListing.title(cluster)));
-    if (format == OutputFormat.PRETTY) {
-      if (dialect.isPatroni()) {
-        MemberListing.warnings(cluster).forEach(spec.commandLine().getErr()::println);
+        dialect().isPatroni()
+                && format.get() != OutputFormat.PRETTY
+                && format.get() != OutputFormat.TSV
+            ? MemberListing.withOldLag(cluster, extended, format.get())
+            : MemberListing.list(cluster, extended, format.get());
+    var text = new StringBuilder(table.render(format.get(), MemberListing.title(cluster)));
+    if (format.get() == OutputFormat.PRETTY) {
+      if (dialect().isPatroni()) {
+        MemberListing.warnings(cluster).forEach(err()::println);
       }
-      MemberListing.footer(cluster, dialect).forEach(line -> text.append('\n').append(line));
+      MemberListing.footer(cluster, dialect()).forEach(line -> text.append('\n').append(line));
     }
     return text.toString();
   }

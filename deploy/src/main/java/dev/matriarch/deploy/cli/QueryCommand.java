@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.NullNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import dev.matriarch.deploy.cli.client.AgentClient;
 import dev.matriarch.deploy.cli.client.CliFailure;
+import dev.matriarch.deploy.cli.client.ClusterName;
 import dev.matriarch.deploy.cli.client.ClusterReport;
 import dev.matriarch.deploy.cli.client.Connection;
 import dev.matriarch.deploy.cli.client.Dialect;
@@ -27,7 +28,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** {@code query}: SQL on the PostgreSQL of a member. Its {@code -c} is the SQL, as in Patroni. */
@@ -37,8 +37,10 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true)
 public final class QueryCommand implements Callable<Integer> {
   @Spec private CommandSpec spec = CommandSpec.create();
+
   @Mixin private final Watch watch = new Watch();
   @Mixin private final OneServer server = new OneServer();
+  @Mixin private final ClusterName clusterName = new ClusterName();
 
   @Option(
       names = "--config-file",
@@ -93,12 +95,6 @@ public final class QueryCommand implements Callable<Integer> {
       description = "The column delimiter for TSV output (default: tab).")
   private String delimiter = "\t";
 
-  @Parameters(
-      arity = "0..1",
-      paramLabel = "CLUSTER",
-      description = "The cluster name; the command fails if it does not match.")
-  private List<String> scopes = new ArrayList<>();
-
   @Override
   public Integer call() throws InterruptedException {
     if (command.isPresent() == file.isPresent()) {
@@ -121,7 +117,7 @@ public final class QueryCommand implements Callable<Integer> {
   }
 
   private String rows(AgentClient agents, SqlLogin login, String sql) {
-    var cluster = TargetCluster.cluster(agents, scopes);
+    var cluster = TargetCluster.cluster(agents, clusterName.scopes());
     if (!Dialect.of(spec).isPatroni()) {
       return run(cluster, Role.ANY, login, sql).map(this::text).orElse("");
     }

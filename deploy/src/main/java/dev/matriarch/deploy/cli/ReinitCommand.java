@@ -2,14 +2,13 @@ package dev.matriarch.deploy.cli;
 
 import dev.matriarch.deploy.cli.client.AgentClient;
 import dev.matriarch.deploy.cli.client.AgentClient.Reply;
+import dev.matriarch.deploy.cli.client.ChangeCommand;
 import dev.matriarch.deploy.cli.client.CliFailure;
 import dev.matriarch.deploy.cli.client.ClusterReport;
 import dev.matriarch.deploy.cli.client.ClusterReport.Member;
-import dev.matriarch.deploy.cli.client.Connection;
+import dev.matriarch.deploy.cli.client.Consent;
 import dev.matriarch.deploy.cli.client.Dialect;
-import dev.matriarch.deploy.cli.client.OrderConnection;
 import dev.matriarch.deploy.cli.client.Prompt;
-import dev.matriarch.deploy.cli.client.TargetCluster;
 import dev.matriarch.deploy.cli.restart.ChosenMembers;
 import dev.matriarch.deploy.cli.restart.ServerStart;
 import dev.matriarch.deploy.cli.restart.Waiting;
@@ -21,27 +20,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code reinit}: a member's data directory is renamed, and replaced by a copy of the leader's. */
 @Command(
     name = "reinit",
     description =
         "Reinitialize members from the leader. The old data directory is kept under another name,"
-            + " so the disk needs room for both.",
-    mixinStandardHelpOptions = true)
-public final class ReinitCommand implements Callable<Integer> {
+            + " so the disk needs room for both.")
+public final class ReinitCommand extends ChangeCommand {
   private static final String ACTION = "reinitialize";
-
-  @Spec private CommandSpec spec = CommandSpec.create();
-  @Mixin private final Connection connection = new OrderConnection();
 
   @Option(
       names = "--force",
@@ -67,17 +58,13 @@ public final class ReinitCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    var out = spec.commandLine().getOut();
-    var dialect = Dialect.of(spec);
-    if (names.isEmpty() && !dialect.isPatroni()) {
+    if (names.isEmpty() && !dialect().isPatroni()) {
       throw new ParameterException(spec.commandLine(), "Missing required parameter: 'MEMBER'");
     }
-    try (var agents = TargetCluster.agents(connection, spec)) {
+    try (var agents = agents()) {
       var cluster = agents.cluster();
-      var chosen = dialect.isPatroni() ? chosenAsPatroni(cluster) : chosen(cluster);
-      if (!force) {
-        EachMember.confirm(ACTION, chosen, out);
-      }
+      var chosen = dialect().isPatroni() ? chosenAsPatroni(cluster) : chosen(cluster);
+      new Consent(force).requireFor(ACTION, chosen, out());
       var before = new ArrayList<ServerStart>();
       var done =
           EachMember.order(
@@ -89,9 +76,9 @@ public final class ReinitCommand implements Callable<Integer> {
               },
               spec.commandLine());
       if (waits && !done.isEmpty()) {
-        await(before.stream().filter(it -> done.contains(it.member())).toList(), dialect, out);
+        await(before.stream().filter(it -> done.contains(it.member())).toList(), dialect(), out());
       }
-      if (!dialect.isPatroni()) {
+      if (!dialect().isPatroni()) {
         EachMember.requireAll("reinitialized", chosen, done);
       }
     }
@@ -105,51 +92,43 @@ public final class ReinitCommand implements Callable<Integer> {
           "%s is the leader and cannot be reinitialized. Run `matriarch switchover` first."
               .formatted(chosen.getLast().name()));
     }
-    MemberListing.print(cluster, spec.commandLine().getOut());
+    MemberListing.print(cluster, out());
     return chosen;
   }
 
   /** Without a name it asks for one, or with {@code --force} chooses none. */
   private List<Member> chosenAsPatroni(ClusterReport cluster) {
-    var out = spec.commandLine().getOut();
-    MemberListing.print(cluster, Dialect.PATRONICTL, out);
+    MemberListing.print(cluster, Dialect.PATRONICTL, out());
     var replicas = replicas(cluster, names);
     if (!names.isEmpty() && !names.equals(List.of(cluster.scope()))) {
       return replicas;
     }
     if (force) {
-      spec.commandLine()
-          .getErr()
-          .println("warning: no member was specified, so nothing is reinitialized");
+      err().println("warning: no member was specified, so nothing is reinitialized");
       return List.of();
     }
     var question =
         "Which member do you want to reinitialize [%s]?".formatted(ChosenMembers.names(replicas));
-    return replicas(cluster, List.of(cluster.scope(), new Prompt(out).text(question, "")));
+    return replicas(cluster, List.of(cluster.scope(), new Prompt(out()).text(question, "")));
   }
 
   private List<Member> replicas(ClusterReport cluster, List<String> words) {
     return ChosenMembers.asPatroni(
-        cluster,
-        words,
-        ChosenMembers.Role.REPLICA,
-        it -> !it.isWitness(),
-        spec.commandLine().getErr());
+        cluster, words, ChosenMembers.Role.REPLICA, it -> !it.isWitness(), err());
   }
 
   private Reply start(AgentClient agents, Member member) {
-    var command = spec.commandLine();
-    var isPatroni = Dialect.of(spec).isPatroni();
+
+    var isPatroni = dialect().isPatroni();
     var reply = post(agents, member, force);
     if (isPatroni && !force && reply.text().equals(RestartPolicy.COPYING)) {
-      command.getOut().println(EachMember.failure(ACTION, member, reply));
-      if (new Prompt(command.getOut())
-          .confirm("Do you want to cancel it and reinitialize anyway?")) {
+      out().println(EachMember.failure(ACTION, member, reply));
+      if (new Prompt(out()).confirm("Do you want to cancel it and reinitialize anyway?")) {
         reply = post(agents, member, true);
       }
     }
     if (reply.status() == 200) {
-      var notes = isPatroni ? command.getErr() : command.getOut();
+      var notes = isPatroni ? err() : out();
       reply.text().lines().skip(1).forEach(it -> notes.println(member.name() + ": " + it));
     }
     return reply;

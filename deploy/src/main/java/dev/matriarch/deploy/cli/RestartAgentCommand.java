@@ -2,27 +2,21 @@ package dev.matriarch.deploy.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.deploy.cli.client.AgentClient;
+import dev.matriarch.deploy.cli.client.ChangeCommand;
 import dev.matriarch.deploy.cli.client.CliFailure;
 import dev.matriarch.deploy.cli.client.ClusterReport;
 import dev.matriarch.deploy.cli.client.ClusterReport.Member;
-import dev.matriarch.deploy.cli.client.Connection;
-import dev.matriarch.deploy.cli.client.OrderConnection;
-import dev.matriarch.deploy.cli.client.TargetCluster;
+import dev.matriarch.deploy.cli.client.Consent;
 import dev.matriarch.deploy.cli.restart.ChosenMembers;
+import dev.matriarch.deploy.cli.restart.MemberNames;
 import dev.matriarch.deploy.cli.restart.Waiting;
 import java.io.PrintWriter;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code restart-agent}: restarts one agent after the other, the leader's last. */
 @Command(
@@ -31,37 +25,24 @@ import picocli.CommandLine.Spec;
       "Restart agents, for example after an upgrade. PostgreSQL keeps running.",
       "Restarts one agent at a time, the leader's last, and waits until each is back. There is"
           + " no failover: if the timeouts are too short, the cluster is paused during the restart."
-    },
-    mixinStandardHelpOptions = true)
-public final class RestartAgentCommand implements Callable<Integer> {
+    })
+public final class RestartAgentCommand extends ChangeCommand {
   private static final String STARTED = "agent_start_time";
   private static final Duration BACK_WITHIN = Duration.ofMinutes(2);
 
-  @Spec private CommandSpec spec = CommandSpec.create();
-  @Mixin private final Connection connection = new OrderConnection();
-
-  @Option(names = "--force", description = "Do not ask for confirmation.")
-  private boolean force;
-
-  @Parameters(
-      arity = "0..*",
-      paramLabel = "MEMBER",
-      description = "Only these members (default: all), optionally after the cluster name.")
-  private List<String> names = new ArrayList<>();
+  @Mixin private final Consent consent = new Consent();
+  @Mixin private final MemberNames names = new MemberNames();
 
   @Override
   public Integer call() {
-    var out = spec.commandLine().getOut();
-    try (var agents = TargetCluster.agents(connection, spec)) {
+    try (var agents = agents()) {
       var cluster = agents.cluster();
-      var chosen = ChosenMembers.agents(cluster, names, ChosenMembers.Role.ANY);
+      var chosen = ChosenMembers.agents(cluster, names.get(), ChosenMembers.Role.ANY);
       requireSupport(agents, cluster, chosen);
-      if (!force) {
-        EachMember.confirm("restart the agents of", chosen, out);
-      }
+      consent.requireFor("restart the agents of", chosen, out());
       for (var step = 0; step < chosen.size(); step++) {
         try {
-          restart(agents, chosen.get(step), out);
+          restart(agents, chosen.get(step), out());
         } catch (CliFailure failure) {
           var left = chosen.subList(step + 1, chosen.size());
           throw left.isEmpty()
@@ -103,7 +84,7 @@ public final class RestartAgentCommand implements Callable<Integer> {
 
   private static void restart(AgentClient agents, Member member, PrintWriter out) {
     var before = status(agents, member);
-    var leader = leader(agents.cluster());
+    var leader = agents.cluster().leader().map(Member::name);
     var reply = agents.post(Optional.of(member.agent()), "/restart-agent", Map.of());
     if (reply.status() != 202) {
       throw new CliFailure(
@@ -120,16 +101,12 @@ public final class RestartAgentCommand implements Callable<Integer> {
     }
     var version = status(agents, member).path("patroni").path("version").asText();
     out.println("Success: the agent of %s is back, version %s".formatted(member.name(), version));
-    var now = leader(agents.cluster());
+    var now = agents.cluster().leader().map(Member::name);
     if (leader.isPresent() && !now.equals(leader)) {
       throw new CliFailure(
           "the leader changed from %s to %s during the restart. Check `matriarch history`."
               .formatted(leader.get(), now.orElse("none")));
     }
-  }
-
-  private static Optional<String> leader(ClusterReport cluster) {
-    return cluster.members().stream().filter(Member::leads).map(Member::name).findFirst();
   }
 
   /**

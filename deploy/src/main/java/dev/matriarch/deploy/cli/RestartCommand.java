@@ -2,17 +2,17 @@ package dev.matriarch.deploy.cli;
 
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.deploy.cli.client.AgentClient;
+import dev.matriarch.deploy.cli.client.ChangeCommand;
 import dev.matriarch.deploy.cli.client.CliFailure;
 import dev.matriarch.deploy.cli.client.ClusterReport;
 import dev.matriarch.deploy.cli.client.ClusterReport.Member;
-import dev.matriarch.deploy.cli.client.Connection;
-import dev.matriarch.deploy.cli.client.Dialect;
+import dev.matriarch.deploy.cli.client.Consent;
 import dev.matriarch.deploy.cli.client.Later;
-import dev.matriarch.deploy.cli.client.OrderConnection;
 import dev.matriarch.deploy.cli.client.Prompt;
-import dev.matriarch.deploy.cli.client.TargetCluster;
 import dev.matriarch.deploy.cli.restart.ChosenMembers;
+import dev.matriarch.deploy.cli.restart.MemberNames;
 import dev.matriarch.deploy.cli.restart.RestartOrder;
+import dev.matriarch.deploy.cli.restart.RoleOption;
 import dev.matriarch.deploy.cli.restart.RollingRestart;
 import dev.matriarch.deploy.cli.restart.Waiting;
 import dev.matriarch.deploy.cli.table.MemberListing;
@@ -24,27 +24,22 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.SequencedMap;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code restart}: PostgreSQL is stopped and started, its agent goes on. */
-@Command(
-    name = "restart",
-    description = "Restart PostgreSQL on members, one at a time.",
-    mixinStandardHelpOptions = true)
-public final class RestartCommand implements Callable<Integer> {
-  @Spec private CommandSpec spec = CommandSpec.create();
-  @Mixin private final Connection connection = new OrderConnection();
+@Command(name = "restart", description = "Restart PostgreSQL on members, one at a time.")
+public final class RestartCommand extends ChangeCommand {
+
   @Mixin private final Later schedule = new Later();
+  @Mixin private final RoleOption role = new RoleOption();
+  @Mixin private final Consent consent = new Consent();
+  @Mixin private final MemberNames names = new MemberNames();
 
   @Option(
       names = "--rolling",
@@ -52,12 +47,6 @@ public final class RestartCommand implements Callable<Integer> {
           "Wait until the cluster is healthy after each restart, and switch over before"
               + " restarting the leader.")
   private boolean rolling;
-
-  @Option(
-      names = {"-r", "--role"},
-      paramLabel = "ROLE",
-      description = "Only members with this role: ${COMPLETION-CANDIDATES}.")
-  private ChosenMembers.Role role = ChosenMembers.Role.ANY;
 
   @Option(
       names = "--any",
@@ -79,20 +68,10 @@ public final class RestartCommand implements Callable<Integer> {
       description = "Time limit for each member, such as 30 or 2min (default: 5min).")
   private Optional<String> timeout = Optional.empty();
 
-  @Option(names = "--force", description = "Do not ask for confirmation.")
-  private boolean force;
-
-  @Parameters(
-      arity = "0..*",
-      paramLabel = "MEMBER",
-      description = "Only these members (default: all), optionally after the cluster name.")
-  private List<String> names = new ArrayList<>();
-
   @Override
   public Integer call() {
-    var dialect = Dialect.of(spec);
     // Patroni has no rolling restart, so no script expects its prompts there.
-    var asPatroni = dialect.isPatroni() && !rolling;
+    var asPatroni = dialect().isPatroni() && !rolling;
     var later = asPatroni ? Optional.<String>empty() : schedule.at();
     if (rolling && later.isPresent()) {
       throw new CliFailure("--rolling and --scheduled cannot be used together");
@@ -100,13 +79,12 @@ public final class RestartCommand implements Callable<Integer> {
     if (rolling && any) {
       throw new CliFailure("--rolling and --any cannot be used together");
     }
-    var out = spec.commandLine().getOut();
     var waiting =
         new Waiting(
-            out, Optional.of(timeout.map(RestartCommand::duration).orElse(RestartOrder.USUAL)));
-    try (var agents = TargetCluster.agents(connection, spec)) {
+            out(), Optional.of(timeout.map(RestartCommand::duration).orElse(RestartOrder.USUAL)));
+    try (var agents = agents()) {
       var cluster = agents.cluster();
-      MemberListing.print(cluster, dialect, out);
+      MemberListing.print(cluster, dialect(), out());
       if (asPatroni) {
         restartAsPatroni(agents, cluster, waiting);
         return 0;
@@ -115,15 +93,13 @@ public final class RestartCommand implements Callable<Integer> {
       if (chosen.isEmpty()) {
         return 0;
       }
-      if (!force) {
-        EachMember.confirm("restart", chosen, out);
-      }
+      consent.requireFor("restart", chosen, out());
       var order = new RestartOrder(agents, conditions(), waiting);
       if (later.isPresent()) {
         EachMember.requireAll("scheduled", chosen, schedule(agents, chosen, later.get()));
       } else if (rolling) {
-        RollingRestart.run(agents, out, order, cluster, chosen);
-        MemberListing.print(agents.cluster(), dialect, out);
+        RollingRestart.run(agents, out(), order, cluster, chosen);
+        MemberListing.print(agents.cluster(), dialect(), out());
       } else {
         EachMember.requireAll("restarted", chosen, restart(chosen, order));
       }
@@ -133,18 +109,17 @@ public final class RestartCommand implements Callable<Integer> {
 
   /** Asks for the time, a confirmation and the version, in this order. */
   private void restartAsPatroni(AgentClient agents, ClusterReport cluster, Waiting waiting) {
-    var out = spec.commandLine().getOut();
     var named =
-        ChosenMembers.asPatroni(
-            cluster, names, role, it -> !it.isWitness(), spec.commandLine().getErr());
+        ChosenMembers.asPatroni(cluster, names.get(), role.get(), it -> !it.isWitness(), err());
     var later =
-        schedule.asked("When should the restart take place (e.g. %s) ", force, cluster, out);
+        schedule.asked(
+            "When should the restart take place (e.g. %s) ", consent.isForced(), cluster, out());
     var chosen = oneIfAny(later.isEmpty() ? onlyPending(named) : named);
     if (chosen.isEmpty()) {
       return;
     }
-    if (!force) {
-      confirmAsPatroni(chosen, later, new Prompt(out));
+    if (!consent.isForced()) {
+      confirmAsPatroni(chosen, later, new Prompt(out()));
     }
     version.ifPresent(RestartCommand::number);
     if (later.isEmpty()) {
@@ -152,7 +127,7 @@ public final class RestartCommand implements Callable<Integer> {
       return;
     }
     for (var member : chosen) {
-      if (force && member.json().has("scheduled_restart")) {
+      if (consent.isForced() && member.json().has("scheduled_restart")) {
         agents.delete(Optional.of(member.agent()), "/restart");
       }
     }
@@ -165,9 +140,7 @@ public final class RestartCommand implements Callable<Integer> {
         later
             .map(it -> "schedule restart of members %s at %s".formatted(members, it))
             .orElse("restart members " + members);
-    if (!prompt.confirm("Are you sure you want to %s?".formatted(what))) {
-      throw new CliFailure("Aborted restart");
-    }
+    consent.require("Are you sure you want to %s?".formatted(what), "Aborted restart", out());
     var question = "Restart if the PostgreSQL version is less than provided (e.g. 9.5.2) ";
     version = version.or(() -> Optional.of(prompt.text(question, "")).filter(it -> !it.isEmpty()));
   }
@@ -204,7 +177,7 @@ public final class RestartCommand implements Callable<Integer> {
   }
 
   private List<Member> send(List<Member> members, Function<Member, AgentClient.Reply> request) {
-    var preposition = Dialect.of(spec).isPatroni() ? "on" : "for";
+    var preposition = dialect().isPatroni() ? "on" : "for";
     return EachMember.order(
         "restart",
         members,
@@ -218,9 +191,9 @@ public final class RestartCommand implements Callable<Integer> {
   /** For a later restart it does not count what waits or runs by now: the agents look then. */
   private List<Member> chosen(AgentClient agents, ClusterReport cluster, boolean now) {
     var olderThan = version.map(RestartCommand::number).filter(_ -> now);
-    var named = ChosenMembers.of(cluster, names, role);
+    var named = ChosenMembers.of(cluster, names.get(), role.get());
     if (named.isEmpty()) {
-      spec.commandLine().getOut().println("Nothing to restart: no member has that role");
+      out().println("Nothing to restart: no member has that role");
     }
     var older =
         only(
@@ -241,7 +214,7 @@ public final class RestartCommand implements Callable<Integer> {
   private List<Member> only(List<Member> members, Predicate<Member> test, String condition) {
     var left = members.stream().filter(test).toList();
     if (left.isEmpty() && !members.isEmpty()) {
-      spec.commandLine().getOut().println("Nothing to restart: no member " + condition);
+      out().println("Nothing to restart: no member " + condition);
     }
     return left;
   }
@@ -276,7 +249,7 @@ public final class RestartCommand implements Callable<Integer> {
   /** The agents look again: much can change while somebody thinks about a question. */
   private SequencedMap<String, String> conditions() {
     var conditions = new LinkedHashMap<String, String>();
-    role.condition().ifPresent(it -> conditions.put("role", it));
+    role.get().condition().ifPresent(it -> conditions.put("role", it));
     version.ifPresent(it -> conditions.put("postgres_version", it));
     timeout.ifPresent(it -> conditions.put("timeout", it));
     if (pending) {

@@ -1,30 +1,23 @@
 package dev.matriarch.deploy.cli;
 
 import dev.matriarch.deploy.cli.client.AgentClient;
+import dev.matriarch.deploy.cli.client.ClusterCommand;
 import dev.matriarch.deploy.cli.client.ClusterReport.Member;
 import dev.matriarch.deploy.cli.client.Connection;
-import dev.matriarch.deploy.cli.client.Dialect;
 import dev.matriarch.deploy.cli.client.TargetCluster;
 import dev.matriarch.protocol.postgres.ServerVersion;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code version}: of this program, and of the members where a cluster is named. */
 @Command(
     name = "version",
     description =
-        "Print the version of this command, and of the agents and PostgreSQL servers of a cluster.",
-    mixinStandardHelpOptions = true)
-public final class VersionCommand implements Callable<Integer> {
-  @Spec private CommandSpec spec = CommandSpec.create();
-  @Mixin private final Connection connection = new Connection();
+        "Print the version of this command, and of the agents and PostgreSQL servers of a cluster.")
+public final class VersionCommand extends ClusterCommand {
 
   @Parameters(
       index = "0",
@@ -42,21 +35,20 @@ public final class VersionCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    var out = spec.commandLine().getOut();
-    var isPatroni = Dialect.of(spec).isPatroni();
-    out.println((isPatroni ? "patronictl version " : "matriarch ") + Version.current());
+    var isPatroni = dialect().isPatroni();
+    out().println((isPatroni ? "patronictl version " : "matriarch ") + Version.current());
     var isNamed = TargetCluster.global(spec).isGiven() || connection.isGiven();
     if (scopes.isEmpty() && (isPatroni || !isNamed)) {
       return 0;
     }
     if (isPatroni) {
-      out.println();
+      out().println();
     }
     var form = isPatroni ? "Patroni %s PostgreSQL %s" : "agent %s, PostgreSQL %s";
-    try (var agents = TargetCluster.agents(connection, spec)) {
+    try (var agents = agents()) {
       TargetCluster.cluster(agents, scopes).members().stream()
           .filter(member -> members.isEmpty() || members.contains(member.name()))
-          .forEach(member -> out.println(member.name() + ": " + versions(agents, member, form)));
+          .forEach(member -> out().println(member.name() + ": " + versions(agents, member, form)));
     }
     return 0;
   }

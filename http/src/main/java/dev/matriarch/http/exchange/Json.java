@@ -27,7 +27,7 @@ public final class Json {
     }
   }
 
-  private static final class Spaced extends MinimalPrettyPrinter {
+  public static final class Spaced extends MinimalPrettyPrinter {
     @Override
     public void writeObjectFieldValueSeparator(JsonGenerator out) throws IOException {
       out.writeRaw(": ");

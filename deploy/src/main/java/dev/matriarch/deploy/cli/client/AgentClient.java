@@ -192,8 +192,7 @@ public final class AgentClient implements AutoCloseable {
           "%s: %s. The outcome is unknown; check `matriarch list`."
               .formatted(to, reason(failure, patience)));
     } catch (InterruptedException stop) {
-      Thread.currentThread().interrupt();
-      throw new CliFailure("interrupted");
+      throw CliFailure.interrupted();
     }
   }
 
@@ -234,8 +233,7 @@ public final class AgentClient implements AutoCloseable {
       } catch (IOException failure) {
         silent.add("  %s: %s".formatted(request.uri(), reason(failure, ANSWER)));
       } catch (InterruptedException stop) {
-        Thread.currentThread().interrupt();
-        throw new CliFailure("interrupted");
+        throw CliFailure.interrupted();
       }
     }
     if (known.addAll(registered.get())) {
@@ -328,8 +326,7 @@ public final class AgentClient implements AutoCloseable {
     } catch (IOException failure) {
       return new Answer.Silent(reason(failure, timeout), failure instanceof HttpTimeoutException);
     } catch (InterruptedException stop) {
-      Thread.currentThread().interrupt();
-      throw new CliFailure("interrupted");
+      throw CliFailure.interrupted();
     }
   }
 

@@ -11,4 +11,10 @@ public final class CliFailure extends RuntimeException {
   public CliFailure(String message, Throwable cause) {
     super(message, cause);
   }
+
+  /** For an {@link InterruptedException}; restores the thread's interrupt status. */
+  public static CliFailure interrupted() {
+    Thread.currentThread().interrupt();
+    return new CliFailure("interrupted");
+  }
 }

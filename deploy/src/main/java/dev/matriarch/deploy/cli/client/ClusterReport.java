@@ -81,6 +81,14 @@ public record ClusterReport(
     }
   }
 
+  public Optional<Member> leader() {
+    return members.stream().filter(Member::leads).findFirst();
+  }
+
+  public Optional<Member> member(String name) {
+    return members.stream().filter(it -> it.name().equals(name)).findFirst();
+  }
+
   /** The state of a member that the agent knows and does not hear. */
   static final String SILENT = "not heard";
 

@@ -2,41 +2,32 @@ package dev.matriarch.deploy.cli.pause;
 
 import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.deploy.cli.client.AgentClient;
+import dev.matriarch.deploy.cli.client.ChangeCommand;
 import dev.matriarch.deploy.cli.client.CliFailure;
 import dev.matriarch.deploy.cli.client.ClusterReport.Member;
-import dev.matriarch.deploy.cli.client.Connection;
-import dev.matriarch.deploy.cli.client.OrderConnection;
 import dev.matriarch.deploy.cli.client.TargetCluster;
 import dev.matriarch.deploy.cli.restart.Waiting;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code maintenance}: one member's PostgreSQL is left to its operator; the others go on. */
 @Command(
     name = "maintenance",
     description =
         "Turn maintenance mode on or off for one member. The other members keep automatic"
-            + " failover.",
-    mixinStandardHelpOptions = true)
-public final class MaintenanceCommand implements Callable<Integer> {
+            + " failover.")
+public final class MaintenanceCommand extends ChangeCommand {
   private static final String KEY = "maintenance";
 
   enum Wish {
     on,
     off
   }
-
-  @Spec private CommandSpec spec = CommandSpec.create();
-  @Mixin private final Connection connection = new OrderConnection();
 
   @Option(
       names = "--no-wait",
@@ -56,22 +47,22 @@ public final class MaintenanceCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    var out = spec.commandLine().getOut();
-    try (var agents = TargetCluster.agents(connection, spec)) {
+    try (var agents = agents()) {
       var member = member(agents);
       if (wish == Wish.on && member.leads()) {
         throw new CliFailure("%s is the leader. Run `matriarch switchover` first.".formatted(name));
       }
       change(agents);
       if (wish == Wish.on && !atOnce) {
-        new Waiting(out, Optional.empty()).until(() -> stillUsed(agents));
+        new Waiting(out(), Optional.empty()).until(() -> stillUsed(agents));
       }
-      out.println(
-          wish == Wish.on
-              ? ("Success: %s is in maintenance mode, and is neither a failover candidate nor a"
-                      + " synchronous standby. To end it, run `matriarch maintenance %s off`.")
-                  .formatted(name, name)
-              : "Success: the agent of %s manages PostgreSQL again".formatted(name));
+      out()
+          .println(
+              wish == Wish.on
+                  ? ("Success: %s is in maintenance mode, and is neither a failover candidate nor a"
+                          + " synchronous standby. To end it, run `matriarch maintenance %s off`.")
+                      .formatted(name, name)
+                  : "Success: the agent of %s manages PostgreSQL again".formatted(name));
     }
     return 0;
   }

@@ -1,35 +1,20 @@
 package dev.matriarch.deploy.cli.pause;
 
-import dev.matriarch.deploy.cli.client.Connection;
-import dev.matriarch.deploy.cli.client.Dialect;
-import dev.matriarch.deploy.cli.client.OrderConnection;
-import dev.matriarch.deploy.cli.client.TargetCluster;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.concurrent.Callable;
+import dev.matriarch.deploy.cli.client.ChangeCommand;
+import dev.matriarch.deploy.cli.client.ClusterName;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** What {@code pause} and {@code resume} have in common. */
-abstract sealed class PauseOrder implements Callable<Integer> permits PauseCommand, ResumeCommand {
+abstract sealed class PauseOrder extends ChangeCommand permits PauseCommand, ResumeCommand {
   private final boolean on;
 
-  @Spec private CommandSpec spec = CommandSpec.create();
-  @Mixin private final Connection connection = new OrderConnection();
+  @Mixin private final ClusterName clusterName = new ClusterName();
 
   @Option(
       names = "--wait",
       description = "Wait until all reachable members have applied the change.")
   private boolean waits;
-
-  @Parameters(
-      arity = "0..1",
-      paramLabel = "CLUSTER",
-      description = "The cluster name; the command fails if it does not match.")
-  private List<String> scopes = new ArrayList<>();
 
   PauseOrder(boolean on) {
     this.on = on;
@@ -37,9 +22,8 @@ abstract sealed class PauseOrder implements Callable<Integer> permits PauseComma
 
   @Override
   public Integer call() {
-    try (var agents = TargetCluster.agents(connection, spec)) {
-      new PauseSwitch(agents, Dialect.of(spec), spec.commandLine().getOut(), on)
-          .turn(scopes, waits);
+    try (var agents = agents()) {
+      new PauseSwitch(agents, dialect(), out(), on).turn(clusterName.scopes(), waits);
     }
     return 0;
   }

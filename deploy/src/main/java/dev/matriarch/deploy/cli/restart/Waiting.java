@@ -36,8 +36,7 @@ public record Waiting(PrintWriter out, Optional<Duration> limit) {
       try {
         TimeUnit.NANOSECONDS.sleep(LOOK_EVERY.toNanos());
       } catch (InterruptedException stop) {
-        Thread.currentThread().interrupt();
-        throw new CliFailure("interrupted");
+        throw CliFailure.interrupted();
       }
     }
   }

@@ -1,37 +1,31 @@
 package dev.matriarch.deploy.cli.settings;
 
 import dev.matriarch.config.dynamic.MergePatch;
+import dev.matriarch.deploy.cli.client.ChangeCommand;
 import dev.matriarch.deploy.cli.client.CliFailure;
-import dev.matriarch.deploy.cli.client.Connection;
-import dev.matriarch.deploy.cli.client.Dialect;
-import dev.matriarch.deploy.cli.client.OrderConnection;
+import dev.matriarch.deploy.cli.client.ClusterName;
+import dev.matriarch.deploy.cli.client.Consent;
 import dev.matriarch.deploy.cli.client.TargetCluster;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code edit-config}: other settings for all members. */
 @Command(
     name = "edit-config",
-    description = "Change the dynamic configuration. Without options, opens it in an editor.",
-    mixinStandardHelpOptions = true)
-public final class EditConfigCommand implements Callable<Integer> {
-  @Spec private CommandSpec spec = CommandSpec.create();
-  @Mixin private final Connection connection = new OrderConnection();
+    description = "Change the dynamic configuration. Without options, opens it in an editor.")
+public final class EditConfigCommand extends ChangeCommand {
+
+  @Mixin private final Consent consent = new Consent();
+  @Mixin private final ClusterName clusterName = new ClusterName();
 
   @Option(
       names = {"-s", "--set"},
@@ -63,28 +57,17 @@ public final class EditConfigCommand implements Callable<Integer> {
       description = "Do not show the diff.")
   private boolean quiet;
 
-  @Option(names = "--force", description = "Do not ask for confirmation.")
-  private boolean force;
-
-  @Parameters(
-      arity = "0..1",
-      paramLabel = "CLUSTER",
-      description = "The cluster name; the command fails if it does not match.")
-  private List<String> scopes = new ArrayList<>();
-
   @Override
   public Integer call() {
-    var out = spec.commandLine().getOut();
-    try (var agents = TargetCluster.agents(connection, spec)) {
-      var current = TargetCluster.settings(agents, scopes);
-      var dialect = Dialect.of(spec);
-      var dialog = new SettingsDialog(agents, dialect, out, current, quiet, force);
+    try (var agents = agents()) {
+      var current = TargetCluster.settings(agents, clusterName.scopes());
+      var dialog = new SettingsDialog(agents, dialect(), out(), current, quiet, consent.isForced());
       var isPiped = applied.equals(Optional.of("-")) || replacing.equals(Optional.of("-"));
       if (settings.isEmpty() && parameters.isEmpty() && applied.isEmpty() && replacing.isEmpty()) {
         dialog.edit(Editor.of(System.getenv()));
-      } else if (isPiped && !force && dialect.isPatroni()) {
+      } else if (isPiped && !consent.isForced() && dialect().isPatroni()) {
         if (dialog.show(changed(current))) {
-          out.println("Use --force option to apply changes");
+          out().println("Use --force option to apply changes");
         }
       } else {
         dialog.change(changed(current));

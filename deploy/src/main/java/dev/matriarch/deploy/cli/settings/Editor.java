@@ -44,8 +44,7 @@ public record Editor(String command) {
     } catch (IOException failure) {
       throw new CliFailure("could not start the editor: " + failure);
     } catch (InterruptedException stop) {
-      Thread.currentThread().interrupt();
-      throw new CliFailure("interrupted");
+      throw CliFailure.interrupted();
     }
   }
 }

@@ -4,6 +4,7 @@ import dev.matriarch.deploy.cli.client.AgentClient;
 import dev.matriarch.deploy.cli.client.CliFailure;
 import dev.matriarch.deploy.cli.client.ClusterReport;
 import dev.matriarch.deploy.cli.client.Connection;
+import dev.matriarch.deploy.cli.client.Consent;
 import dev.matriarch.deploy.cli.client.Dialect;
 import dev.matriarch.deploy.cli.client.Prompt;
 import dev.matriarch.deploy.cli.client.TargetCluster;
@@ -24,7 +25,8 @@ import java.util.function.Function;
  * What {@code switchover} and {@code failover} have in common: the questions, the order, and the
  * members before and after.
  */
-final class SwitchoverDialog {
+record SwitchoverDialog(
+    Action action, AgentClient agents, Dialect dialect, PrintWriter out, Consent consent) {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSSSS", Locale.ROOT);
 
@@ -37,23 +39,6 @@ final class SwitchoverDialog {
     public String toString() {
       return name().toLowerCase(Locale.ROOT);
     }
-  }
-
-  private final Action action;
-  private final AgentClient agents;
-  private final Dialect dialect;
-  private final PrintWriter out;
-  private final boolean force;
-  private final Prompt questions;
-
-  SwitchoverDialog(
-      Action action, AgentClient agents, Dialect dialect, PrintWriter out, boolean force) {
-    this.action = action;
-    this.agents = agents;
-    this.dialect = dialect;
-    this.out = out;
-    this.force = force;
-    questions = new Prompt(out);
   }
 
   /**
@@ -70,7 +55,7 @@ final class SwitchoverDialog {
     var cluster = TargetCluster.cluster(agents, scopes);
     out.println("Current cluster topology");
     MemberListing.print(cluster, dialect, out);
-    var leading = cluster.members().stream().filter(ClusterReport.Member::leads).findFirst();
+    var leading = cluster.leader();
     var present = leading.map(ClusterReport.Member::name);
     var body = new LinkedHashMap<String, String>();
     if (action == Action.SWITCHOVER) {
@@ -83,7 +68,7 @@ final class SwitchoverDialog {
     confirm(cluster, present, chosen, later);
     var executor =
         leading
-            .or(() -> chosen.flatMap(it -> member(cluster, it)))
+            .or(() -> chosen.flatMap(cluster::member))
             .map(it -> it.text("api_url"))
             .filter(url -> !url.isEmpty())
             .map(Connection::address);
@@ -113,7 +98,8 @@ final class SwitchoverDialog {
       throw new CliFailure("This cluster has no leader");
     }
     var leader =
-        named.orElseGet(() -> force ? present.get() : questions.text("Primary", present.get()));
+        named.orElseGet(() ->
+            consent.isForced() ? present.get() : new Prompt(out).text("Primary", present.get()));
     if (!leader.equals(present.get())) {
       throw new CliFailure(
           "Member %s is not the leader of cluster %s".formatted(leader, cluster.scope()));
@@ -137,7 +123,9 @@ final class SwitchoverDialog {
     var chosen =
         named
             .or(() ->
-                force ? Optional.empty() : Optional.of(questions.text("Candidate " + shown, "")))
+                consent.isForced()
+                    ? Optional.empty()
+                    : Optional.of(new Prompt(out).text("Candidate " + shown, "")))
             .filter(it -> !it.isEmpty());
     if (chosen.isEmpty() && action == Action.FAILOVER) {
       throw new CliFailure("Failover could be performed only to a specific candidate");
@@ -159,9 +147,7 @@ final class SwitchoverDialog {
       Optional<String> leader,
       Optional<String> candidate,
       Optional<String> later) {
-    if (force) {
-      return;
-    }
+
     if (action == Action.FAILOVER && isAsynchronousBesideOthers(cluster, candidate)) {
       require(
           "Are you sure you want to failover to the asynchronous node %s?"
@@ -177,21 +163,12 @@ final class SwitchoverDialog {
   }
 
   private void require(String question) {
-    if (!questions.confirm(question)) {
-      throw new CliFailure("Aborting " + action);
-    }
+    consent.require(question, "Aborting " + action, out);
   }
 
   private static boolean isAsynchronousBesideOthers(
       ClusterReport cluster, Optional<String> candidate) {
     return cluster.members().stream().anyMatch(ClusterReport.Member::isSynchronous)
-        && candidate
-            .flatMap(it -> member(cluster, it))
-            .filter(ClusterReport.Member::isSynchronous)
-            .isEmpty();
-  }
-
-  private static Optional<ClusterReport.Member> member(ClusterReport cluster, String name) {
-    return cluster.members().stream().filter(it -> it.name().equals(name)).findFirst();
+        && candidate.flatMap(cluster::member).filter(ClusterReport.Member::isSynchronous).isEmpty();
   }
 }

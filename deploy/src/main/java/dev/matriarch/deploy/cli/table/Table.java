@@ -1,8 +1,6 @@
 package dev.matriarch.deploy.cli.table;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.util.MinimalPrettyPrinter;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
@@ -11,7 +9,7 @@ import com.fasterxml.jackson.dataformat.yaml.YAMLGenerator;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import dev.matriarch.deploy.cli.table.TextTable.Align;
 import dev.matriarch.deploy.cli.table.TextTable.Column;
-import java.io.IOException;
+import dev.matriarch.http.exchange.Json;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -44,29 +42,9 @@ public record Table(
 
   private static final ObjectMapper JSON =
       JsonMapper.builder()
-          .defaultPrettyPrinter(new Spaced())
+          .defaultPrettyPrinter(new Json.Spaced())
           .enable(SerializationFeature.INDENT_OUTPUT)
           .build();
-
-  /** One line, with a blank behind commas and colons: scripts search for {@code "Role": "…"}. */
-  private static final class Spaced extends MinimalPrettyPrinter {
-    private static final long serialVersionUID = 1;
-
-    @Override
-    public void writeObjectFieldValueSeparator(JsonGenerator out) throws IOException {
-      out.writeRaw(": ");
-    }
-
-    @Override
-    public void writeObjectEntrySeparator(JsonGenerator out) throws IOException {
-      out.writeRaw(", ");
-    }
-
-    @Override
-    public void writeArrayValueSeparator(JsonGenerator out) throws IOException {
-      out.writeRaw(", ");
-    }
-  }
 
   public Table(List<String> columns, List<SequencedMap<String, JsonNode>> rows) {
     this(columns, rows, false);

@@ -2,39 +2,26 @@ package dev.matriarch.deploy.cli.top;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
-import dev.matriarch.deploy.cli.client.Connection;
-import dev.matriarch.deploy.cli.client.OrderConnection;
-import dev.matriarch.deploy.cli.client.TargetCluster;
+import dev.matriarch.deploy.cli.client.ChangeCommand;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /** {@code top}: the cluster live, with keys for what operators do most. */
-@Command(
-    name = "top",
-    description = "Monitor and control the cluster interactively.",
-    mixinStandardHelpOptions = true)
-public final class TopCommand implements Callable<Integer> {
+@Command(name = "top", description = "Monitor and control the cluster interactively.")
+public final class TopCommand extends ChangeCommand {
   private static final long LOOK_MILLIS = 200;
   private static final String HOME = "\033[H";
   private static final String END_OF_LINE = "\033[K";
-
-  @Spec private CommandSpec spec = CommandSpec.create();
-  @Mixin private final Connection connection = new OrderConnection();
 
   private String chosen = "";
 
   @Override
   public Integer call() throws InterruptedException {
-    var out = spec.commandLine().getOut();
-    try (var forOrders = TargetCluster.agents(connection, spec);
-        var agents = TargetCluster.agents(connection, spec);
+    try (var forOrders = agents();
+        var agents = agents();
         var cluster = new LiveCluster(agents);
-        var terminal = Terminal.open(out)) {
+        var terminal = Terminal.open(out())) {
       cluster.start();
       var orders = new TopOrders(forOrders);
       var keys = new Keys(System.in);
@@ -49,8 +36,8 @@ public final class TopCommand implements Callable<Integer> {
         var lines =
             TopScreen.lines(picture, seen.trouble(), chosen, orders.shown(), terminal.size());
         if (!lines.equals(last)) {
-          out.print(HOME + String.join(END_OF_LINE + "\r\n", lines) + END_OF_LINE);
-          out.flush();
+          out().print(HOME + String.join(END_OF_LINE + "\r\n", lines) + END_OF_LINE);
+          out().flush();
           last = lines;
         }
         var key = keys.next(LOOK_MILLIS);

@@ -4,6 +4,7 @@ import dev.matriarch.actors.postgres.conf.ConfPlace;
 import dev.matriarch.actors.postgres.conf.PgConf;
 import dev.matriarch.actors.postgres.conf.RejectedHba;
 import dev.matriarch.actors.postgres.connection.PgConnection;
+import dev.matriarch.actors.postgres.connection.Sql;
 import dev.matriarch.actors.postgres.process.PgReload;
 import dev.matriarch.actors.postgres.process.PostgresInstallation;
 import dev.matriarch.config.dynamic.EffectiveParameters;
@@ -78,7 +79,7 @@ public final class ConfigurationReview {
     var place = ConfPlace.of(host.settings());
     var problems = new ArrayList<String>();
     try (var connection = host.local().open(PgConnection.SHORT_JOB, QUERY_TIMEOUT)) {
-      var errors = rows(connection, FILE_ERRORS);
+      var errors = Sql.rows(connection, FILE_ERRORS, Sql::columns);
       errors.forEach(
           it -> problems.add("PostgreSQL cannot load its configuration: " + it.getFirst()));
       if (wasRejected && errors.isEmpty() && isUnread(connection, place)) {
@@ -86,7 +87,7 @@ public final class ConfigurationReview {
       }
       wasRejected = !errors.isEmpty();
       if (connection.getMetaData().getDatabaseMajorVersion() >= 15) {
-        rows(connection, IDENT_ERRORS).forEach(it -> problems.add(it.getFirst()));
+        Sql.rows(connection, IDENT_ERRORS, Sql::columns).forEach(it -> problems.add(it.getFirst()));
       }
       problems.addAll(overridden(connection, dynamic));
     }
@@ -106,7 +107,7 @@ public final class ConfigurationReview {
 
   private static boolean isUnread(Connection connection, ConfPlace place)
       throws SQLException, IOException {
-    var loadedAt = Long.parseLong(rows(connection, LOADED_AT).getFirst().getFirst());
+    long loadedAt = Sql.row(connection, LOADED_AT, row -> row.getLong(1));
     return Files.getLastModifiedTime(place.main()).toMillis() > loadedAt;
   }
 
@@ -116,7 +117,7 @@ public final class ConfigurationReview {
     var configured = new TreeMap<>(dynamic.parameters());
     configured.putAll(host.settings().parameters());
     var problems = new ArrayList<String>();
-    for (var row : rows(connection, OVERRIDES)) {
+    for (var row : Sql.rows(connection, OVERRIDES, Sql::columns)) {
       var value = configured.get(row.get(0));
       if (value != null && !value.equalsIgnoreCase(row.get(1))) {
         problems.add(
@@ -158,20 +159,5 @@ public final class ConfigurationReview {
           }
         });
     return problems;
-  }
-
-  private static List<List<String>> rows(Connection connection, String sql) throws SQLException {
-    try (var statement = connection.createStatement();
-        var row = statement.executeQuery(sql)) {
-      var rows = new ArrayList<List<String>>();
-      while (row.next()) {
-        var columns = new ArrayList<String>();
-        for (var column = 1; column <= row.getMetaData().getColumnCount(); column++) {
-          columns.add(row.getString(column));
-        }
-        rows.add(columns);
-      }
-      return rows;
-    }
   }
 }

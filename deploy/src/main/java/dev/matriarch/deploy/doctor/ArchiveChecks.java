@@ -3,10 +3,12 @@ package dev.matriarch.deploy.doctor;
 import static dev.matriarch.deploy.doctor.Check.ARCHIVE;
 
 import dev.matriarch.actors.postgres.connection.PgConnection;
+import dev.matriarch.actors.postgres.connection.Sql;
 import dev.matriarch.actors.postgres.process.RunningPostmaster;
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -52,27 +54,13 @@ record ArchiveChecks(Account account) {
       return findings;
     }
     try (var connection =
-            PgConnection.local(settings)
-                .open(PgConnection.SHORT_JOB, PgConnection.STATEMENT_TIMEOUT);
-        var statement = connection.createStatement()) {
+        PgConnection.local(settings).open(PgConnection.SHORT_JOB, PgConnection.STATEMENT_TIMEOUT)) {
       var parameters = new HashMap<String, String>();
-      try (var rows = statement.executeQuery(PARAMETERS)) {
-        while (rows.next()) {
-          parameters.put(rows.getString(1), rows.getString(2));
-        }
-      }
+      Sql.rows(connection, PARAMETERS, Sql::columns)
+          .forEach(it -> parameters.put(it.get(0), it.get(1)));
       var findings = new ArrayList<>(configured(parameters));
       if (isOn(parameters)) {
-        try (var row = statement.executeQuery(ARCHIVER)) {
-          row.next();
-          findings.add(
-              row.getBoolean(1)
-                  ? ARCHIVE.ok("archive_mode is on; this standby archives after a promotion")
-                  : progress(
-                      Optional.ofNullable(row.getString(2)),
-                      Optional.ofNullable(row.getString(3)),
-                      row.getBoolean(5) ? row.getLong(4) : 0));
-        }
+        findings.add(Sql.row(connection, ARCHIVER, ArchiveChecks::archiver));
       }
       return findings;
     } catch (SQLException e) {
@@ -81,6 +69,12 @@ record ArchiveChecks(Account account) {
               "could not query the archiver: " + e.getMessage(),
               "Make sure that the superuser can log in to the local server."));
     }
+  }
+
+  private static Finding archiver(ResultSet row) throws SQLException {
+    return row.getBoolean(1)
+        ? ARCHIVE.ok("archive_mode is on; this standby archives after a promotion")
+        : progress(Sql.text(row, 2), Sql.text(row, 3), row.getBoolean(5) ? row.getLong(4) : 0);
   }
 
   private static boolean isOn(Map<String, String> parameters) {

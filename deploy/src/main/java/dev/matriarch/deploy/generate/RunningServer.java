@@ -1,5 +1,6 @@
 package dev.matriarch.deploy.generate;
 
+import dev.matriarch.actors.postgres.connection.Sql;
 import dev.matriarch.actors.postgres.connection.UnixSocketFactory;
 import dev.matriarch.config.dynamic.ManagedParameters;
 import dev.matriarch.deploy.cli.client.CliFailure;
@@ -7,7 +8,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
@@ -85,7 +85,7 @@ record RunningServer(
       throws SQLException {
     try (var connection = connect(dsn, user, password)) {
       var parameters = new TreeMap<String, String>();
-      for (var row : rows(connection, PARAMETERS)) {
+      for (var row : Sql.rows(connection, PARAMETERS, Sql::columns)) {
         if (!PLACES.contains(row.getFirst()) && !row.getLast().isEmpty()) {
           parameters.put(row.getFirst(), row.getLast());
         }
@@ -145,22 +145,6 @@ record RunningServer(
   }
 
   private static String one(Connection connection, String query) throws SQLException {
-    return rows(connection, query).stream().map(List::getFirst).findFirst().orElse("");
-  }
-
-  private static List<List<String>> rows(Connection connection, String query) throws SQLException {
-    try (var statement = connection.createStatement();
-        var result = statement.executeQuery(query)) {
-      var rows = new ArrayList<List<String>>();
-      var columns = result.getMetaData().getColumnCount();
-      while (result.next()) {
-        var row = new ArrayList<String>();
-        for (var at = 1; at <= columns; at++) {
-          row.add(Optional.ofNullable(result.getString(at)).orElse(""));
-        }
-        rows.add(row);
-      }
-      return rows;
-    }
+    return Sql.value(connection, query).orElse("");
   }
 }

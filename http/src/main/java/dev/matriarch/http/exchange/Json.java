@@ -27,6 +27,7 @@ public final class Json {
     }
   }
 
+  /** One line, with a space after commas and colons: scripts search for {@code "role": "..."}. */
   public static final class Spaced extends MinimalPrettyPrinter {
     @Override
     public void writeObjectFieldValueSeparator(JsonGenerator out) throws IOException {

@@ -1,6 +1,7 @@
 package dev.matriarch.actors.postgres.conf;
 
 import dev.matriarch.actors.postgres.connection.PgConnection;
+import dev.matriarch.actors.postgres.connection.Sql;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,14 +27,9 @@ public final class HbaCheck {
 
   /** In the file on disk, whether it is in force or not; empty if the server does not answer. */
   public static Optional<List<Invalid>> byServer(PgConnection server) {
-    try (var connection = server.open(PgConnection.SHORT_JOB, QUERY_TIMEOUT);
-        var statement = connection.createStatement();
-        var row = statement.executeQuery(INVALID)) {
-      var invalid = new ArrayList<Invalid>();
-      while (row.next()) {
-        invalid.add(new Invalid(row.getInt(1), row.getString(2)));
-      }
-      return Optional.of(invalid);
+    try (var connection = server.open(PgConnection.SHORT_JOB, QUERY_TIMEOUT)) {
+      return Optional.of(
+          Sql.rows(connection, INVALID, row -> new Invalid(row.getInt(1), row.getString(2))));
     } catch (SQLException _) {
       return Optional.empty();
     }

@@ -90,18 +90,8 @@ public final class KeptConnection implements AutoCloseable {
   @Override
   public void close() {
     opened.ifPresent(it -> {
-      var _ = it.thenAccept(KeptConnection::close);
+      var _ = it.thenAccept(Sql::discard);
     });
     opened = Optional.empty();
-  }
-
-  private static void close(@Nullable Connection connection) {
-    if (connection != null) {
-      try {
-        connection.close();
-      } catch (SQLException e) {
-        // It is of no use any more either way.
-      }
-    }
   }
 }

@@ -1,5 +1,6 @@
 package dev.matriarch.actors.postgres.data;
 
+import dev.matriarch.actors.postgres.connection.Sql;
 import dev.matriarch.actors.postgres.file.TimelineNumbers;
 import dev.matriarch.actors.postgres.os.Standstill;
 import dev.matriarch.actors.postgres.process.RunningPostmaster;
@@ -125,14 +126,13 @@ public record Promote(TimelineNumbers numbers, SortedSet<String> slots) {
   }
 
   private Result verify(Connection connection, int wanted, Duration took) throws SQLException {
-    try (var statement = connection.createStatement();
-        var row = statement.executeQuery(WAL_FILE)) {
-      row.next();
-      var timeline = Integer.parseInt(row.getString(1).substring(0, 8), 16);
-      if (timeline != wanted) {
-        return new Result.WrongTimeline(
-            "PostgreSQL is on timeline %d, expected %d".formatted(timeline, wanted));
-      }
+    var file = Sql.row(connection, WAL_FILE, row -> row.getString(1));
+    var timeline = Integer.parseInt(file.substring(0, 8), 16);
+    if (timeline != wanted) {
+      return new Result.WrongTimeline(
+          "PostgreSQL is on timeline %d, expected %d".formatted(timeline, wanted));
+    }
+    try {
       numbers.keep();
     } catch (IOException e) {
       // The list names its promotion: whoever reads it later sees that it took place.
@@ -155,44 +155,31 @@ public record Promote(TimelineNumbers numbers, SortedSet<String> slots) {
    */
   public static Optional<String> rehearse(Connection connection) throws SQLException {
     var _ = replayed(connection);
-    try (var statement = connection.createStatement()) {
-      statement.execute("EXPLAIN " + PROMOTE);
-      statement.execute("EXPLAIN " + WAL_FILE);
-      if (MemberSlots.createOnStandby(connection, new TreeSet<>())
-          instanceof Outcome.Failed(var reason)) {
-        return Optional.of(reason);
-      }
-      // For CHECKPOINT and pg_terminate_backend, which follow a promotion.
-      try (var row =
-          statement.executeQuery(
-              "SELECT rolname FROM pg_roles WHERE rolname = current_user AND NOT rolsuper")) {
-        return row.next()
-            ? Optional.of("role \"%s\" is not a superuser".formatted(row.getString(1)))
-            : Optional.empty();
-      }
+    Sql.execute(connection, "EXPLAIN " + PROMOTE);
+    Sql.execute(connection, "EXPLAIN " + WAL_FILE);
+    if (MemberSlots.createOnStandby(connection, new TreeSet<>())
+        instanceof Outcome.Failed(var reason)) {
+      return Optional.of(reason);
     }
+    // For CHECKPOINT and pg_terminate_backend, which follow a promotion.
+    return Sql.value(
+            connection,
+            "SELECT rolname FROM pg_roles WHERE rolname = current_user AND NOT rolsuper")
+        .map("role \"%s\" is not a superuser"::formatted);
   }
 
   /** How far it is; empty: it is not in recovery any more. */
   private static Optional<Lsn> replayed(Connection connection) throws SQLException {
-    try (var statement = connection.createStatement();
-        var row = statement.executeQuery(REPLAYED)) {
-      row.next();
-      return Optional.ofNullable(row.getString(1)).map(Lsn::parse);
-    }
+    return Sql.value(connection, REPLAYED).map(Lsn::parse);
   }
 
   /** Orders the promotion; returns why that was not possible. */
   private static Optional<String> signal(Connection connection) throws SQLException {
-    try (var statement = connection.createStatement();
-        var row = statement.executeQuery(PROMOTE)) {
-      row.next();
-      var signalled = Optional.ofNullable(row.getString(1));
-      return signalled.isEmpty()
-          ? Optional.of("PostgreSQL is not in recovery")
-          : signalled
-              .filter(it -> !it.equals("true"))
-              .map(_ -> "pg_promote() could not signal the postmaster");
-    }
+    var signalled = Sql.value(connection, PROMOTE);
+    return signalled.isEmpty()
+        ? Optional.of("PostgreSQL is not in recovery")
+        : signalled
+            .filter(it -> !it.equals("true"))
+            .map(_ -> "pg_promote() could not signal the postmaster");
   }
 }

@@ -3,20 +3,22 @@ package dev.matriarch.actors.postgres.data;
 import dev.matriarch.actors.postgres.conf.Conninfo;
 import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.connection.SessionSettings;
+import dev.matriarch.actors.postgres.connection.Sql;
 import dev.matriarch.actors.postgres.file.IncarnationFile;
 import dev.matriarch.actors.postgres.file.RebuildMark;
 import dev.matriarch.actors.postgres.file.SecretFile;
 import dev.matriarch.actors.postgres.os.PgCommand;
 import dev.matriarch.actors.postgres.process.PgVersion;
 import dev.matriarch.actors.postgres.process.RunningPostmaster;
+import dev.matriarch.actors.postgres.sql.Checkpoint;
 import dev.matriarch.config.dynamic.ServerTraits;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.protocol.model.Endpoint;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -117,22 +119,17 @@ public record Rewind(
    */
   private static Optional<String> checkpointOf(Source source) {
     var target = PgConnection.to(source.server(), source.role());
-    try (var connection = target.open(PgConnection.SHORT_JOB, CHECKPOINT_TIMEOUT);
-        var statement = connection.createStatement()) {
-      try (var row = statement.executeQuery("SELECT pg_is_in_recovery()")) {
-        if (!row.next() || row.getBoolean(1)) {
-          return Optional.of("%s is not a primary yet".formatted(source.server()));
-        }
+    try (var connection = target.open(PgConnection.SHORT_JOB, CHECKPOINT_TIMEOUT)) {
+      if (Sql.row(connection, "SELECT pg_is_in_recovery()", row -> row.getBoolean(1))) {
+        return Optional.of("%s is not a primary yet".formatted(source.server()));
       }
-      checkpointIfAllowed(statement);
-      try (var row = statement.executeQuery("SELECT timeline_id FROM pg_control_checkpoint()")) {
-        row.next();
-        return row.getInt(1) == source.timeline()
-            ? Optional.empty()
-            : Optional.of(
-                "%s is on timeline %d, expected %d"
-                    .formatted(source.server(), row.getInt(1), source.timeline()));
-      }
+      checkpointIfAllowed(connection);
+      var timeline = Checkpoint.timeline(connection);
+      return timeline == source.timeline()
+          ? Optional.empty()
+          : Optional.of(
+              "%s is on timeline %d, expected %d"
+                  .formatted(source.server(), timeline, source.timeline()));
     } catch (SQLException e) {
       return Optional.of(
           "could not run a checkpoint on %s: %s".formatted(source.server(), e.getMessage()));
@@ -140,9 +137,9 @@ public record Rewind(
   }
 
   /** Before PostgreSQL 15 only a superuser may; then the source's own checkpoint is waited for. */
-  private static void checkpointIfAllowed(Statement statement) throws SQLException {
+  private static void checkpointIfAllowed(Connection connection) throws SQLException {
     try {
-      statement.execute("CHECKPOINT");
+      Sql.execute(connection, "CHECKPOINT");
     } catch (SQLException e) {
       if (!INSUFFICIENT_PRIVILEGE.equals(e.getSQLState())) {
         throw e;

@@ -2,6 +2,7 @@ package dev.matriarch.actors.postgres.fence;
 
 import dev.matriarch.actors.postgres.connection.KeptConnection;
 import dev.matriarch.actors.postgres.connection.PgConnection;
+import dev.matriarch.actors.postgres.connection.Sql;
 import dev.matriarch.actors.postgres.os.ProcessId;
 import dev.matriarch.actors.postgres.sql.MemberSlots;
 import dev.matriarch.actors.postgres.sql.ReplicationProtocol;
@@ -170,10 +171,10 @@ final class FenceSessions implements AutoCloseable {
           number(row, 3).flatMap(ProcessId::of),
           Optional.ofNullable(row.getString(4)),
           number(row, 5),
-          Optional.ofNullable(row.getString(6)).map(Lsn::parse),
-          Optional.ofNullable(row.getString(7)).map(Lsn::parse),
+          Sql.lsn(row, 6),
+          Sql.lsn(row, 7),
           number(row, 8),
-          Optional.ofNullable(row.getString(9)).map(Lsn::parse));
+          Sql.lsn(row, 9));
     }
   }
 

@@ -279,6 +279,7 @@ public final class PosixCalls {
     long invoke(MemorySegment state) throws Throwable;
   }
 
+  /** The result of the call, or minus errno if it returned -1. */
   public static long call(NativeCall nativeCall) {
     try (var arena = Arena.ofConfined()) {
       var state = arena.allocate(CALL_STATE);
@@ -291,6 +292,7 @@ public final class PosixCalls {
     }
   }
 
+  /** A function of the C library, for {@link #call}. */
   @SuppressWarnings("restricted")
   public static MethodHandle function(
       String name, FunctionDescriptor descriptor, Linker.Option... options) {

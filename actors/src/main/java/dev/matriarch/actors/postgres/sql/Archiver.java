@@ -1,5 +1,6 @@
 package dev.matriarch.actors.postgres.sql;
 
+import dev.matriarch.actors.postgres.connection.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
@@ -32,19 +33,12 @@ public final class Archiver {
   private Archiver() {}
 
   public static Settings settings(Connection connection) throws SQLException {
-    try (var statement = connection.createStatement();
-        var row = statement.executeQuery(SETTINGS)) {
-      row.next();
-      return new Settings(row.getBoolean(1), row.getLong(2));
-    }
+    return Sql.row(connection, SETTINGS, row -> new Settings(row.getBoolean(1), row.getLong(2)));
   }
 
   public static Optional<Stuck> stuck(Connection connection) throws SQLException {
-    try (var statement = connection.createStatement();
-        var row = statement.executeQuery(STUCK)) {
-      return row.next()
-          ? Optional.of(new Stuck(row.getString(1), row.getString(2)))
-          : Optional.empty();
-    }
+    return Sql.rows(connection, STUCK, row -> new Stuck(row.getString(1), row.getString(2)))
+        .stream()
+        .findFirst();
   }
 }

@@ -1,5 +1,6 @@
 package dev.matriarch.actors.postgres.sql;
 
+import dev.matriarch.actors.postgres.connection.Sql;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -11,10 +12,13 @@ public final class Checkpoint {
 
   /** Whether the last one of this primary was on a timeline already. */
   public static boolean isOn(Connection connection, int timeline) throws SQLException {
-    try (var statement = connection.createStatement();
-        var row = statement.executeQuery("SELECT timeline_id FROM pg_control_checkpoint()")) {
-      return row.next() && row.getInt(1) == timeline;
-    }
+    return timeline(connection) == timeline;
+  }
+
+  /** The timeline of the latest checkpoint. */
+  public static int timeline(Connection connection) throws SQLException {
+    return Sql.row(
+        connection, "SELECT timeline_id FROM pg_control_checkpoint()", row -> row.getInt(1));
   }
 
   /**

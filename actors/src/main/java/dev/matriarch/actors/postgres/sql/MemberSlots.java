@@ -1,5 +1,6 @@
 package dev.matriarch.actors.postgres.sql;
 
+import dev.matriarch.actors.postgres.connection.Sql;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.slot.SlotPlan;
 import java.sql.Connection;
@@ -42,44 +43,36 @@ public final class MemberSlots {
     var done = new ArrayList<String>();
     var failed = new ArrayList<String>();
     for (var name : plan.drop()) {
-      attempt("drop slot " + name, () -> run(connection, DROP, name), done, failed);
+      attempt("drop slot " + name, () -> Sql.execute(connection, DROP, name), done, failed);
     }
     for (var name : plan.recreate()) {
       attempt(
           "recreate slot " + name,
           () -> {
-            run(connection, DROP, name);
-            run(connection, CREATE, name, name);
+            Sql.execute(connection, DROP, name);
+            Sql.execute(connection, CREATE, name, name);
           },
           done,
           failed);
     }
-    create(connection, plan.create(), done, failed);
-    return outcome(done, failed);
+    for (var name : plan.create()) {
+      attempt(
+          "create slot " + name, () -> Sql.execute(connection, CREATE, name, name), done, failed);
+    }
+    return failed.isEmpty()
+        ? new Outcome.Done(String.join(", ", done))
+        : new Outcome.Failed(String.join("; ", failed));
   }
 
   /** Makes those that a standby lacks. */
   public static Outcome createOnStandby(Connection connection, SortedSet<String> names) {
     try {
-      run(connection, CREATE_ALL, String.join(" ", names));
+      Sql.execute(connection, CREATE_ALL, String.join(" ", names));
       return new Outcome.Done("slots: " + names);
     } catch (SQLException e) {
       return new Outcome.Failed(
           "could not create the replication slots %s: %s".formatted(names, e.getMessage()));
     }
-  }
-
-  private static void create(
-      Connection connection, SortedSet<String> names, List<String> done, List<String> failed) {
-    for (var name : names) {
-      attempt("create slot " + name, () -> run(connection, CREATE, name, name), done, failed);
-    }
-  }
-
-  private static Outcome outcome(List<String> done, List<String> failed) {
-    return failed.isEmpty()
-        ? new Outcome.Done(String.join(", ", done))
-        : new Outcome.Failed(String.join("; ", failed));
   }
 
   private interface Step {
@@ -92,16 +85,6 @@ public final class MemberSlots {
       done.add(what);
     } catch (SQLException e) {
       failed.add("could not %s: %s".formatted(what, e.getMessage()));
-    }
-  }
-
-  private static void run(Connection connection, String sql, String... arguments)
-      throws SQLException {
-    try (var statement = connection.prepareStatement(sql)) {
-      for (var i = 0; i < arguments.length; i++) {
-        statement.setString(i + 1, arguments[i]);
-      }
-      statement.execute();
     }
   }
 }

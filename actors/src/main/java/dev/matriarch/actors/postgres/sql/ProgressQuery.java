@@ -1,7 +1,7 @@
 package dev.matriarch.actors.postgres.sql;
 
 import dev.matriarch.actors.postgres.connection.PgConnection;
-import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.actors.postgres.connection.Sql;
 import dev.matriarch.protocol.status.Progress;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -81,7 +81,8 @@ public final class ProgressQuery {
       try {
         return look(open);
       } catch (SQLException e) {
-        close(open);
+        connection = null;
+        Sql.discard(open);
       }
     }
     open = server.get().open(PgConnection.HEARTBEAT, STATEMENT_TIMEOUT);
@@ -93,20 +94,7 @@ public final class ProgressQuery {
     try (var statement = connection.prepareStatement(SQL);
         var row = statement.executeQuery()) {
       row.next();
-      return new Progress(lsn(row.getString(1)), lsn(row.getString(2)), lsn(row.getString(3)));
-    }
-  }
-
-  private static Optional<Lsn> lsn(@Nullable String text) {
-    return Optional.ofNullable(text).map(Lsn::parse);
-  }
-
-  private void close(Connection broken) {
-    connection = null;
-    try {
-      broken.close();
-    } catch (SQLException e) {
-      // It is of no use any more either way.
+      return new Progress(Sql.lsn(row, 1), Sql.lsn(row, 2), Sql.lsn(row, 3));
     }
   }
 }

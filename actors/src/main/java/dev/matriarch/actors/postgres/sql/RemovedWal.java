@@ -1,6 +1,7 @@
 package dev.matriarch.actors.postgres.sql;
 
 import dev.matriarch.actors.postgres.connection.PgConnection;
+import dev.matriarch.actors.postgres.connection.Sql;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.timeline.WalGap;
 import java.sql.SQLException;
@@ -57,10 +58,8 @@ public record RemovedWal(PgConnection standby, PgConnection leader) {
   }
 
   private Optional<Lsn> end() throws SQLException {
-    try (var connection = standby.open(PgConnection.SHORT_JOB, PgConnection.STATEMENT_TIMEOUT);
-        var statement = connection.createStatement();
-        var row = statement.executeQuery(END)) {
-      return row.next() ? Optional.ofNullable(row.getString(1)).map(Lsn::parse) : Optional.empty();
+    try (var connection = standby.open(PgConnection.SHORT_JOB, PgConnection.STATEMENT_TIMEOUT)) {
+      return Sql.value(connection, END).map(Lsn::parse);
     }
   }
 

@@ -1,5 +1,8 @@
 package dev.matriarch.actors.postgres.sql;
 
+import static dev.matriarch.actors.postgres.connection.Sql.execute;
+
+import dev.matriarch.actors.postgres.connection.Sql;
 import dev.matriarch.config.dynamic.ServerTraits;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
@@ -9,7 +12,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Base64;
 import java.util.List;
-import java.util.Optional;
 import org.postgresql.util.PasswordUtil;
 
 /**
@@ -45,10 +47,8 @@ public final class Roles {
     try {
       connection.setAutoCommit(false);
       try {
-        try (var statement = connection.createStatement()) {
-          for (var set : SESSION) {
-            statement.execute(set);
-          }
+        for (var set : SESSION) {
+          execute(connection, set);
         }
         ensureReplication(connection, settings);
         ensureRewind(connection, settings);
@@ -129,7 +129,8 @@ public final class Roles {
   /** Compares with the stored verifier, by making one of the same salt. */
   private static boolean hasPassword(Connection connection, Credentials role, String password)
       throws SQLException {
-    return verifier(connection, role)
+    return Sql.value(
+            connection, "SELECT rolpassword FROM pg_authid WHERE rolname = ?", role.username())
         .filter(stored -> {
           // SCRAM-SHA-256$<iterations>:<salt>$<stored key>:<server key>
           var parts = stored.split("[$:]", -1);
@@ -144,33 +145,9 @@ public final class Roles {
         .isPresent();
   }
 
-  private static Optional<String> verifier(Connection connection, Credentials role)
+  private static boolean ask(Connection connection, String sql, Object... arguments)
       throws SQLException {
-    try (var statement =
-        connection.prepareStatement("SELECT rolpassword FROM pg_authid WHERE rolname = ?")) {
-      statement.setString(1, role.username());
-      try (var row = statement.executeQuery()) {
-        return row.next() ? Optional.ofNullable(row.getString(1)) : Optional.empty();
-      }
-    }
-  }
-
-  private static boolean ask(Connection connection, String sql, String... arguments)
-      throws SQLException {
-    try (var statement = connection.prepareStatement(sql)) {
-      for (var i = 0; i < arguments.length; i++) {
-        statement.setString(i + 1, arguments[i]);
-      }
-      try (var row = statement.executeQuery()) {
-        return row.next() && row.getBoolean(1);
-      }
-    }
-  }
-
-  private static void execute(Connection connection, String sql) throws SQLException {
-    try (var statement = connection.createStatement()) {
-      statement.execute(sql);
-    }
+    return Sql.row(connection, sql, row -> row.getBoolean(1), arguments);
   }
 
   private static String quote(String identifier) {

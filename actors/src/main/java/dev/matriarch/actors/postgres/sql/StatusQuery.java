@@ -1,6 +1,10 @@
 package dev.matriarch.actors.postgres.sql;
 
+import static dev.matriarch.actors.postgres.connection.Sql.lsn;
+import static dev.matriarch.actors.postgres.connection.Sql.text;
+
 import dev.matriarch.actors.postgres.connection.PgConnection;
+import dev.matriarch.actors.postgres.connection.Sql;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.InstanceStatus;
@@ -16,7 +20,6 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -179,15 +182,8 @@ public final class StatusQuery implements AutoCloseable {
 
   @Override
   public void close() {
-    var open = connection;
+    Sql.discard(connection);
     connection = null;
-    if (open != null) {
-      try {
-        open.close();
-      } catch (SQLException e) {
-        // It is of no use any more either way.
-      }
-    }
   }
 
   private InstanceStatus askOnce() throws SQLException {
@@ -239,15 +235,13 @@ public final class StatusQuery implements AutoCloseable {
     if (known.isPresent()) {
       return known.get().pendingRestart();
     }
-    var pending = new ArrayList<PendingParameter>();
-    try (var statement = connection.createStatement();
-        var row = statement.executeQuery(PENDING_RESTART)) {
-      while (row.next()) {
-        pending.add(new PendingParameter(row.getString(1), row.getString(2), row.getString(3)));
-      }
-    }
-    configuration = Optional.of(new Configuration(readAt, List.copyOf(pending)));
-    return List.copyOf(pending);
+    var pending =
+        Sql.rows(
+            connection,
+            PENDING_RESTART,
+            row -> new PendingParameter(row.getString(1), row.getString(2), row.getString(3)));
+    configuration = Optional.of(new Configuration(readAt, pending));
+    return pending;
   }
 
   private static Role role(ResultSet row) throws SQLException {
@@ -297,13 +291,5 @@ public final class StatusQuery implements AutoCloseable {
   private static Optional<Duration> silence(ResultSet row) throws SQLException {
     var ms = row.getDouble(22);
     return row.wasNull() || ms < 0 ? Optional.empty() : Optional.of(Duration.ofMillis((long) ms));
-  }
-
-  private static Optional<Lsn> lsn(ResultSet row, int column) throws SQLException {
-    return text(row, column).map(Lsn::parse);
-  }
-
-  private static Optional<String> text(ResultSet row, int column) throws SQLException {
-    return Optional.ofNullable(row.getString(column));
   }
 }

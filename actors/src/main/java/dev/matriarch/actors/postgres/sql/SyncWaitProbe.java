@@ -1,6 +1,7 @@
 package dev.matriarch.actors.postgres.sql;
 
 import dev.matriarch.actors.postgres.connection.PgConnection;
+import dev.matriarch.actors.postgres.connection.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -52,9 +53,7 @@ public final class SyncWaitProbe implements AutoCloseable {
 
   /** Ends the probes that an agent left when it died. */
   public static void endAll(Connection control) throws SQLException {
-    try (var statement = control.createStatement()) {
-      statement.execute(END_ALL);
-    }
+    Sql.execute(control, END_ALL);
   }
 
   /** Begins the next commit, unless the last one has not returned. */
@@ -83,14 +82,13 @@ public final class SyncWaitProbe implements AutoCloseable {
       return open;
     }
     var connection = server.open(NAME, patience);
-    try (var statement = connection.createStatement()) {
-      statement.execute("SET synchronous_commit = on");
-      try (var row = statement.executeQuery("SELECT pg_backend_pid()")) {
-        row.next();
-        open = new Session(connection, row.getInt(1));
-        session = open;
-        return open;
-      }
+    try {
+      Sql.execute(connection, "SET synchronous_commit = on");
+      open =
+          Sql.row(
+              connection, "SELECT pg_backend_pid()", row -> new Session(connection, row.getInt(1)));
+      session = open;
+      return open;
     } catch (SQLException e) {
       connection.close();
       throw e;
@@ -118,14 +116,8 @@ public final class SyncWaitProbe implements AutoCloseable {
 
   /** Whether its commit is seen to wait for standbys: then every later one waits. */
   public boolean waits() throws SQLException {
-    try (var statement =
-        control.prepareStatement(
-            "SELECT FROM pg_stat_activity WHERE pid = ? AND wait_event = 'SyncRep'")) {
-      statement.setInt(1, session().pid());
-      try (var row = statement.executeQuery()) {
-        return row.next();
-      }
-    }
+    var sql = "SELECT pid FROM pg_stat_activity WHERE pid = ? AND wait_event = 'SyncRep'";
+    return Sql.value(control, sql, session().pid()).isPresent();
   }
 
   /** Ends it on the server, too, if it still waits. */
@@ -147,13 +139,13 @@ public final class SyncWaitProbe implements AutoCloseable {
   }
 
   private void end(Session open, CompletableFuture<Void> last) throws SQLException {
-    try (var statement =
-        control.prepareStatement(
-            "SELECT pg_terminate_backend(pid) FROM pg_stat_activity"
-                + " WHERE pid = ? AND application_name = ?")) {
-      statement.setInt(1, open.pid());
-      statement.setString(2, NAME);
-      statement.execute();
+    try {
+      Sql.execute(
+          control,
+          "SELECT pg_terminate_backend(pid) FROM pg_stat_activity"
+              + " WHERE pid = ? AND application_name = ?",
+          open.pid(),
+          NAME);
       last.get(END_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException e) {
       // Its connection was ended: that was the purpose.

@@ -1,12 +1,14 @@
 package dev.matriarch.actors.postgres.sync;
 
+import static dev.matriarch.actors.postgres.connection.Sql.lsn;
+import static dev.matriarch.actors.postgres.connection.Sql.text;
+
+import dev.matriarch.actors.postgres.connection.Sql;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.sync.ActiveStandbyNames;
 import dev.matriarch.protocol.sync.StandbyNames;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -47,25 +49,21 @@ record SyncSender(
       """;
 
   static List<SyncSender> all(Connection connection) throws SQLException {
-    var all = new ArrayList<SyncSender>();
-    try (var statement = connection.createStatement();
-        var row = statement.executeQuery(SQL)) {
-      while (row.next()) {
-        all.add(
+    return Sql.rows(
+        connection,
+        SQL,
+        row ->
             new SyncSender(
                 row.getInt(1),
                 text(row, 2).orElse(""),
                 text(row, 3).orElse(""),
                 text(row, 4).orElse(""),
                 row.getInt(5),
-                text(row, 6).map(Lsn::parse),
-                text(row, 7).map(Lsn::parse),
+                lsn(row, 6),
+                lsn(row, 7),
                 row.getBoolean(8),
                 text(row, 9),
-                text(row, 10).map(Lsn::parse)));
-      }
-    }
-    return List.copyOf(all);
+                lsn(row, 10)));
   }
 
   /**
@@ -119,14 +117,12 @@ record SyncSender(
 
   /** Ends this very process; the standby connects again, and finds the new value. */
   void end(Connection connection) throws SQLException {
-    try (var statement =
-        connection.prepareStatement(
-            "SELECT pg_terminate_backend(pid) FROM pg_stat_replication"
-                + " WHERE pid = ? AND backend_start::text = ?")) {
-      statement.setInt(1, pid);
-      statement.setString(2, since);
-      statement.execute();
-    }
+    Sql.execute(
+        connection,
+        "SELECT pg_terminate_backend(pid) FROM pg_stat_replication"
+            + " WHERE pid = ? AND backend_start::text = ?",
+        pid,
+        since);
   }
 
   /** How many of the named standbys have the record on disk. */
@@ -138,10 +134,6 @@ record SyncSender(
       }
     }
     return names.size();
-  }
-
-  private static Optional<String> text(ResultSet row, int column) throws SQLException {
-    return Optional.ofNullable(row.getString(column));
   }
 
   @Override

@@ -2,6 +2,7 @@ package dev.matriarch.actors.postgres.sync;
 
 import dev.matriarch.actors.postgres.conf.PgConf;
 import dev.matriarch.actors.postgres.connection.PgConnection;
+import dev.matriarch.actors.postgres.connection.Sql;
 import dev.matriarch.actors.postgres.file.SyncSettingFile;
 import dev.matriarch.actors.postgres.process.RunningPostmaster;
 import dev.matriarch.actors.postgres.process.ServerProcesses;
@@ -349,21 +350,14 @@ public final class SyncSettingRollout {
 
   /** Writes a record that is on disk here, and on its way, when the call returns. */
   static Lsn mark(Connection control) throws SQLException {
-    return text(control, "SELECT pg_logical_emit_message(true, 'matriarch', '')::text")
+    return Sql.value(control, "SELECT pg_logical_emit_message(true, 'matriarch', '')::text")
         .map(Lsn::parse)
         .orElseThrow(() -> new SQLException("could not get the WAL position of the marker"));
   }
 
   /** Unlike in any earlier run of PostgreSQL. */
   private static String run(Connection control) throws SQLException {
-    return text(control, "SELECT pg_is_in_recovery() || ' ' || pg_postmaster_start_time()")
+    return Sql.value(control, "SELECT pg_is_in_recovery() || ' ' || pg_postmaster_start_time()")
         .orElse("");
-  }
-
-  static Optional<String> text(Connection connection, String sql) throws SQLException {
-    try (var statement = connection.createStatement();
-        var row = statement.executeQuery(sql)) {
-      return row.next() ? Optional.ofNullable(row.getString(1)) : Optional.empty();
-    }
   }
 }

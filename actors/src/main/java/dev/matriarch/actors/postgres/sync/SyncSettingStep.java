@@ -2,6 +2,7 @@ package dev.matriarch.actors.postgres.sync;
 
 import dev.matriarch.actors.postgres.conf.PgConf;
 import dev.matriarch.actors.postgres.connection.PgConnection;
+import dev.matriarch.actors.postgres.connection.Sql;
 import dev.matriarch.actors.postgres.file.SyncSettingFile;
 import dev.matriarch.actors.postgres.process.PgReload;
 import dev.matriarch.actors.postgres.sql.Checkpoint;
@@ -115,7 +116,7 @@ final class SyncSettingStep {
                 await(() -> {
                   try (var fresh =
                       place.server().get().open(PgConnection.SHORT_JOB, timing.patience())) {
-                    var shown = SyncSettingRollout.text(fresh, SHOWN).orElse("");
+                    var shown = Sql.value(fresh, SHOWN).orElse("");
                     return shown.equals(value.format())
                         ? Optional.empty()
                         : Optional.of(
@@ -127,8 +128,8 @@ final class SyncSettingStep {
   }
 
   private String reasons() throws SQLException {
-    var errors = SyncSettingRollout.text(control, ERRORS).map(it -> "; configuration: " + it);
-    var source = SyncSettingRollout.text(control, SOURCE).map(it -> "; it is set by " + it);
+    var errors = Sql.value(control, ERRORS).map(it -> "; configuration: " + it);
+    var source = Sql.value(control, SOURCE).map(it -> "; it is set by " + it);
     return errors.orElse("") + source.orElse("");
   }
 

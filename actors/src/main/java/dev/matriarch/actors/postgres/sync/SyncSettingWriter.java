@@ -3,6 +3,7 @@ package dev.matriarch.actors.postgres.sync;
 import dev.matriarch.actors.postgres.conf.ConfPlace;
 import dev.matriarch.actors.postgres.conf.PgConf;
 import dev.matriarch.actors.postgres.connection.PgConnection;
+import dev.matriarch.actors.postgres.connection.Sql;
 import dev.matriarch.actors.postgres.file.SyncSettingFile;
 import dev.matriarch.actors.postgres.process.PostgresInstallation;
 import dev.matriarch.config.settings.PostgresSettings;
@@ -97,15 +98,8 @@ public final class SyncSettingWriter {
   }
 
   private void close() {
-    var open = connection;
+    Sql.discard(connection);
     connection = null;
-    if (open != null) {
-      try {
-        open.close();
-      } catch (SQLException e) {
-        // It is of no use any more either way.
-      }
-    }
   }
 
   /** Nobody streams from here any more; what was seen of them says nothing about a later time. */

@@ -1,8 +1,9 @@
 package dev.matriarch.actors;
 
+import static dev.matriarch.actors.postgres.os.HostClock.now;
+
 import dev.matriarch.actors.link.LeaderProbe;
 import dev.matriarch.actors.link.Peers;
-import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.persistence.VoterStore;
 import dev.matriarch.protocol.election.ElectionMachine;
@@ -390,10 +391,6 @@ public final class Election {
       }
       return Behaviors.same();
     });
-  }
-
-  private static Duration now() {
-    return Duration.ofNanos(HostClock.bootNanos());
   }
 
   private Duration jitter() {

@@ -1,7 +1,8 @@
 package dev.matriarch.actors;
 
+import static dev.matriarch.actors.postgres.os.HostClock.now;
+
 import dev.matriarch.actors.postgres.os.BlockingWork;
-import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.actors.postgres.os.Latest;
 import dev.matriarch.actors.store.LeavingFile;
 import dev.matriarch.protocol.election.state.ElectionView;
@@ -17,7 +18,6 @@ import dev.matriarch.protocol.store.leaving.LeavingMachine;
 import dev.matriarch.protocol.store.leaving.LeavingNote;
 import dev.matriarch.protocol.store.leaving.LeavingState;
 import dev.matriarch.protocol.store.state.StoreState;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.Callable;
@@ -288,9 +288,5 @@ final class StoreExit extends AbstractBehavior<StoreExit.Command> {
   private static <T> void onDisk(Callable<T> work, Consumer<T> then) {
     BlockingWork.start(
         "left-store", work, then, e -> LOG.error("could not save the progress of leaving etcd", e));
-  }
-
-  private static Duration now() {
-    return Duration.ofNanos(HostClock.bootNanos());
   }
 }

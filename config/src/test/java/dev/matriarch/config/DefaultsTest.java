@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.config.SettingsResult.Loaded;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.EffectiveParameters;
+import dev.matriarch.config.pem.ClientTls;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.BootstrapSettings;
 import dev.matriarch.config.settings.ClusterSettings;
+import dev.matriarch.config.settings.FoundingMethod;
 import dev.matriarch.config.settings.LogSettings;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
@@ -55,7 +57,8 @@ class DefaultsTest {
                 Optional.empty(),
                 Map.of(),
                 ServerTokens.ORIGINAL,
-                true),
+                true,
+                ClientTls.DEFAULT),
             Optional.of(
                 new PostgresSettings(
                     "10.0.0.1",
@@ -77,7 +80,7 @@ class DefaultsTest {
                     Optional.empty(),
                     new TreeMap<>(),
                     Duration.ofSeconds(60))),
-            new BootstrapSettings(Map.of(), List.of(), List.of()),
+            new BootstrapSettings(Map.of(), List.of(), List.of(), new FoundingMethod.InitDb()),
             ScriptSettings.NONE,
             Tags.NONE,
             new WatchdogSettings(

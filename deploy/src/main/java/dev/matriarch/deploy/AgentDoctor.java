@@ -27,7 +27,6 @@ import dev.matriarch.protocol.status.NodeView;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -105,7 +104,7 @@ final class AgentDoctor {
 
   private JsonNode overview(NodeView known) {
     var identity = new Identity(Version.current(), file.get().scope(), file.get().name());
-    var now = Duration.ofNanos(HostClock.bootNanos());
+    var now = HostClock.now();
     try {
       return new ObjectMapper().readTree(Json.write(Overview.of(identity, known, now)));
     } catch (IOException e) {

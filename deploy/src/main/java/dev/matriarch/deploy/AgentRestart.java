@@ -1,6 +1,7 @@
 package dev.matriarch.deploy;
 
-import dev.matriarch.actors.postgres.os.HostClock;
+import static dev.matriarch.actors.postgres.os.HostClock.now;
+
 import dev.matriarch.protocol.operator.AgentRestartRules;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
@@ -199,9 +200,5 @@ final class AgentRestart {
       LockSupport.parkNanos(POLL.toNanos());
     }
     return true;
-  }
-
-  private static Duration now() {
-    return Duration.ofNanos(HostClock.bootNanos());
   }
 }

@@ -5,7 +5,6 @@ import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.source.ConfigurationSource;
 import dev.matriarch.config.yaml.Findings;
 import dev.matriarch.config.yaml.Section;
-import dev.matriarch.config.yaml.YamlValue;
 import dev.matriarch.deploy.cli.client.AgentClient;
 import dev.matriarch.deploy.cli.client.CliFailure;
 import dev.matriarch.deploy.cli.client.ClusterCommand;
@@ -134,11 +133,7 @@ final class DoctorCommand extends ClusterCommand {
   /** Also of a file that is invalid in other ways. */
   private static Optional<String> memberName(ConfigurationSource source) {
     var ignored = new Findings();
-    return source
-        .read(ignored)
-        .flatMap(it -> new Section("", it, ignored).at("name"))
-        .flatMap(it ->
-            it instanceof YamlValue.Scalar(_, var text, _) ? Optional.of(text) : Optional.empty());
+    return source.read(ignored).flatMap(it -> new Section("", it, ignored).textAt("name"));
   }
 
   private MemberReport thisHost(

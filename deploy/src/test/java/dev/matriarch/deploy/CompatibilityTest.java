@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.http.control.ControlApi;
 import dev.matriarch.http.exchange.AgentAccess;
+import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.http.exchange.Identity;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.operator.OperatorAnswer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,7 +46,11 @@ final class CompatibilityTest {
                 () -> CompletableFuture.completedFuture(Optional.empty()),
                 () -> DynamicSettingsReader.read(Map.of()).settings(),
                 request -> CompletableFuture.failedFuture(new AssertionError(request)),
-                () -> {}));
+                () -> {},
+                () -> CompletableFuture.completedStage(OperatorAnswer.notPossible("no launcher")),
+                Optional.empty(),
+                Map::of,
+                () -> CompletableFuture.completedStage(Answer.text(501, "no host checks"))));
 
     assertThat(rows(CALL))
         .hasSizeGreaterThan(10)

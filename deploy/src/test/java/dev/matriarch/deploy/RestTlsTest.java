@@ -10,8 +10,10 @@ import dev.matriarch.deploy.tls.Authority;
 import dev.matriarch.deploy.tls.Expiry;
 import dev.matriarch.http.RestServer;
 import dev.matriarch.http.exchange.AgentAccess;
+import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.http.exchange.Identity;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.operator.OperatorAnswer;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -70,7 +72,11 @@ final class RestTlsTest {
         () -> CompletableFuture.completedFuture(Optional.empty()),
         () -> DynamicSettingsReader.read(Map.of()).settings(),
         request -> CompletableFuture.failedFuture(new AssertionError(request)),
-        reloads::incrementAndGet);
+        reloads::incrementAndGet,
+        () -> CompletableFuture.completedStage(OperatorAnswer.notPossible("no launcher")),
+        Optional.empty(),
+        Map::of,
+        () -> CompletableFuture.completedStage(Answer.text(501, "no host checks")));
   }
 
   /** The subject of the port's certificate, and the answer. */

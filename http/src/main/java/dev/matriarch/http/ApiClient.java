@@ -103,17 +103,7 @@ public final class ApiClient implements AutoCloseable {
    *     agent will do
    */
   public CompletableFuture<Reply> patroni(URI apiUrl) {
-    return get(apiUrl.resolve("/patroni"));
-  }
-
-  /** What an agent knows of its cluster; {@code apiUrl} as in {@link #patroni}. */
-  public CompletableFuture<Reply> cluster(URI apiUrl) {
-    return get(apiUrl.resolve("/cluster"));
-  }
-
-  /** Like {@link #cluster}, for the timelines that ended. */
-  public CompletableFuture<Reply> history(URI apiUrl) {
-    return get(apiUrl.resolve("/history"));
+    return send(apiUrl.resolve("/patroni"), HttpRequest.newBuilder().GET());
   }
 
   /** Sends an order; {@code apiUrl} as in {@link #patroni}. */
@@ -130,10 +120,6 @@ public final class ApiClient implements AutoCloseable {
   @Override
   public synchronized void close() {
     client.http().shutdownNow();
-  }
-
-  private CompletableFuture<Reply> get(URI uri) {
-    return send(uri, HttpRequest.newBuilder().GET());
   }
 
   private CompletableFuture<Reply> send(URI uri, HttpRequest.Builder request) {

@@ -2,6 +2,7 @@ package dev.matriarch.http;
 
 import dev.matriarch.config.settings.RestApiSettings;
 import dev.matriarch.config.settings.RestApiSettings.VerifyClient;
+import dev.matriarch.config.yaml.ListenAddress;
 import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.protocol.model.Endpoint;
 import java.net.BindException;
@@ -10,7 +11,6 @@ import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -50,7 +50,6 @@ import org.apache.pekko.util.ByteString;
  * because {@link HostHeaderFix} must see the bytes before it.
  */
 public final class RestServer {
-  private static final Set<String> WILDCARDS = Set.of("*", "0.0.0.0", "::");
   private static final BidiFlow<SslTlsOutbound, ByteString, ByteString, SslTlsInbound, NotUsed>
       PLAIN_TEXT = plainText();
 
@@ -213,7 +212,7 @@ public final class RestServer {
 
   /** Java takes the wildcard of IPv4 for both families where the host has both. */
   private static String host(Endpoint listen) {
-    return WILDCARDS.contains(listen.host()) ? "0.0.0.0" : listen.host();
+    return ListenAddress.isWildcard(listen.host()) ? "0.0.0.0" : listen.host();
   }
 
   private static BindException cannotListen(Endpoint listen, Throwable failure) {

@@ -24,14 +24,6 @@ class ApiClientTest {
                 assertThat(answer.code()).isEqualTo(200);
                 assertThat(answer.body().at("/patroni/name").asText()).isEqualTo("db2");
               });
-      assertThat(client.cluster(url).join())
-          .isInstanceOfSatisfying(
-              Reply.Answered.class,
-              answer ->
-                  assertThat(answer.body().at("/members/0/role").asText()).isEqualTo("leader"));
-      assertThat(client.history(url).join())
-          .isInstanceOfSatisfying(
-              Reply.Answered.class, answer -> assertThat(answer.body().isArray()).isTrue());
     }
   }
 
@@ -51,7 +43,7 @@ class ApiClientTest {
     try (var socket = new ServerSocket(0, 5, LOOPBACK);
         var client = new ApiClient()) {
       var start = System.nanoTime();
-      assertThat(client.cluster(url(socket.getLocalPort())).join())
+      assertThat(client.patroni(url(socket.getLocalPort())).join())
           .isInstanceOf(Reply.Unreachable.class);
       assertThat(System.nanoTime() - start).isLessThan(2 * ApiClient.TIMEOUT.toNanos());
     }

@@ -2,6 +2,7 @@ package dev.matriarch.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.config.pem.ClientTls;
 import dev.matriarch.config.settings.AllowedHost;
 import dev.matriarch.config.settings.RestApiSettings;
 import dev.matriarch.config.settings.RestApiSettings.Allowlist;
@@ -36,7 +37,8 @@ class GateTest {
             Optional.empty(),
             Map.of(),
             ServerTokens.ORIGINAL,
-            true);
+            true,
+            ClientTls.DEFAULT);
     return new Gate(settings, () -> List.of("10.0.0.1", "10.0.0.2"))
         .denied(new Caller(InetAddress.ofLiteral(from), Optional.empty()), Optional.empty())
         .toCompletableFuture()

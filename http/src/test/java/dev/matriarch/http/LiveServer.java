@@ -1,10 +1,12 @@
 package dev.matriarch.http;
 
 import com.typesafe.config.ConfigFactory;
+import dev.matriarch.config.pem.ClientTls;
 import dev.matriarch.config.settings.RestApiSettings;
 import dev.matriarch.config.settings.RestApiSettings.Allowlist;
 import dev.matriarch.config.settings.RestApiSettings.ServerTokens;
 import dev.matriarch.http.exchange.AgentAccess;
+import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.OperatorRequest;
@@ -90,7 +92,8 @@ public final class LiveServer implements AutoCloseable {
         Optional.empty(),
         extraHeaders,
         tokens,
-        true);
+        true,
+        ClientTls.DEFAULT);
   }
 
   static AgentAccess sources(AtomicReference<Optional<NodeView>> view) {
@@ -129,7 +132,11 @@ public final class LiveServer implements AutoCloseable {
         () -> CompletableFuture.completedFuture(progress.get()),
         () -> Views.DYNAMIC,
         switchover,
-        () -> {});
+        () -> {},
+        () -> CompletableFuture.completedStage(OperatorAnswer.notPossible("no launcher")),
+        Optional.empty(),
+        Map::of,
+        () -> CompletableFuture.completedStage(Answer.text(501, "no host checks")));
   }
 
   public static int freePort() throws IOException {

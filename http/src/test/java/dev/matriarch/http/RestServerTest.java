@@ -3,6 +3,7 @@ package dev.matriarch.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.matriarch.config.pem.ClientTls;
 import dev.matriarch.config.settings.RestApiSettings;
 import dev.matriarch.config.settings.RestApiSettings.Allowlist;
 import dev.matriarch.config.settings.RestApiSettings.ServerTokens;
@@ -352,7 +353,8 @@ class RestServerTest {
               Optional.empty(),
               Map.of(),
               ServerTokens.ORIGINAL,
-              true);
+              true,
+              ClientTls.DEFAULT);
       var sources = LiveServer.sources(new AtomicReference<>(Optional.empty()));
       var started =
           RestServer.start(kit.system(), () -> new RestPort(settings, Optional.empty()), sources)

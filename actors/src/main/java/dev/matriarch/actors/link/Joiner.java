@@ -1,6 +1,7 @@
 package dev.matriarch.actors.link;
 
-import dev.matriarch.actors.postgres.os.HostClock;
+import static dev.matriarch.actors.postgres.os.HostClock.now;
+
 import dev.matriarch.protocol.formation.Formation;
 import dev.matriarch.protocol.formation.FormationView;
 import dev.matriarch.protocol.model.Endpoint;
@@ -140,9 +141,5 @@ public final class Joiner extends AbstractBehavior<Joiner.Command> {
 
   private static String text(UniqueAddress address) {
     return address.address() + "#" + address.longUid();
-  }
-
-  private static Duration now() {
-    return Duration.ofNanos(HostClock.bootNanos());
   }
 }

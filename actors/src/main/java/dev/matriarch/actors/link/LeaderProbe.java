@@ -1,6 +1,7 @@
 package dev.matriarch.actors.link;
 
-import dev.matriarch.actors.postgres.os.HostClock;
+import static dev.matriarch.actors.postgres.os.HostClock.now;
+
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.Evidence;
 import dev.matriarch.protocol.election.state.LeaseView;
@@ -184,9 +185,5 @@ public final class LeaderProbe {
     } catch (IOException _) {
       return Port.UNREACHABLE;
     }
-  }
-
-  private static Duration now() {
-    return Duration.ofNanos(HostClock.bootNanos());
   }
 }

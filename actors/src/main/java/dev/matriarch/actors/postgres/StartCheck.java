@@ -3,7 +3,6 @@ package dev.matriarch.actors.postgres;
 import dev.matriarch.actors.postgres.conf.ConfPlace;
 import dev.matriarch.actors.postgres.conf.HbaCheck;
 import dev.matriarch.actors.postgres.conf.PgConf;
-import dev.matriarch.actors.postgres.process.PostgresInstallation;
 import dev.matriarch.actors.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.actors.postgres.process.StartTrial;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -18,7 +17,7 @@ public record StartCheck(PostgresHost host) {
 
   /** Why a restart would fail; empty if no reason is known. */
   public Optional<String> ofRestart(DynamicSettings dynamic) {
-    return tools().flatMap(it -> failure(it, dynamic)).or(this::invalidHba);
+    return host.site().tools().found().flatMap(it -> failure(it, dynamic)).or(this::invalidHba);
   }
 
   /**
@@ -26,7 +25,9 @@ public record StartCheck(PostgresHost host) {
    * is no reason: the change may be the repair.
    */
   public Optional<String> ofChange(DynamicSettings before, DynamicSettings after) {
-    return tools()
+    return host.site()
+        .tools()
+        .found()
         .filter(_ -> !after.parameters().equals(before.parameters()))
         .flatMap(tools ->
             failure(tools, after)
@@ -63,11 +64,5 @@ public record StartCheck(PostgresHost host) {
     return HbaCheck.byServer(host.local())
         .flatMap(it -> it.stream().findFirst())
         .map(it -> it.in("pg_hba.conf"));
-  }
-
-  private Optional<Tools> tools() {
-    return host.site().tools().find() instanceof PostgresInstallation.Search.Found(var tools)
-        ? Optional.of(tools)
-        : Optional.empty();
   }
 }

@@ -40,6 +40,15 @@ public final class ManagedParameters {
           "recovery_end_command",
           "recovery_min_apply_delay");
 
+  /** The parameters that end recovery early. PostgreSQL accepts only one of them at a time. */
+  public static final Set<String> RECOVERY_TARGETS =
+      Set.of(
+          "recovery_target",
+          "recovery_target_lsn",
+          "recovery_target_name",
+          "recovery_target_time",
+          "recovery_target_xid");
+
   private ManagedParameters() {}
 
   /**

@@ -1,7 +1,6 @@
 package dev.matriarch.config.pem;
 
 import dev.matriarch.config.yaml.Section;
-import dev.matriarch.config.yaml.YamlValue;
 import java.nio.file.Path;
 import java.util.Optional;
 
@@ -47,8 +46,6 @@ public record ClientTls(
   }
 
   private static Optional<String> text(Section root, String key) {
-    return root.at(key).orElse(null) instanceof YamlValue.Scalar(_, var text, _) && !text.isEmpty()
-        ? Optional.of(text)
-        : Optional.empty();
+    return root.textAt(key).filter(it -> !it.isEmpty());
   }
 }

@@ -10,22 +10,11 @@ import java.util.Map;
 import java.util.Optional;
 
 /** What must hold between the addresses of different sections. */
-public final class AddressRules {
-  private final RestApiSection restApi;
-  private final Optional<PostgresSection> postgres;
-  private final ClusterSection cluster;
-  private final Findings findings;
-
-  public AddressRules(
-      RestApiSection restApi,
-      Optional<PostgresSection> postgres,
-      ClusterSection cluster,
-      Findings findings) {
-    this.restApi = restApi;
-    this.postgres = postgres;
-    this.cluster = cluster;
-    this.findings = findings;
-  }
+public record AddressRules(
+    RestApiSection restApi,
+    Optional<PostgresSection> postgres,
+    ClusterSection cluster,
+    Findings findings) {
 
   public void check() {
     refuseLoopbackAmongHosts();

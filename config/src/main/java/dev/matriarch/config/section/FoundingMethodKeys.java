@@ -1,12 +1,13 @@
 package dev.matriarch.config.section;
 
+import static dev.matriarch.config.dynamic.ManagedParameters.RECOVERY_TARGETS;
+
 import dev.matriarch.config.settings.FoundingMethod;
 import dev.matriarch.config.settings.FoundingMethod.Recovery;
 import dev.matriarch.config.yaml.CommandWords;
 import dev.matriarch.config.yaml.Findings;
 import dev.matriarch.config.yaml.NearestKey;
 import dev.matriarch.config.yaml.Section;
-import dev.matriarch.config.yaml.YamlValue.Scalar;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -35,14 +36,6 @@ record FoundingMethodKeys(
 
   private static final Set<String> OF_METHOD =
       Set.of("command", "no_params", "keep_existing_recovery_conf", RECOVERY, "scope", "datadir");
-
-  private static final Set<String> TARGETS =
-      Set.of(
-          "recovery_target",
-          "recovery_target_lsn",
-          "recovery_target_name",
-          TIME,
-          "recovery_target_xid");
 
   private static final Set<String> OF_RECOVERY =
       Set.of(
@@ -97,14 +90,7 @@ record FoundingMethodKeys(
         section.problem("command", ScriptKeys.WORDS);
       }
     }
-    var parameters =
-        section.keys().stream()
-            .filter(key -> !OF_METHOD.contains(key))
-            .flatMap(key ->
-                section.at(key).stream()
-                    .filter(Scalar.class::isInstance)
-                    .map(value -> "--%s=%s".formatted(key, ((Scalar) value).text())))
-            .toList();
+    var parameters = section.arguments(OF_METHOD);
     var keeps = section.flag("keep_existing_recovery_conf").orElse(false);
     return new FoundingMethod.Command(
         name,
@@ -121,7 +107,7 @@ record FoundingMethodKeys(
   private SortedMap<String, String> recovery(Section method, Section section) {
     var settings = method.parameters(RECOVERY);
     var all = new TreeSet<>(OF_RECOVERY);
-    all.addAll(TARGETS);
+    all.addAll(RECOVERY_TARGETS);
     for (var key : section.keys()) {
       var name = key.toLowerCase(Locale.ROOT);
       if (OF_STANDBYS.contains(name)) {
@@ -137,7 +123,7 @@ record FoundingMethodKeys(
                     NearestKey.of(name, all).map("; did you mean '%s'?"::formatted).orElse(".")));
       }
     }
-    var targets = settings.keySet().stream().filter(TARGETS::contains).toList();
+    var targets = settings.keySet().stream().filter(RECOVERY_TARGETS::contains).toList();
     if (targets.size() > 1) {
       problem(
           section,

@@ -14,7 +14,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -26,21 +25,6 @@ public final class PostgresSection {
       "Specify host:port, such as '10.0.0.1:5432' or '*:5432', or several hosts with one port,"
           + " such as '127.0.0.1,10.0.0.1:5432'.";
   private static final Duration PG_CTL_TIMEOUT = Duration.ofSeconds(60);
-
-  /** The agent sets these of pg_basebackup's options itself. */
-  private static final Set<String> BASEBACKUP_OF_AGENT =
-      Set.of(
-          "pgdata",
-          "format",
-          "wal-method",
-          "xlog-method",
-          "gzip",
-          "version",
-          "dbname",
-          "host",
-          "port",
-          "username",
-          "password");
 
   final Optional<ListenAddress> listen;
   final Optional<Endpoint> connectAddress;
@@ -64,7 +48,7 @@ public final class PostgresSection {
 
   public PostgresSection(Section section, Findings findings) {
     listen = section.addresses("listen", PORT, LISTEN);
-    connectAddress = connectAddress(section, listen);
+    connectAddress = section.connectAddress(listen.flatMap(ListenAddress::reachable), PORT);
     var hasDataDir =
         section.required(
             "data_dir",
@@ -141,20 +125,6 @@ public final class PostgresSection {
     return path;
   }
 
-  private static Optional<Endpoint> connectAddress(
-      Section section, Optional<ListenAddress> listen) {
-    if (section.value("connect_address").isPresent()) {
-      return section.reachable("connect_address", PORT);
-    }
-    var same = listen.flatMap(ListenAddress::reachable);
-    if (same.isEmpty()) {
-      section.missing(
-          "connect_address",
-          "Specify the host and port that the other members connect to, such as '10.0.0.1:5432'.");
-    }
-    return same;
-  }
-
   private static SortedMap<String, String> parameters(Section section, Findings findings) {
     var result = new TreeMap<String, String>();
     section
@@ -176,7 +146,7 @@ public final class PostgresSection {
     section
         .options("basebackup")
         .forEach((option, value) -> {
-          if (BASEBACKUP_OF_AGENT.contains(option)) {
+          if (PostgresSettings.BASEBACKUP_OF_AGENT.contains(option)) {
             findings.warn(
                 "%s.%s is ignored: the agent sets this option"
                     .formatted(section.pathOf("basebackup"), option));

@@ -2,7 +2,6 @@ package dev.matriarch.config.section;
 
 import dev.matriarch.config.settings.ReplicaMethod;
 import dev.matriarch.config.yaml.Section;
-import dev.matriarch.config.yaml.YamlValue;
 import dev.matriarch.config.yaml.YamlValue.Scalar;
 import java.util.List;
 import java.util.Optional;
@@ -56,21 +55,11 @@ final class ReplicaMethodKeys {
               .formatted(name, METHODS));
       return Optional.empty();
     }
-    var parameters =
-        section.keys().stream()
-            .filter(key -> !OF_METHOD.contains(key))
-            .flatMap(key ->
-                section.at(key).flatMap(ReplicaMethodKeys::text).stream()
-                    .map(value -> "--%s=%s".formatted(key, value)))
-            .toList();
+    var parameters = section.arguments(OF_METHOD);
     var needsLeader = !section.flag("no_leader").or(() -> section.flag("no_master")).orElse(false);
     return ScriptKeys.words(section, "command")
         .map(words ->
             new ReplicaMethod.Script(
                 name, words, !section.flag("no_params").orElse(false), needsLeader, parameters));
-  }
-
-  private static Optional<String> text(YamlValue value) {
-    return value instanceof Scalar(_, var text, _) ? Optional.of(text) : Optional.empty();
   }
 }

@@ -10,7 +10,6 @@ import dev.matriarch.config.settings.RestApiSettings.Tls;
 import dev.matriarch.config.settings.RestApiSettings.VerifyClient;
 import dev.matriarch.config.yaml.Findings;
 import dev.matriarch.config.yaml.IgnoredKeys;
-import dev.matriarch.config.yaml.ListenAddress;
 import dev.matriarch.config.yaml.Section;
 import dev.matriarch.protocol.model.Endpoint;
 import java.nio.file.Path;
@@ -44,7 +43,7 @@ public final class RestApiSection {
           "Specify the listen address of the REST API, such as '10.0.0.1:8008' or '*:8008'.");
     }
     listen = section.listen("listen", PORT);
-    connectAddress = connectAddress(section, listen);
+    connectAddress = section.connectAddress(listen, PORT);
     authentication = section.section("authentication").flatMap(RestApiSection::login);
     allowlist =
         new Allowlist(allowed(section), section.flag("allowlist_include_members").orElse(false));
@@ -147,18 +146,5 @@ public final class RestApiSection {
   private static Optional<Path> pem(Section section, String key, String what) {
     var path = section.path(key);
     return path.isEmpty() ? path : ClusterSection.file(section, key, what);
-  }
-
-  private static Optional<Endpoint> connectAddress(Section section, Optional<Endpoint> listen) {
-    if (section.value("connect_address").isPresent()) {
-      return section.reachable("connect_address", PORT);
-    }
-    var same = listen.filter(at -> !ListenAddress.isWildcard(at.host()));
-    if (same.isEmpty()) {
-      section.missing(
-          "connect_address",
-          "Specify the host and port that the other members connect to, such as '10.0.0.1:8008'.");
-    }
-    return same;
   }
 }

@@ -3,7 +3,6 @@ package dev.matriarch.config.section;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.config.yaml.IgnoredKeys;
 import dev.matriarch.config.yaml.Section;
-import dev.matriarch.config.yaml.YamlValue.Scalar;
 import java.io.File;
 import java.util.List;
 import java.util.Optional;
@@ -60,10 +59,6 @@ final class RoleSection {
 
   /** Rare: the manual names them together. */
   private static Optional<String> text(Section role, String key) {
-    return role.mentions(key)
-            && role.at(key).orElse(null) instanceof Scalar(_, var text, _)
-            && !text.isBlank()
-        ? Optional.of(text)
-        : Optional.empty();
+    return role.mentions(key) ? role.textAt(key).filter(it -> !it.isBlank()) : Optional.empty();
   }
 }

@@ -11,9 +11,4 @@ import java.util.Map;
  * @param pgHba lines of {@code pg_hba.conf}, used when {@code postgresql.pg_hba} has none
  */
 public record BootstrapSettings(
-    Map<String, Object> dcs, List<String> initdb, List<String> pgHba, FoundingMethod method) {
-  /** By initdb. */
-  public BootstrapSettings(Map<String, Object> dcs, List<String> initdb, List<String> pgHba) {
-    this(dcs, initdb, pgHba, new FoundingMethod.InitDb());
-  }
-}
+    Map<String, Object> dcs, List<String> initdb, List<String> pgHba, FoundingMethod method) {}

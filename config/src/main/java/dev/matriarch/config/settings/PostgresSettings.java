@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -53,6 +54,20 @@ public record PostgresSettings(
     Optional<Boolean> usePgRewind,
     SortedMap<String, String> basebackup,
     Duration pgCtlTimeout) {
+  /** The options of pg_basebackup that the agent sets itself. */
+  public static final Set<String> BASEBACKUP_OF_AGENT =
+      Set.of(
+          "pgdata",
+          "format",
+          "wal-method",
+          "xlog-method",
+          "gzip",
+          "version",
+          "dbname",
+          "host",
+          "port",
+          "username",
+          "password");
 
   /** Whether diverged data are rewound, and not copied anew: the member's own file wins. */
   public boolean rewinds(DynamicSettings dynamic) {

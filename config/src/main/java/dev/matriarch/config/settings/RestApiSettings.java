@@ -29,28 +29,6 @@ public record RestApiSettings(
     boolean ui,
     ClientTls client) {
 
-  /** Without a {@code ctl} section. */
-  public RestApiSettings(
-      Endpoint listen,
-      Endpoint connectAddress,
-      Optional<Login> authentication,
-      Allowlist allowlist,
-      Optional<Tls> tls,
-      Map<String, String> httpExtraHeaders,
-      ServerTokens serverTokens,
-      boolean ui) {
-    this(
-        listen,
-        connectAddress,
-        authentication,
-        allowlist,
-        tls,
-        httpExtraHeaders,
-        serverTokens,
-        ui,
-        ClientTls.DEFAULT);
-  }
-
   /** Where the others find it. */
   public String url() {
     return "%s://%s/patroni".formatted(tls.isPresent() ? "https" : "http", connectAddress.format());

@@ -289,11 +289,6 @@ public final class Section {
     }
   }
 
-  /** Whether two keys say the same, which makes neither of them known. */
-  public boolean isSame(String key, String other) {
-    return at(key).map(YamlValue::shown).equals(at(other).map(YamlValue::shown));
-  }
-
   /** The value at a path below this section, {@code authentication.username}. */
   public Optional<YamlValue> at(String below) {
     YamlValue value = mapping;
@@ -304,6 +299,37 @@ public final class Section {
       value = entries.get(key);
     }
     return Optional.of(value).filter(it -> !(it instanceof Nothing));
+  }
+
+  /** As {@link #at}, for a single value as it was written. */
+  public Optional<String> textAt(String below) {
+    return at(below)
+        .flatMap(it -> it instanceof Scalar scalar ? Optional.of(scalar.text()) : Optional.empty());
+  }
+
+  /** The single values of this section as {@code --key=value}, for a script. */
+  public List<String> arguments(Set<String> except) {
+    return keys().stream()
+        .filter(key -> !except.contains(key))
+        .flatMap(key -> textAt(key).map(it -> "--%s=%s".formatted(key, it)).stream())
+        .toList();
+  }
+
+  /**
+   * The key {@code connect_address}, which is required unless there is a reachable listen address.
+   */
+  public Optional<Endpoint> connectAddress(Optional<Endpoint> listen, int defaultPort) {
+    if (value("connect_address").isPresent()) {
+      return reachable("connect_address", defaultPort);
+    }
+    var same = listen.filter(at -> !ListenAddress.isWildcard(at.host()));
+    if (same.isEmpty()) {
+      missing(
+          "connect_address",
+          "Specify the host and port that the other members connect to, such as '10.0.0.1:%d'."
+              .formatted(defaultPort));
+    }
+    return same;
   }
 
   /** Reports the keys that nobody asked for. */

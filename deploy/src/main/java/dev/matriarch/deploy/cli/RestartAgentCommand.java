@@ -13,7 +13,6 @@ import dev.matriarch.deploy.cli.restart.Waiting;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -85,13 +84,7 @@ public final class RestartAgentCommand extends ChangeCommand {
   private static void restart(AgentClient agents, Member member, PrintWriter out) {
     var before = status(agents, member);
     var leader = agents.cluster().leader().map(Member::name);
-    var reply = agents.post(Optional.of(member.agent()), "/restart-agent", Map.of());
-    if (reply.status() != 202) {
-      throw new CliFailure(
-          "the agent of %s was not restarted (status %d): %s"
-              .formatted(member.name(), reply.status(), reply.text()));
-    }
-    out.println("%s: %s".formatted(member.name(), reply.text()));
+    out.println(agents.restartAgent(member.name(), member.agent()));
     try {
       new Waiting(out, Optional.of(BACK_WITHIN)).until(() -> notBack(agents, member, before));
     } catch (CliFailure late) {

@@ -6,6 +6,7 @@ import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.http.control.ControlApi;
 import dev.matriarch.http.control.OrderNote;
 import dev.matriarch.http.exchange.AgentAccess;
+import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.http.exchange.Identity;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
@@ -61,7 +62,11 @@ final class RestTarget implements Target {
                   return CompletableFuture.completedStage(
                       new OperatorAnswer(OperatorAnswer.Result.DONE, "{}"));
                 },
-                () -> {}));
+                () -> {},
+                () -> CompletableFuture.completedStage(OperatorAnswer.notPossible("no launcher")),
+                Optional.empty(),
+                Map::of,
+                () -> CompletableFuture.completedStage(Answer.text(501, "no host checks"))));
     for (var path : PATHS) {
       asked.clear();
       var method = path.equals("/config") ? "PATCH" : "POST";

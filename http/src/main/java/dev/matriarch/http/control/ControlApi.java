@@ -31,7 +31,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Answers calls that change something, in Patroni's form. */
-public final class ControlApi {
+public record ControlApi(AgentAccess sources) {
   private static final Logger LOG = LoggerFactory.getLogger(ControlApi.class);
 
   private static final String SWITCHOVER = "/switchover";
@@ -45,12 +45,6 @@ public final class ControlApi {
   private static final String RELOAD = "/reload";
   public static final String FAILSAFE = "/failsafe";
   private static final String LEAVE_STORE = "/leave-store";
-
-  private final AgentAccess sources;
-
-  public ControlApi(AgentAccess sources) {
-    this.sources = sources;
-  }
 
   /** Whether a call is one of these; all others change nothing. */
   public boolean takes(String method, String path) {

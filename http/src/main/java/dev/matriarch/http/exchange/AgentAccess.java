@@ -11,7 +11,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -44,32 +43,6 @@ public record AgentAccess(
     Optional<FailsafeEndpoint> store,
     Supplier<Map<String, Instant>> certificates,
     Supplier<CompletionStage<Answer>> doctor) {
-  /** Of a member that cannot restart itself, in a cluster that elects its leader. */
-  public AgentAccess(
-      Identity identity,
-      Supplier<Optional<NodeView>> views,
-      Supplier<Duration> clock,
-      Supplier<CompletionStage<Optional<Progress>>> progress,
-      Supplier<DynamicSettings> dynamic,
-      Function<OperatorRequest, CompletionStage<OperatorAnswer>> operator,
-      Runnable reload) {
-    this(
-        identity,
-        views,
-        clock,
-        progress,
-        dynamic,
-        operator,
-        reload,
-        () ->
-            CompletableFuture.completedStage(
-                OperatorAnswer.notPossible("this agent cannot restart itself")),
-        Optional.empty(),
-        Map::of,
-        () ->
-            CompletableFuture.completedStage(
-                Answer.text(501, "this agent does not support host checks")));
-  }
 
   /** What others may ask of a node whose lease a store keeps. */
   public Optional<StoreFacts> storeFacts() {

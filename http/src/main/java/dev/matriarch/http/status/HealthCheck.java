@@ -1,7 +1,6 @@
 package dev.matriarch.http.status;
 
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * What a health check asks for. Paths are matched by what they contain, in the order of {@link
@@ -20,16 +19,9 @@ enum HealthCheck {
   READ_ONLY_QUORUM,
   READ_ONLY_SYNC;
 
-  private static final Set<HealthCheck> OF_THE_LOCK = Set.of(STANDBY_LEADER, LEADER, PRIMARY);
-
   /** The check that a path names; empty for every other path. */
   static Optional<HealthCheck> of(String path) {
     return containing(path).or(() -> exact(path));
-  }
-
-  /** Whether only the lock counts: tags are no filter then. */
-  boolean isOfTheLock() {
-    return OF_THE_LOCK.contains(this);
   }
 
   private static Optional<HealthCheck> containing(String path) {

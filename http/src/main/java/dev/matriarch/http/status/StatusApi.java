@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
@@ -84,22 +85,11 @@ public final class StatusApi {
     var settings = sources.dynamic();
     return switch (firstSegment(path)) {
       case "patroni" -> Answer.json(200, status(picture));
-      case "cluster" ->
-          picture
-              .map(known -> Answer.json(200, ClusterJson.cluster(known)))
-              .orElseGet(() -> Answer.text(UNAVAILABLE, "the cluster state is not known yet"));
-      case "history" ->
-          picture
-              .map(known -> Answer.json(200, history(known.view())))
-              .orElseGet(() -> Answer.text(UNAVAILABLE, "the cluster state is not known yet"));
+      case "cluster" -> ifKnown(picture, known -> Answer.json(200, ClusterJson.cluster(known)));
+      case "history" -> ifKnown(picture, known -> Answer.json(200, history(known.view())));
       case "failovers" ->
-          picture
-              .map(known -> Answer.json(200, FailoverJson.of(known.view())))
-              .orElseGet(() -> Answer.text(UNAVAILABLE, "the cluster state is not known yet"));
-      case "explain" ->
-          picture
-              .map(known -> explanation(known, query))
-              .orElseGet(() -> Answer.text(UNAVAILABLE, "the cluster state is not known yet"));
+          ifKnown(picture, known -> Answer.json(200, FailoverJson.of(known.view())));
+      case "explain" -> ifKnown(picture, known -> explanation(known, query));
       case "config" ->
           recordIn(picture)
               .map(record -> Answer.json(200, ClusterJson.config(record)))
@@ -120,6 +110,13 @@ public final class StatusApi {
       case "readiness" -> Answer.statusOnly(isReady(query, picture));
       default -> Answer.json(HealthTable.status(path, query, picture), status(picture));
     };
+  }
+
+  private static Answer ifKnown(
+      Optional<NodeSnapshot> picture, Function<NodeSnapshot, Answer> answer) {
+    return picture
+        .map(answer)
+        .orElseGet(() -> Answer.text(UNAVAILABLE, "the cluster state is not known yet"));
   }
 
   private Map<String, Object> status(Optional<NodeSnapshot> picture) {

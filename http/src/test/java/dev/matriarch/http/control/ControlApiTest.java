@@ -3,6 +3,7 @@ package dev.matriarch.http.control;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.postgres.os.Latest;
+import dev.matriarch.config.pem.ClientTls;
 import dev.matriarch.config.settings.AllowedHost;
 import dev.matriarch.config.settings.RestApiSettings;
 import dev.matriarch.config.settings.RestApiSettings.Allowlist;
@@ -241,7 +242,8 @@ class ControlApiTest {
               Optional.empty(),
               Map.of(),
               ServerTokens.ORIGINAL,
-              true);
+              true,
+              ClientTls.DEFAULT);
       var server =
           RestServer.start(
                   kit.system(),
@@ -302,7 +304,8 @@ class ControlApiTest {
         Optional.empty(),
         Map.of(),
         ServerTokens.ORIGINAL,
-        true);
+        true,
+        ClientTls.DEFAULT);
   }
 
   private static String basic(String login) {

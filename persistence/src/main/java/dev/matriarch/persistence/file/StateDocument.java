@@ -34,7 +34,7 @@ import java.util.zip.CRC32C;
  * may change. A key that is not known is refused, not dropped: it could be a promise. A component
  * that is added to the state must be optional, or come with a new format version.
  */
-final class StateDocument {
+record StateDocument(Path path, String scope, NodeId node) {
   private static final int FORMAT_VERSION = 1;
 
   private static final JsonMapper MAPPER =
@@ -52,16 +52,6 @@ final class StateDocument {
 
   private static final JsonMapper CANONICAL =
       JsonMapper.builder().enable(JsonNodeFeature.WRITE_PROPERTIES_SORTED).build();
-
-  private final Path path;
-  private final String scope;
-  private final NodeId node;
-
-  StateDocument(Path path, String scope, NodeId node) {
-    this.path = path;
-    this.scope = scope;
-    this.node = node;
-  }
 
   /** The document without its checksum; written from here, read by hand. */
   private record Body(

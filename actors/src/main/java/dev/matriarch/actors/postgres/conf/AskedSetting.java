@@ -3,6 +3,7 @@ package dev.matriarch.actors.postgres.conf;
 import dev.matriarch.actors.postgres.os.OsUser;
 import dev.matriarch.actors.postgres.os.PgCommand;
 import dev.matriarch.actors.postgres.process.PgBinaries;
+import dev.matriarch.protocol.postgres.Outcome;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,10 +48,9 @@ public record AskedSetting(PgBinaries binaries, OsUser user, PgConf conf, String
     var argv = new ArrayList<>(List.of(binaries.program("postgres"), "-C", name));
     argv.addAll(List.of("-D", conf.place().dataDir().toString()));
     argv.addAll(options);
-    return PgCommand.of(user.switchTo(), argv).run(TIMEOUT)
-                instanceof PgCommand.Result.Exited(var code, var value, _)
-            && code == 0
-        ? value.strip()
+    return PgCommand.of(user.switchTo(), argv).runToSuccess(TIMEOUT)
+            instanceof Outcome.Done(var value)
+        ? value
         : "";
   }
 }

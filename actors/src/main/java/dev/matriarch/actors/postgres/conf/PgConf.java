@@ -1,5 +1,6 @@
 package dev.matriarch.actors.postgres.conf;
 
+import static dev.matriarch.config.dynamic.ManagedParameters.RECOVERY_TARGETS;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -49,13 +50,6 @@ public record PgConf(ConfPlace place, PgVersion version) {
   // The first one is ours, the second what Patroni writes.
   private static final Pattern GENERATED =
       Pattern.compile("\\A# Do not edit(: Matriarch| this file manually!)");
-  private static final Set<String> TARGETS =
-      Set.of(
-          "recovery_target",
-          "recovery_target_lsn",
-          "recovery_target_name",
-          "recovery_target_time",
-          "recovery_target_xid");
 
   /** All that a recovery.conf had: whoever prepared the directory wrote it for one recovery. */
   private static final Pattern RECOVERY_IN_AUTO_CONF =
@@ -245,7 +239,7 @@ public record PgConf(ConfPlace place, PgVersion version) {
    * empty others that the file has for all servers that lead or follow.
    */
   public Result unsetTargets() {
-    return TARGETS.stream()
+    return RECOVERY_TARGETS.stream()
         .map(this::unset)
         .filter(Result.NotWritten.class::isInstance)
         .findFirst()
@@ -400,7 +394,7 @@ public record PgConf(ConfPlace place, PgVersion version) {
       SortedMap<String, String> parameters, ServerRole role) {
     var settings = new TreeMap<String, String>();
     parameters.forEach((name, value) -> settings.put(name.toLowerCase(Locale.ROOT), value));
-    TARGETS.forEach(name -> settings.put(name, ""));
+    RECOVERY_TARGETS.forEach(name -> settings.put(name, ""));
     settings.put("recovery_target_timeline", "latest");
     if (version.traits().hasTriggerFile()) {
       settings.put("promote_trigger_file", "");

@@ -10,6 +10,7 @@ import dev.matriarch.actors.postgres.file.RebuildMark;
 import dev.matriarch.actors.postgres.file.SecretFile;
 import dev.matriarch.actors.postgres.os.PgCommand;
 import dev.matriarch.config.dynamic.ServerTraits;
+import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.postgres.Outcome;
@@ -21,6 +22,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Copies the data directory of another member into an empty or absent one by pg_basebackup.
@@ -41,21 +44,10 @@ public record BaseBackup(
     SortedMap<String, String> options) {
   private static final String WHERE = "postgresql.basebackup";
   private static final Set<String> FORBIDDEN =
-      Set.of(
-          "pgdata",
-          "format",
-          "wal-method",
-          "xlog-method",
-          "gzip",
-          "version",
-          "dbname",
-          "host",
-          "port",
-          "username",
-          "password",
-          "no-password",
-          "target",
-          "no-clean");
+      Stream.concat(
+              PostgresSettings.BASEBACKUP_OF_AGENT.stream(),
+              Stream.of("no-password", "target", "no-clean"))
+          .collect(Collectors.toUnmodifiableSet());
 
   /**
    * Where the copy comes from.

@@ -39,9 +39,6 @@ record LongProgram(String name, boolean verbose) {
         LOG.info("{}: {}", program.name, line);
       }
     }
-
-    @Override
-    public void heardAll() {}
   }
 
   PgCommand.Result run(PgCommand command) {

@@ -249,8 +249,7 @@ public final class Guardian implements AutoCloseable {
 
   /** Whether it has left its pipe unread for so long that it is stopped, or starved. */
   public synchronized boolean isDeaf() {
-    return !closed
-        && attention.isLostAt(PosixCalls.unread(fd), Duration.ofNanos(HostClock.bootNanos()));
+    return !closed && attention.isLostAt(PosixCalls.unread(fd), HostClock.now());
   }
 
   public ProcessId process() {
@@ -293,7 +292,7 @@ public final class Guardian implements AutoCloseable {
     // Shorter than PIPE_BUF, so it is written as a whole or not at all.
     var result = PosixCalls.write(fd, line + "\n");
     if (result > 0) {
-      attention.spoken(Duration.ofNanos(HostClock.bootNanos()));
+      attention.spoken(HostClock.now());
       return Told.DELIVERED;
     }
     if (result == -PosixCalls.EAGAIN) {

@@ -1,6 +1,7 @@
 package dev.matriarch.actors.postgres.guardian;
 
-import dev.matriarch.actors.postgres.os.HostClock;
+import static dev.matriarch.actors.postgres.os.HostClock.now;
+
 import dev.matriarch.config.settings.WatchdogSettings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -231,9 +232,5 @@ public final class Watchdog {
     var margin = settings.safetyMargin();
     return Duration.ofSeconds(
         (margin.isNegative() ? ttl.dividedBy(2) : ttl.minus(margin)).toSeconds());
-  }
-
-  private static Duration now() {
-    return Duration.ofNanos(HostClock.bootNanos());
   }
 }

@@ -1,5 +1,6 @@
 package dev.matriarch.actors.postgres.os;
 
+import dev.matriarch.protocol.postgres.Outcome;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -83,12 +84,10 @@ public record OsUser(String name, Optional<String> switchTo, Optional<Path> home
   /** The line of the password database, whichever service of the host answers. */
   private static Optional<String> passwd(String name) {
     var command = PgCommand.of(Optional.empty(), List.of("getent", "passwd", name));
-    return switch (command.run(LOOKUP_TIMEOUT)) {
-      case PgCommand.Result.Exited(var code, var stdout, _) when code == 0 ->
-          Optional.of(stdout.strip()).filter(line -> line.split(":", -1).length >= 6);
-      case PgCommand.Result.Exited _, PgCommand.Result.TimedOut _, PgCommand.Result.NotRun _ ->
-          Optional.empty();
-    };
+    return command.runToSuccess(LOOKUP_TIMEOUT) instanceof Outcome.Done(var line)
+            && line.split(":", -1).length >= 6
+        ? Optional.of(line)
+        : Optional.empty();
   }
 
   private static Path homeOf(String passwd) {

@@ -53,16 +53,7 @@ public record PgCommand(
 
   /** Hears what a program says on standard error while it runs, on a thread of its own. */
   public interface Listener {
-    Listener NONE =
-        new Listener() {
-          @Override
-          public boolean isNews(String line) {
-            return false;
-          }
-
-          @Override
-          public void heardAll() {}
-        };
+    Listener NONE = _ -> false;
 
     /** Whether the line only tells how far the program is: then the result is without it. */
     boolean isNews(String line);
@@ -71,7 +62,7 @@ public record PgCommand(
     default void printed(String line) {}
 
     /** The program has ended, and there was no more. */
-    void heardAll();
+    default void heardAll() {}
   }
 
   public static PgCommand of(Optional<String> osUser, List<String> argv) {

@@ -119,7 +119,7 @@ public final class PosixCalls {
     return (int) call(state -> (long) SYSCALL.invokeExact(state, SYS_PIDFD_OPEN, pid, 0));
   }
 
-  /** Opens a pipe for writing; never waits: {@link #ENXIO} when nobody has it open for reading. */
+  /** Opens a pipe for writing; never waits: ENXIO when nobody has it open for reading. */
   public static int openForWriting(String path) {
     return open(path, O_WRONLY);
   }

@@ -45,7 +45,10 @@ public record ControlData(
           "max_prepared_xacts setting", "max_prepared_transactions",
           "max_locks_per_xact setting", "max_locks_per_transaction");
 
-  /** The state of the server when it last wrote its control file (pg_controldata.c). */
+  /**
+   * The state of the server when it last wrote its control file. The order is that of DBState, by
+   * which {@link ControlFile} reads it.
+   */
   public enum State {
     STARTING_UP("starting up"),
     SHUT_DOWN("shut down"),

@@ -45,16 +45,7 @@ final class ControlFile {
   /** PostgreSQL has it fit into one sector. */
   private static final int SIZE_MAX = 512;
 
-  /** As DBState numbers them. */
-  private static final List<State> STATES =
-      List.of(
-          State.STARTING_UP,
-          State.SHUT_DOWN,
-          State.SHUT_DOWN_IN_RECOVERY,
-          State.SHUTTING_DOWN,
-          State.IN_CRASH_RECOVERY,
-          State.IN_ARCHIVE_RECOVERY,
-          State.IN_PRODUCTION);
+  private static final List<State> STATES = List.of(State.values());
 
   /** As WalLevel numbers them (xlog.h). */
   private static final List<String> WAL_LEVELS = List.of("minimal", "replica", "logical");

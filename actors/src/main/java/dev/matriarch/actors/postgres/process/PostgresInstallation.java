@@ -44,6 +44,11 @@ public final class PostgresInstallation {
     return search;
   }
 
+  /** As {@link #find}, for callers that do not report why they are missing. */
+  public Optional<Tools> found() {
+    return find() instanceof Search.Found(var tools) ? Optional.of(tools) : Optional.empty();
+  }
+
   private Search search(Optional<Integer> major) {
     try {
       return switch (PgBinaries.find(settings.binDir(), major)) {

@@ -71,24 +71,18 @@ public final class ServerProcesses {
   /** The postmaster's children that receive write-ahead log. */
   public static List<ProcessId> walReceivers(ProcessId postmaster) {
     return children(postmaster).stream()
-        .filter(process ->
-            process.commandLine().filter(line -> WAL_RECEIVER.matcher(line).matches()).isPresent())
+        .filter(process -> isTitled(process, WAL_RECEIVER))
         .toList();
   }
 
   /** Whether one of the postmaster's children sends write-ahead log. */
   static boolean isSending(ProcessId postmaster) {
-    return eachChild(postmaster)
-        .anyMatch(process ->
-            process.commandLine().filter(line -> WAL_SENDER.matcher(line).matches()).isPresent());
+    return eachChild(postmaster).anyMatch(process -> isTitled(process, WAL_SENDER));
   }
 
   /** The postmaster's child that replays write-ahead log. */
   public static Optional<ProcessId> startup(ProcessId postmaster) {
-    return children(postmaster).stream()
-        .filter(process ->
-            process.commandLine().filter(line -> STARTUP.matcher(line).matches()).isPresent())
-        .findFirst();
+    return children(postmaster).stream().filter(process -> isTitled(process, STARTUP)).findFirst();
   }
 
   /**
@@ -245,6 +239,10 @@ public final class ServerProcesses {
 
   private static boolean hasClients(ProcessId process) {
     return process.commandLine().filter(line -> !LOGGER.matcher(line).matches()).isPresent();
+  }
+
+  private static boolean isTitled(ProcessId process, Pattern title) {
+    return process.commandLine().filter(title.asMatchPredicate()).isPresent();
   }
 
   /** Not so before its client, or its work, is known; and the logger is none of them. */

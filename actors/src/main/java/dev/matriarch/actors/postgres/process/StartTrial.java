@@ -147,8 +147,5 @@ public record StartTrial(PgBinaries binaries, OsUser user, Path dataDir, Path co
       }
       return !MESSAGE.matcher(line).lookingAt();
     }
-
-    @Override
-    public void heardAll() {}
   }
 }

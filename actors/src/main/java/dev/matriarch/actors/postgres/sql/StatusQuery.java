@@ -182,8 +182,9 @@ public final class StatusQuery implements AutoCloseable {
 
   @Override
   public void close() {
-    Sql.discard(connection);
+    var open = connection;
     connection = null;
+    Sql.discard(open);
   }
 
   private InstanceStatus askOnce() throws SQLException {

@@ -177,6 +177,21 @@ public final class AgentClient implements AutoCloseable {
     return order("PUT", to, settings, OUTCOME);
   }
 
+  /**
+   * Asks an agent to restart itself, and returns its answer as a line of output.
+   *
+   * @throws CliFailure if it refuses
+   */
+  public String restartAgent(String name, URI agent) {
+    var reply = post(Optional.of(agent), "/restart-agent", Map.of());
+    if (reply.status() != 202) {
+      throw new CliFailure(
+          "the agent of %s was not restarted (status %d): %s"
+              .formatted(name, reply.status(), reply.text()));
+    }
+    return "%s: %s".formatted(name, reply.text());
+  }
+
   private Reply order(String method, URI to, Map<String, ?> body, Duration patience) {
     try {
       var request =

@@ -142,7 +142,7 @@ record KnownAgent(ConfigurationSource source, Section root) {
   }
 
   private Optional<String> text(String path) {
-    return root.at(path).flatMap(KnownAgent::text);
+    return root.textAt(path).filter(it -> !it.isEmpty());
   }
 
   private static Optional<String> text(YamlValue value) {

@@ -3,6 +3,7 @@ package dev.matriarch.deploy.cli.client;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.config.source.ConfigurationSource;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -11,6 +12,17 @@ import picocli.CommandLine.Model.CommandSpec;
 /** What every command starts with: the agents that the operator named, and their cluster. */
 public final class TargetCluster {
   private TargetCluster() {}
+
+  /** A copy of the dynamic configuration with the pause turned on or off. */
+  public static Map<String, Object> withPause(Map<String, Object> settings, boolean on) {
+    var wanted = new LinkedHashMap<>(settings);
+    if (on) {
+      wanted.put("pause", true);
+    } else {
+      wanted.remove("pause");
+    }
+    return wanted;
+  }
 
   /** Options behind the command win over those before it. */
   public static AgentClient agents(Connection own, CommandSpec command) {

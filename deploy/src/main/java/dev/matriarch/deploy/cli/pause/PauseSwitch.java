@@ -8,7 +8,6 @@ import dev.matriarch.deploy.cli.client.Dialect;
 import dev.matriarch.deploy.cli.client.TargetCluster;
 import dev.matriarch.deploy.cli.restart.Waiting;
 import java.io.PrintWriter;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 
@@ -30,12 +29,7 @@ record PauseSwitch(AgentClient agents, Dialect dialect, PrintWriter out, boolean
     if (agents.cluster().paused() == on) {
       throw new CliFailure("the cluster is %s paused".formatted(on ? "already" : "not"));
     }
-    var wanted = new LinkedHashMap<>(current);
-    if (on) {
-      wanted.put("pause", true);
-    } else {
-      wanted.remove("pause");
-    }
+    var wanted = TargetCluster.withPause(current, on);
     var reply = agents.configure(wanted, SettingsChange.version(current));
     if (reply.status() != 200) {
       throw new CliFailure("%s (status %d)".formatted(reply.text(), reply.status()));

@@ -7,8 +7,8 @@ import dev.matriarch.deploy.cli.client.AgentClient;
 import dev.matriarch.deploy.cli.client.AgentClient.Reply;
 import dev.matriarch.deploy.cli.client.CliFailure;
 import dev.matriarch.deploy.cli.client.Connection;
+import dev.matriarch.deploy.cli.client.TargetCluster;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -125,12 +125,7 @@ final class TopOrders {
               new ObjectMapper()
                   .convertValue(
                       picture.path("settings"), new TypeReference<Map<String, Object>>() {});
-          var wanted = new LinkedHashMap<>(settings);
-          if (isPaused) {
-            wanted.remove("pause");
-          } else {
-            wanted.put("pause", true);
-          }
+          var wanted = TargetCluster.withPause(settings, !isPaused);
           var reply = agents.configure(wanted, picture.path("settings_version").asText());
           return reply.status() == 200
               ? new Reply(200, isPaused ? "the cluster is resumed" : "the cluster is paused")

@@ -10,9 +10,7 @@ import dev.matriarch.deploy.doctor.MemberAgents;
 import dev.matriarch.deploy.doctor.MemberAgents.Agent;
 import java.io.PrintWriter;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 
@@ -70,11 +68,7 @@ record TlsRollout(MemberAgents agents, PrintWriter out) {
 
   private void pause(boolean on) {
     var current = TargetCluster.settings(agents.client(), List.of());
-    var wanted = new LinkedHashMap<>(current);
-    wanted.remove("pause");
-    if (on) {
-      wanted.put("pause", true);
-    }
+    var wanted = TargetCluster.withPause(current, on);
     var reply = agents.client().configure(wanted, SettingsChange.version(current));
     if (reply.status() != 200) {
       throw new CliFailure(
@@ -85,13 +79,7 @@ record TlsRollout(MemberAgents agents, PrintWriter out) {
   }
 
   private void restart(Agent agent) {
-    var reply = agents.client().post(Optional.of(agent.address()), "/restart-agent", Map.of());
-    if (reply.status() != 202) {
-      throw new CliFailure(
-          "the agent of %s was not restarted (status %d): %s"
-              .formatted(agent.name(), reply.status(), reply.text()));
-    }
-    out.println("%s: %s".formatted(agent.name(), reply.text()));
+    out.println(agents.client().restartAgent(agent.name(), agent.address()));
     var before = agent.status();
     await(
         agent,

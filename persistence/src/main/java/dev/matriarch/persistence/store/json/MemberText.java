@@ -3,6 +3,7 @@ package dev.matriarch.persistence.store.json;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.matriarch.config.section.TagsSection;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
@@ -35,8 +36,6 @@ final class MemberText {
 
   private static final String OURS = "matriarch";
 
-  private static final Set<String> FLAGS =
-      Set.of("nofailover", "noloadbalance", "clonefrom", "nosync", "nostream");
   private static final Set<String> PRIORITIES = Set.of("failover_priority", "sync_priority");
 
   private MemberText() {}
@@ -200,7 +199,7 @@ final class MemberText {
     var values = new HashMap<String, Object>();
     for (var tag : written.properties()) {
       var key = tag.getKey();
-      if (FLAGS.contains(key)) {
+      if (TagsSection.FLAGS.contains(key)) {
         values.put(key, Form.isTrue(tag.getValue()));
       } else if (PRIORITIES.contains(key)) {
         // Patroni takes what is no number for 1.

@@ -16,9 +16,4 @@ public record FailoverKey(
   /** What stands in the key when nothing is wished: it is emptied, and not deleted. */
   public static final FailoverKey NONE =
       new FailoverKey(Optional.empty(), Optional.empty(), Optional.empty());
-
-  /** Whether nobody is named, so that nothing is wished. */
-  public boolean isNone() {
-    return leader.isEmpty() && member.isEmpty();
-  }
 }

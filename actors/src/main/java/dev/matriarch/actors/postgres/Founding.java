@@ -107,8 +107,6 @@ record Founding(PostgresHost host) {
     }
   }
 
-  // --- out of a backup --------------------------------------------------------------------------
-
   /**
    * Fills the data directory by the operator's program, and recovers it up to the target. It is
    * ready to be started as a primary then, on a timeline that nobody else has. What fails is moved

@@ -109,8 +109,6 @@ public record PostgresHost(Supplier<AgentSettings> source, Site site) {
     return new PromotionFile(dataDir(), agent().name());
   }
 
-  // --- starting and stopping --------------------------------------------------------------------
-
   /** See {@link Founding#initialise}. */
   public Outcome initialise(
       DynamicSettings dynamic, LongSupplier deadline, Consumer<Guardian> watching) {
@@ -341,8 +339,6 @@ public record PostgresHost(Supplier<AgentSettings> source, Site site) {
     return withTools(tools -> files().configure(tools, dynamic, limit));
   }
 
-  // --- the fence --------------------------------------------------------------------------------
-
   public StandbyFence.Place fencePlace(Tools tools) {
     return new StandbyFence.Place(
         dataDir(),
@@ -366,8 +362,6 @@ public record PostgresHost(Supplier<AgentSettings> source, Site site) {
   public PgStart fencedStart(Tools tools, DynamicSettings dynamic) {
     return starting(tools, dynamic, new PgConf.ServerRole.Fenced());
   }
-
-  // --- what is there ----------------------------------------------------------------------------
 
   /** Whether the log was written with larger limits than this standby was started with. */
   boolean isTooSmall() {
@@ -408,8 +402,6 @@ public record PostgresHost(Supplier<AgentSettings> source, Site site) {
       return false;
     }
   }
-
-  // --- tools ------------------------------------------------------------------------------------
 
   /** What the programs are needed for. */
   public interface Work {

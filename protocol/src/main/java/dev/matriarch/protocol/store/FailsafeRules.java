@@ -54,9 +54,6 @@ final class FailsafeRules {
     ask(turn, leading);
   }
 
-  // --- who is asked
-  // -------------------------------------------------------------------------------
-
   private static void protect(StoreTurn turn, StoreRole.Reign reign) {
     // Whoever is named from now on was not asked for the lease that runs.
     if (!turn.isUpToDate()
@@ -103,9 +100,6 @@ final class FailsafeRules {
     turn.readAnew();
   }
 
-  // --- to ask
-  // -------------------------------------------------------------------------------------
-
   /** Half of the lease is over, and the store has not renewed it. */
   private static void ask(StoreTurn turn, StoreRole.Leading leading) {
     var left = leading.until().minus(turn.now);
@@ -151,9 +145,6 @@ final class FailsafeRules {
       }
     }
   }
-
-  // --- to be asked
-  // --------------------------------------------------------------------------------
 
   /** Before the first reading nobody stands here, whatever the mode. */
   static FailsafeAnswer answer(StoreState state) {

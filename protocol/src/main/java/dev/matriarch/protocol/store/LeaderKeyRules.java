@@ -64,9 +64,6 @@ final class LeaderKeyRules {
             .isPresent();
   }
 
-  // --- to lead
-  // ------------------------------------------------------------------------------------
-
   private static void judge(StoreTurn turn, Optional<Map<NodeId, PeerAnswer>> answers) {
     switch (CandidateCheck.judge(view(turn, answers))) {
       case RaceVerdict.KeepBack(var because, var leftLog) -> {
@@ -238,9 +235,6 @@ final class LeaderKeyRules {
             : new StoreWrite(turn.leads(turn.ownKey().orElseThrow()), leading(turn, next)));
   }
 
-  // --- what became of it
-  // --------------------------------------------------------------------------
-
   static void written(StoreTurn turn, StoreWrite.Outcome outcome) {
     turn.readAnew();
     if (outcome instanceof StoreWrite.Outcome.Done(var revision, _)) {
@@ -345,9 +339,6 @@ final class LeaderKeyRules {
         && turn.memory.orElseThrow().timeline() <= reign.timeline()
         && SyncKeys.isLedBy(turn.self(), turn.keys().orElseThrow().sync());
   }
-
-  // --- not to lead any more
-  // -----------------------------------------------------------------------
 
   static void giveUp(StoreTurn turn, Optional<NodeId> successor, Optional<Position> upTo) {
     if (turn.role instanceof StoreRole.Leading) {

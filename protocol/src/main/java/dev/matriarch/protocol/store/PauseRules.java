@@ -61,9 +61,6 @@ final class PauseRules {
         .isPresent();
   }
 
-  // --- the leader
-  // ---------------------------------------------------------------------------------
-
   static void look(StoreTurn turn) {
     if (turn.role instanceof StoreRole.Leading(var reign, var until, _, var retake)
         && turn.now.compareTo(until) < 0
@@ -116,9 +113,6 @@ final class PauseRules {
         orders.incarnation(),
         matters.filter(_ -> !isFree).map(_ -> state.pause().times()));
   }
-
-  // --- nobody leads
-  // -------------------------------------------------------------------------------
 
   /** A primary that has ended since, perhaps with its host, is in nobody's way. */
   static boolean hasEnded(StoreTurn turn) {

@@ -103,9 +103,6 @@ record StoreRecord(StoreMachine machine, StoreMemory memory) {
     return memory.keys().status().value().map(it -> new Position(memory.timeline(), it.end()));
   }
 
-  // --- the status
-  // ---------------------------------------------------------------------------------
-
   /** What a leader renews. */
   static StatusKey report(StoreTurn turn, StoreRole.Reign reign, Optional<Lsn> upTo) {
     var before = turn.keys().flatMap(it -> it.status().value()).orElse(StatusKey.NOTHING);

@@ -118,8 +118,6 @@ public final class AgentAccess {
     return new String(text.getBytes(UTF_8), ISO_8859_1);
   }
 
-  // --- the agent's own server -------------------------------------------------------------------
-
   /** The socket is preferred: it opens nothing to the network, and does not depend on TLS. */
   private void admitAgent() {
     var role = needs.superuser();
@@ -200,8 +198,6 @@ public final class AgentAccess {
     return rule.type().equals("local") && Set.of("peer", "ident").contains(rule.method());
   }
 
-  // --- the other members ------------------------------------------------------------------------
-
   private void admitMember(Login login, InetAddress from) {
     var role = login.role();
     var mode = role.tls().getOrDefault("sslmode", "prefer");
@@ -253,8 +249,6 @@ public final class AgentAccess {
         && (!rule.asksForCertificate() || hasCertificate(role))
         && (!rule.asksForPassword() || role.password().isPresent());
   }
-
-  // --- an added line ----------------------------------------------------------------------------
 
   /** Why no TCP line can be added for the role without weakening the operator's lines. */
   private Optional<String> obstacle(Credentials role) {
@@ -325,8 +319,6 @@ public final class AgentAccess {
   private static boolean hasCertificate(Credentials role) {
     return role.tls().containsKey("sslcert");
   }
-
-  // --- the first matching line decides ----------------------------------------------------------
 
   /** Whether some rule decides the attempt for certain, and each one that may decide it passes. */
   private boolean always(Attempt attempt, Predicate<HbaRule> passes) {

@@ -148,9 +148,6 @@ final class UnixSocket extends Socket {
     return timeoutMillis;
   }
 
-  // --- what only TCP has, or nobody changes
-  // -------------------------------------------------------
-
   @Override
   public void setTcpNoDelay(boolean on) {}
 

@@ -286,8 +286,6 @@ public final class StandbyFence implements AutoCloseable {
     return without("no data: " + place.mark.describe(), began);
   }
 
-  // --- a server that is stopped is shut off; now it is to say how far it goes -------------------
-
   private Result started(
       How how,
       Optional<Position> noted,
@@ -403,8 +401,6 @@ public final class StandbyFence implements AutoCloseable {
       return new Object();
     }
   }
-
-  // --- for whoever lets a fenced server have a certain piece of log -----------------------------
 
   FenceSessions sessions() {
     return sessions;

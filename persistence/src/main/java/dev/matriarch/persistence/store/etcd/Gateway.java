@@ -149,9 +149,6 @@ final class Gateway implements AutoCloseable {
     }
   }
 
-  // --- TLS
-  // ----------------------------------------------------------------------------------------
-
   private synchronized HttpClient http() throws UnusableFiles {
     if (client.isEmpty()) {
       client = Optional.of(newClient());

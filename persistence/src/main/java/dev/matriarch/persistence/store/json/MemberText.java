@@ -40,9 +40,6 @@ final class MemberText {
 
   private MemberText() {}
 
-  // --- writing
-  // ------------------------------------------------------------------------------
-
   static String write(MemberStatus member) {
     var fields = Form.JSON.createObjectNode();
     member.postgres().ifPresent(it -> fields.put("conn_url", ConnectionUrl.of(it)));
@@ -85,9 +82,6 @@ final class MemberText {
             .put("old_value", it.oldValue())
             .put("new_value", it.newValue()));
   }
-
-  // --- reading
-  // ------------------------------------------------------------------------------
 
   /** One that says nothing that can be read is a member all the same. */
   static MemberKey read(NodeId name, StoredText stored) {

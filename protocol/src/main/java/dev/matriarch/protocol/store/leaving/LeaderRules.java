@@ -143,9 +143,6 @@ final class LeaderRules {
         .collect(Collectors.toMap(HistoryEntry::timeline, HistoryEntry::fork, (_, it) -> it));
   }
 
-  // --- what it writes
-  // -----------------------------------------------------------------------------
-
   static StoreWrite invite(NodeId self, StoreRole.Reign reign, StoreChange.Leave invitation) {
     return write(self, reign, 0, invitation);
   }

@@ -51,9 +51,6 @@ public record LeavingMachine(NodeId self) {
     return turn.end();
   }
 
-  // --- the invitation
-  // -----------------------------------------------------------------------------
-
   /** Why the cluster cannot leave the store now; empty: it can, as far as this node knows. */
   public Optional<String> obstacle(LeavingState state, Duration now) {
     var turn = new LeavingTurn(state, now);
@@ -99,9 +96,6 @@ public record LeavingMachine(NodeId self) {
         .ifPresent(
             it -> turn.write(LeaderRules.invite(self, turn.leading().orElseThrow().reign(), it)));
   }
-
-  // --- what the keys say
-  // --------------------------------------------------------------------------
 
   private void goByKeys(LeavingTurn turn) {
     if (turn.keys().isEmpty()) {
@@ -187,9 +181,6 @@ public record LeavingMachine(NodeId self) {
                         .formatted(it.section())
                     + " and restart the agent."));
   }
-
-  // --- both leases
-  // --------------------------------------------------------------------------------
 
   /** Only who leads by the store can be elected, and only with what runs here. */
   private void tellMembers(LeavingTurn turn) {

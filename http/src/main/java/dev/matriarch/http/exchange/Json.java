@@ -27,7 +27,8 @@ public final class Json {
     }
   }
 
-  private static final class Spaced extends MinimalPrettyPrinter {
+  /** One line, with a space after commas and colons: scripts search for {@code "role": "..."}. */
+  public static final class Spaced extends MinimalPrettyPrinter {
     @Override
     public void writeObjectFieldValueSeparator(JsonGenerator out) throws IOException {
       out.writeRaw(": ");

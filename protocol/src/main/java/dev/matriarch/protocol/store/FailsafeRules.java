@@ -27,9 +27,9 @@ import java.util.stream.Stream;
  * How a leader goes on while the store is silent: every member that could take its place agrees to
  * wait for another lease.
  *
- * <p>Who could is in the store: a member that is not named there does not stand, {@link Race}, and
- * who takes the key has read the newest names, {@link StandingRules}. So a leader that asks all
- * that may be named there asks everybody.
+ * <p>Who could is in the store: a member that is not named there does not stand, {@link
+ * CandidateCheck}, and who takes the key has read the newest names, {@link LeaderKeyRules}. So a
+ * leader that asks all that may be named there asks everybody.
  */
 final class FailsafeRules {
   private static final Duration ASK_AGAIN = Duration.ofMillis(500);
@@ -53,9 +53,6 @@ final class FailsafeRules {
     protect(turn, leading.reign());
     ask(turn, leading);
   }
-
-  // --- who is asked
-  // -------------------------------------------------------------------------------
 
   private static void protect(StoreTurn turn, StoreRole.Reign reign) {
     // Whoever is named from now on was not asked for the lease that runs.
@@ -103,9 +100,6 @@ final class FailsafeRules {
     turn.readAnew();
   }
 
-  // --- to ask
-  // -------------------------------------------------------------------------------------
-
   /** Half of the lease is over, and the store has not renewed it. */
   private static void ask(StoreTurn turn, StoreRole.Leading leading) {
     var left = leading.until().minus(turn.now);
@@ -151,9 +145,6 @@ final class FailsafeRules {
       }
     }
   }
-
-  // --- to be asked
-  // --------------------------------------------------------------------------------
 
   /** Before the first reading nobody stands here, whatever the mode. */
   static FailsafeAnswer answer(StoreState state) {

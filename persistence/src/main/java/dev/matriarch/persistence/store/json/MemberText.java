@@ -3,6 +3,7 @@ package dev.matriarch.persistence.store.json;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.matriarch.config.section.TagsSection;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
@@ -35,14 +36,9 @@ final class MemberText {
 
   private static final String OURS = "matriarch";
 
-  private static final Set<String> FLAGS =
-      Set.of("nofailover", "noloadbalance", "clonefrom", "nosync", "nostream");
   private static final Set<String> PRIORITIES = Set.of("failover_priority", "sync_priority");
 
   private MemberText() {}
-
-  // --- writing
-  // ------------------------------------------------------------------------------
 
   static String write(MemberStatus member) {
     var fields = Form.JSON.createObjectNode();
@@ -86,9 +82,6 @@ final class MemberText {
             .put("old_value", it.oldValue())
             .put("new_value", it.newValue()));
   }
-
-  // --- reading
-  // ------------------------------------------------------------------------------
 
   /** One that says nothing that can be read is a member all the same. */
   static MemberKey read(NodeId name, StoredText stored) {
@@ -200,7 +193,7 @@ final class MemberText {
     var values = new HashMap<String, Object>();
     for (var tag : written.properties()) {
       var key = tag.getKey();
-      if (FLAGS.contains(key)) {
+      if (TagsSection.FLAGS.contains(key)) {
         values.put(key, Form.isTrue(tag.getValue()));
       } else if (PRIORITIES.contains(key)) {
         // Patroni takes what is no number for 1.

@@ -23,6 +23,7 @@
     <module>persistence</module>
     <module>actors</module>
     <module>http</module>
+    <module>testkit</module>
     <module>deploy</module>
     <module>multi-jvm-tests</module>
   </modules>

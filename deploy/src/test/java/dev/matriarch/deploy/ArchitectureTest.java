@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.FieldSource;
 class ArchitectureTest {
   /** Each module may use those before it. */
   private static final List<String> MODULES =
-      List.of("protocol", "config", "persistence", "actors", "http", "deploy");
+      List.of("protocol", "config", "persistence", "actors", "http", "testkit", "deploy");
 
   /** The words that say nothing about what a class is. */
   static final List<String> EMPTY_WORDS =

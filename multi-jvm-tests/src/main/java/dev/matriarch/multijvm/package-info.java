@@ -4,9 +4,8 @@
  *
  * <p>{@link dev.matriarch.multijvm.cluster.TestCluster} starts and ends the agents, {@link
  * dev.matriarch.multijvm.cluster.Network} gives each a host of its own. {@link
- * dev.matriarch.multijvm.client.RowWriter} writes as a client does, into a {@link
- * dev.matriarch.multijvm.client.WriteLog}; {@link dev.matriarch.multijvm.client.WriteHistory} and
- * {@link dev.matriarch.multijvm.client.PrimaryWatch} judge what was seen from outside.
+ * dev.matriarch.multijvm.client.WriteHistory} and {@link dev.matriarch.multijvm.client.RoleWatch}
+ * observe it from outside, and {@link dev.matriarch.multijvm.fault.Injector} breaks it.
  */
 @NullMarked
 package dev.matriarch.multijvm;

@@ -2,7 +2,6 @@ package dev.matriarch.multijvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.multijvm.cluster.ClusterView;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.NodeFile;
 import dev.matriarch.multijvm.cluster.PostgresPrograms;
@@ -11,6 +10,7 @@ import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.trial.Trial;
+import dev.matriarch.testkit.ClusterView;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -2,7 +2,6 @@ package dev.matriarch.multijvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.multijvm.client.AcknowledgedRow;
 import dev.matriarch.multijvm.cluster.ClusterSettings;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
@@ -10,6 +9,7 @@ import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.trial.ToldFailover;
 import dev.matriarch.multijvm.trial.Trial;
+import dev.matriarch.testkit.AcknowledgedRow;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -4,7 +4,7 @@ import dev.matriarch.deploy.cli.table.TextTable;
 import dev.matriarch.deploy.cli.table.TextTable.Align;
 import dev.matriarch.deploy.cli.table.TextTable.Column;
 import dev.matriarch.deploy.demo.FailoverRound.Phases;
-import dev.matriarch.deploy.demo.Ledger.Verdict;
+import dev.matriarch.testkit.LostRows;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -12,18 +12,23 @@ import java.util.Locale;
 /**
  * What the check found, for people, at most 80 columns wide.
  *
+ * @param lostBytes the WAL of the largest loss in one round
  * @param refused how many writes failed
  */
 record CheckReport(
-    List<Phases> rounds, Verdict verdict, long refused, long lagMaxBytes, List<String> faults) {
+    List<Phases> rounds,
+    LostRows lost,
+    long lostBytes,
+    long refused,
+    long lagMaxBytes,
+    List<String> faults) {
   String render() {
     var lines = new ArrayList<String>();
     lines.add(table().render());
     lines.add("Milliseconds since the kill; last column: since the killed member was restarted.");
     lines.add(
         "rows acknowledged: %d, lost: %d (%d bytes of WAL at most, %d allowed), refused: %d"
-            .formatted(
-                verdict.acknowledged(), verdict.lost(), verdict.lostBytes(), lagMaxBytes, refused));
+            .formatted(lost.rows().size(), lost.keys().size(), lostBytes, lagMaxBytes, refused));
     faults.forEach(fault -> lines.add("FAILED: " + fault));
     lines.add(faults.isEmpty() ? "passed" : "not passed");
     return String.join("\n", lines);
@@ -43,7 +48,7 @@ record CheckReport(
 
   private static List<String> row(Phases phases) {
     return List.of(
-        phases.killed(),
+        phases.kill().node(),
         ms(phases.seenDownMs()),
         phases.successor(),
         ms(phases.newLeaderMs()),

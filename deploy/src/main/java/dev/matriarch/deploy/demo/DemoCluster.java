@@ -1,10 +1,13 @@
 package dev.matriarch.deploy.demo;
 
 import dev.matriarch.deploy.cli.client.CliFailure;
+import dev.matriarch.testkit.Target;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.DriverManager;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Properties;
 import java.util.stream.Stream;
@@ -62,15 +65,33 @@ record DemoCluster(
         nodes);
   }
 
-  DemoNode node(String name) {
-    return nodes.stream()
-        .filter(node -> node.name().equals(name))
-        .findFirst()
-        .orElseThrow(() -> new CliFailure("the demo has no member " + name));
+  List<DemoNode> others(DemoNode node) {
+    return nodes.stream().filter(other -> !other.equals(node)).toList();
+  }
+
+  Target target(DemoNode node) {
+    return () ->
+        new Target.Link(node.name(), DriverManager.getConnection(jdbcUrl(node.postgresPort())));
+  }
+
+  /** Connects through HAProxy, and asks the server which node it is. */
+  Target.Link connectToPrimary() throws SQLException {
+    var proxied = new Target.Link("", DriverManager.getConnection(jdbcUrl(primaryPort)));
+    try {
+      var port = Integer.parseInt(proxied.ask("SELECT inet_server_port()"));
+      return nodes.stream()
+          .filter(node -> node.postgresPort() == port)
+          .map(node -> new Target.Link(node.name(), proxied.connection()))
+          .findFirst()
+          .orElseThrow(() -> new SQLException("HAProxy chose an unknown server, port " + port));
+    } catch (SQLException e) {
+      proxied.abort();
+      throw e;
+    }
   }
 
   /** The connection of an administrator to a port of this machine. */
-  String jdbcUrl(int port) {
+  private String jdbcUrl(int port) {
     return "jdbc:postgresql://127.0.0.1:"
         + port
         + "/postgres?user=postgres&password="

@@ -1,12 +1,16 @@
 package dev.matriarch.deploy.demo;
 
 import dev.matriarch.deploy.cli.client.CliFailure;
-import dev.matriarch.deploy.demo.ClusterWatch.Seen;
 import dev.matriarch.deploy.demo.DemoCluster.DemoNode;
-import dev.matriarch.deploy.demo.Ledger.Kill;
+import dev.matriarch.testkit.AcknowledgedRow;
+import dev.matriarch.testkit.ClusterView;
+import dev.matriarch.testkit.LostRows;
+import dev.matriarch.testkit.WriteLog;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.OptionalDouble;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -19,18 +23,15 @@ final class FailoverRound {
   private static final Duration REJOIN = Duration.ofMinutes(2);
 
   private final DemoCluster cluster;
-  private final ClusterWatch watch;
-  private final CheckWriter writer;
-  private final Stopwatch clock;
+  private final DemoAgents agents;
+  private final WriteLog log;
+  private OptionalLong seenDown = OptionalLong.empty();
+  private OptionalLong newLeader = OptionalLong.empty();
 
-  private OptionalDouble seenDownMs = OptionalDouble.empty();
-  private OptionalDouble newLeaderMs = OptionalDouble.empty();
-
-  FailoverRound(DemoCluster cluster, ClusterWatch watch, CheckWriter writer, Stopwatch clock) {
+  FailoverRound(DemoCluster cluster, DemoAgents agents, WriteLog log) {
     this.cluster = cluster;
-    this.watch = watch;
-    this.writer = writer;
-    this.clock = clock;
+    this.agents = agents;
+    this.log = log;
   }
 
   /**
@@ -41,85 +42,81 @@ final class FailoverRound {
    * @param firstWriteMs HAProxy's port accepted a row again
    */
   record Phases(
-      String killed,
+      LostRows.Crash kill,
       String successor,
       double seenDownMs,
       double newLeaderMs,
       double firstWriteMs,
-      double streamsAgainMs,
-      Kill kill) {}
+      double streamsAgainMs) {}
 
-  static void awaitWhole(ClusterWatch watch, Stopwatch clock) throws InterruptedException {
+  static void awaitWhole(DemoCluster cluster, DemoAgents agents) throws InterruptedException {
     until(
-        clock,
         WHOLE,
-        () -> "one leader with all other members streaming from it; last seen: " + watch.members(),
-        watch::isWhole);
+        () ->
+            "one leader with all other members streaming from it; last seen: "
+                + lastSeen(cluster, agents),
+        agents::isWhole);
+  }
+
+  private static List<String> lastSeen(DemoCluster cluster, DemoAgents agents) {
+    return agents.view(cluster.nodes()).members().stream()
+        .map(it ->
+            "%s %s %s on timeline %d".formatted(it.name(), it.role(), it.state(), it.timeline()))
+        .toList();
   }
 
   /**
-   * @throws CliFailure when a phase takes longer than anybody would wait
+   * Runs the round.
+   *
+   * @throws CliFailure when a phase times out
    */
   Phases run() throws IOException, InterruptedException {
-    awaitWhole(watch, clock);
+    awaitWhole(cluster, agents);
     var killed =
-        watch
+        agents
             .primary(cluster.nodes())
             .orElseThrow(() -> new CliFailure("no member reports that it is the primary"));
-    var killedMs = clock.nowMs();
+    var kill = new LostRows.Crash(killed.name(), System.nanoTime());
     NodeProcesses.kill(killed);
-    until(
-        clock,
-        FAILOVER,
-        () -> "a new primary that accepts writes",
-        () -> recovered(killed, killedMs));
-    var first = writer.firstNotBy(killed.postgresPort(), killedMs).orElseThrow();
-    var successor = nameOf(first.serverPort());
-    var restartedMs = clock.nowMs();
+    until(FAILOVER, () -> "a new primary that accepts writes", () -> recovered(killed, kill));
+    var first = firstRowAfter(kill).orElseThrow();
+    var restarted = System.nanoTime();
     start(killed);
-    until(clock, REJOIN, () -> killed.name() + " to stream again", () -> streams(killed));
+    until(REJOIN, () -> killed.name() + " to stream again", () -> streams(killed));
     return new Phases(
-        killed.name(),
-        successor,
-        seenDownMs.orElseThrow() - killedMs,
-        newLeaderMs.orElseThrow() - killedMs,
-        first.atMs() - killedMs,
-        clock.nowMs() - restartedMs,
-        new Kill(killed.postgresPort(), killedMs, first.atMs()));
+        kill,
+        first.node(),
+        (seenDown.orElseThrow() - kill.at()) / 1e6,
+        (newLeader.orElseThrow() - kill.at()) / 1e6,
+        (first.acknowledged() - kill.at()) / 1e6,
+        (System.nanoTime() - restarted) / 1e6);
   }
 
-  private boolean recovered(DemoNode killed, double killedMs) {
-    var survivors = watch.others(killed);
-    if (seenDownMs.isEmpty()) {
-      var members = watch.members(survivors);
-      if (!members.isEmpty()
-          && members.stream().noneMatch(it -> it.name().equals(killed.name()) && it.leads())) {
-        seenDownMs = OptionalDouble.of(clock.nowMs());
+  private Optional<AcknowledgedRow> firstRowAfter(LostRows.Crash kill) {
+    return log.firstSince(kill.at(), row -> !row.node().equals(kill.node()));
+  }
+
+  private boolean recovered(DemoNode killed, LostRows.Crash kill) {
+    var survivors = cluster.others(killed);
+    if (seenDown.isEmpty()) {
+      var view = agents.view(survivors);
+      if (!view.members().isEmpty()
+          && view.member(killed.name()).filter(ClusterView.Member::leads).isEmpty()) {
+        seenDown = OptionalLong.of(System.nanoTime());
       }
     }
-    if (newLeaderMs.isEmpty() && watch.primary(survivors).isPresent()) {
-      newLeaderMs = OptionalDouble.of(clock.nowMs());
+    if (newLeader.isEmpty() && agents.primary(survivors).isPresent()) {
+      newLeader = OptionalLong.of(System.nanoTime());
     }
-    return seenDownMs.isPresent()
-        && newLeaderMs.isPresent()
-        && writer.firstNotBy(killed.postgresPort(), killedMs).isPresent();
+    return seenDown.isPresent() && newLeader.isPresent() && firstRowAfter(kill).isPresent();
   }
 
   private boolean streams(DemoNode node) {
-    var members = watch.members(watch.others(node));
-    var timeline = members.stream().filter(Seen::leads).findFirst().map(Seen::timeline);
-    return members.stream()
-        .filter(member -> member.name().equals(node.name()))
-        .anyMatch(member ->
-            member.streams() && timeline.filter(it -> it == member.timeline()).isPresent());
-  }
-
-  private String nameOf(int port) {
-    return cluster.nodes().stream()
-        .filter(node -> node.postgresPort() == port)
-        .map(DemoNode::name)
-        .findFirst()
-        .orElseThrow(() -> new CliFailure("a row was written by an unknown server, port " + port));
+    var view = agents.view(cluster.others(node));
+    var timeline = view.leader().map(ClusterView.Member::timeline);
+    return view.member(node.name())
+        .filter(it -> it.streams() && timeline.equals(Optional.of(it.timeline())))
+        .isPresent();
   }
 
   private void start(DemoNode node) throws IOException, InterruptedException {
@@ -130,14 +127,23 @@ final class FailoverRound {
     }
   }
 
-  private static void until(
-      Stopwatch clock, Duration patience, Supplier<String> wish, BooleanSupplier condition)
+  /** Polls a condition. An {@link IllegalStateException} of a server counts as "not yet". */
+  static void until(Duration timeout, Supplier<String> what, BooleanSupplier condition)
       throws InterruptedException {
-    var deadlineMs = clock.nowMs() + patience.toMillis();
-    while (!condition.getAsBoolean()) {
-      if (clock.nowMs() > deadlineMs) {
+    var begun = System.nanoTime();
+    while (true) {
+      var error = "";
+      try {
+        if (condition.getAsBoolean()) {
+          return;
+        }
+      } catch (IllegalStateException e) {
+        error = ": " + e.getMessage();
+      }
+      if (System.nanoTime() - begun > timeout.toNanos()) {
         throw new CliFailure(
-            "timed out after %d s waiting for %s".formatted(patience.toSeconds(), wish.get()));
+            "timed out after %d s waiting for %s%s"
+                .formatted(timeout.toSeconds(), what.get(), error));
       }
       TimeUnit.MILLISECONDS.sleep(POLL_MS);
     }

@@ -1,10 +1,6 @@
 package dev.matriarch.multijvm.bench;
 
 import dev.matriarch.multijvm.bench.result.Bench;
-import dev.matriarch.multijvm.bench.result.Figure;
-import dev.matriarch.multijvm.bench.result.Outcome;
-import dev.matriarch.multijvm.bench.result.Scenario;
-import dev.matriarch.multijvm.client.WriteLog;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.OsProcess;
@@ -32,43 +28,29 @@ import java.util.stream.Stream;
 final class ByHand {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-  private final Scenario scenario;
   private final TestCluster cluster;
   private final Bench bench;
   private final Map<String, Double> phases = new LinkedHashMap<>();
 
-  ByHand(Scenario scenario, TestCluster cluster, Bench bench) {
-    this.scenario = scenario;
+  ByHand(TestCluster cluster, Bench bench) {
     this.cluster = cluster;
     this.bench = bench;
   }
 
-  Outcome run() {
-    var round = new Round(scenario, cluster, bench);
-    var primary = Round.ready(cluster, bench.mode());
-    try (var workload = Workload.start(cluster, primary, Workload.Pace.of(bench.writers()));
-        var roles = RoleWatch.start(cluster.nodes(), cluster.network().clients())) {
-      round.warmUp(workload, primary);
-      var postmaster = primary.guarded().orElseThrow().postmaster();
-      cluster.nodes().forEach(JvmNode::killAgent);
-      var successor =
-          scenario == Scenario.SWITCHOVER_BY_HAND ? cluster.others(primary).getFirst() : primary;
-      var strike =
-          successor.equals(primary)
-              ? restart(primary, postmaster)
-              : handOver(primary, postmaster, successor);
-      var lastSession = workload.log().lastSession();
-      var moment = Fault.Moment.now();
-      strike.run();
-      round.awaitRecovery(workload, roles, primary, lastSession, moment);
-      var ended = System.nanoTime();
-      workload.end();
-      roles.end();
-      var figures = round.outage(workload.log(), primary, lastSession, moment, ended);
-      var rows = new Acknowledgements(workload.log().rows());
-      figures.put(Figure.LOST, (double) rows.missing(WriteLog.storedOn(successor)).size());
-      return new Outcome.Measured(primary.name(), successor.name(), figures, phases);
-    }
+  /**
+   * Kills the agents and returns the steps to measure: a switchover, or a crash and restart if the
+   * successor is the primary itself.
+   */
+  Runnable prepare(JvmNode primary, JvmNode successor) {
+    var postmaster = primary.guarded().orElseThrow().postmaster();
+    cluster.nodes().forEach(JvmNode::killAgent);
+    return successor.equals(primary)
+        ? restart(primary, postmaster)
+        : handOver(primary, postmaster, successor);
+  }
+
+  Map<String, Double> phases() {
+    return phases;
   }
 
   // --- switchover -------------------------------------------------------------------------------

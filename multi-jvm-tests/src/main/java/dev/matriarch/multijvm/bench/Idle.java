@@ -25,10 +25,10 @@ final class Idle {
     var primary = Round.ready(cluster, mode);
     var figures = new EnumMap<Figure, Double>(Figure.class);
     try (var _ = Router.start(cluster)) {
-      Await.holdsFor(SETTLING, () -> true, cluster::state);
+      Await.pause(SETTLING);
       var begun = System.nanoTime();
       var before = cluster.nodes().stream().mapToLong(Idle::cpuMillis).toArray();
-      Await.holdsFor(MEASURED, () -> true, cluster::state);
+      Await.pause(MEASURED);
       var minutes = (System.nanoTime() - begun) / 60e9;
       for (var node : cluster.nodes()) {
         var used = cpuMillis(node) - before[cluster.number(node) - 1];
@@ -36,7 +36,7 @@ final class Idle {
         figures.merge(figure, used / minutes, Math::max);
       }
     }
-    return new Outcome.Measured(primary.name(), Round.primaryOf(cluster).name(), figures, Map.of());
+    return new Outcome.Measured(primary.name(), cluster.awaitPrimary().name(), figures, Map.of());
   }
 
   private static long cpuMillis(JvmNode node) {

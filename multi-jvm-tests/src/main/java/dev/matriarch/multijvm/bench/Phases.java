@@ -3,6 +3,7 @@ package dev.matriarch.multijvm.bench;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
@@ -27,10 +28,9 @@ final class Phases {
    *
    * @param mark the length of its log before the fault
    */
-  static Map<String, Double> toldBy(JvmNode primary, int mark, Fault.Moment fault) {
+  static Map<String, Double> toldBy(JvmNode primary, int mark, Instant fault) {
     var phases =
-        logged(
-            primary.logSince(mark), fault.wall().atZone(ZoneId.systemDefault()).toLocalDateTime());
+        logged(primary.logSince(mark), fault.atZone(ZoneId.systemDefault()).toLocalDateTime());
     primary.rest().json("/failovers").map(Phases::recorded).ifPresent(phases::putAll);
     return phases;
   }

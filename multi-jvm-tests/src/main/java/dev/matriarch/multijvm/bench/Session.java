@@ -52,8 +52,7 @@ final class Session implements AutoCloseable {
     }
     var crashes = scenario == Scenario.POSTGRES_CRASH;
     if (cluster.isPresent() && (crashes || scenario.failsOverOnSilence())) {
-      var left = (crashes ? crashForgotten : silenceForgotten) - System.nanoTime();
-      Await.holdsFor(Duration.ofNanos(left), () -> true, () -> "");
+      Await.pauseUntil(crashes ? crashForgotten : silenceForgotten);
     }
     var busy = bench.quiet().flatMap(Session::awaitQuiet);
     var begun = Instant.now();
@@ -85,16 +84,23 @@ final class Session implements AutoCloseable {
       if (scenario == Scenario.PGBENCH_SOAK) {
         return new Soak(current, bench).run();
       }
-      if (scenario.isByHand()) {
-        var outcome = new ByHand(scenario, current, bench).run();
-        end(current);
-        return outcome;
-      }
       if (scenario == Scenario.IDLE) {
         return Idle.run(current, bench.mode());
       }
-      var round = new Round(scenario, current, bench);
-      var outcome = round.run();
+      var outcome = round(scenario, current);
+      if (scenario.isByHand()) {
+        end(current);
+      }
+      return outcome;
+    } catch (AssertionError | RuntimeException e) {
+      awaitEndIfEnding();
+      return new Outcome.Failed(abandon(e));
+    }
+  }
+
+  private Outcome round(Scenario scenario, TestCluster current) {
+    try (var round = new Round(scenario, current, bench)) {
+      var outcome = scenario.isByHand() ? round.runByHand() : round.run();
       if (scenario == Scenario.POSTGRES_CRASH) {
         crashForgotten = round.recovered() + MEMORY.toNanos();
       } else if (scenario.failsOverOnSilence()) {
@@ -102,9 +108,6 @@ final class Session implements AutoCloseable {
         silenceForgotten = System.nanoTime() + MEMORY.toNanos();
       }
       return outcome;
-    } catch (AssertionError | RuntimeException e) {
-      awaitEndIfEnding();
-      return new Outcome.Failed(abandon(e));
     }
   }
 
@@ -120,7 +123,7 @@ final class Session implements AutoCloseable {
   /** Somebody has ended the program: the cluster is being taken away, which is no failure. */
   private void awaitEndIfEnding() {
     if (ended) {
-      Await.holdsFor(Duration.ofMinutes(2), () -> true, () -> "");
+      Await.pause(Duration.ofMinutes(2));
     }
   }
 

@@ -3,7 +3,6 @@ package dev.matriarch.multijvm.bench;
 import dev.matriarch.multijvm.bench.result.Bench;
 import dev.matriarch.multijvm.bench.result.Figure;
 import dev.matriarch.multijvm.bench.result.Outcome;
-import dev.matriarch.multijvm.client.WriteLog;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.NodeFile;
 import dev.matriarch.multijvm.cluster.PostgresPrograms;
@@ -54,10 +53,8 @@ final class Soak {
     }
     Round.ready(cluster, bench.mode());
     var timeline = cluster.awaitTimeline(primary);
-    try (var workload = Workload.start(cluster, primary, LIGHT)) {
-      var begun = System.nanoTime();
-      cluster.await(
-          "the first rows", TestCluster.PATIENCE, () -> workload.isBusyOn(primary, begun));
+    try (var workload = new Workload(cluster, primary, LIGHT)) {
+      workload.awaitRows(cluster, primary);
       var from = System.nanoTime();
       var status =
           pgbench(
@@ -78,22 +75,14 @@ final class Soak {
         throw new AssertionError("pgbench failed: " + text(output).strip());
       }
       workload.end();
-      var figures = figures(workload, leader, output);
-      var rows = new Acknowledgements(workload.log().rows());
-      var stall = rows.longestGapOfOne(workload.stayingOn(primary), from, until);
-      figures.put(Figure.COMMIT_STALL, stall / 1e6);
+      var figures = new EnumMap<Figure, Double>(Figure.class);
+      speed(output).ifPresent(it -> figures.put(Figure.TRANSACTIONS, it));
+      workload.countRows(leader, figures);
+      figures.put(
+          Figure.COMMIT_STALL, workload.longestGapOfOne(workload.stayingOn(primary), from, until));
       figures.put(Figure.FAIL_OVERS, (double) failOvers);
       return new Outcome.Measured(primary.name(), leader.name(), figures, Map.of());
     }
-  }
-
-  private static Map<Figure, Double> figures(Workload workload, JvmNode leader, Path output) {
-    var rows = new Acknowledgements(workload.log().rows());
-    var figures = new EnumMap<Figure, Double>(Figure.class);
-    speed(output).ifPresent(it -> figures.put(Figure.TRANSACTIONS, it));
-    figures.put(Figure.LOST, (double) rows.missing(WriteLog.storedOn(leader)).size());
-    figures.put(Figure.ROWS, (double) rows.rows().size());
-    return figures;
   }
 
   private static OptionalDouble speed(Path output) {

@@ -1,144 +1,128 @@
 package dev.matriarch.multijvm.bench;
 
-import dev.matriarch.multijvm.client.RowWriter;
-import dev.matriarch.multijvm.client.WriteLog;
+import dev.matriarch.multijvm.bench.result.Figure;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.testkit.RowWriter;
+import dev.matriarch.testkit.WriteLog;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
+import java.util.stream.Stream;
 
 /**
- * All that writes during a run: a probe for each node, which stays there; writers that go to where
- * rows are taken; a client that looks for the primary; and writers on hosts that will be cut off.
+ * The clients of a run: a probe that stays with each node, writers that try the nodes in turn, and
+ * a client that searches all nodes for the primary.
  */
 final class Workload implements AutoCloseable {
-  /** Longer than any run: only the server ends the connection of a client that stays. */
+  /** Longer than any run, so that only the server ends a probe's connection. */
   private static final Duration STAY = Duration.ofMinutes(10);
 
   private static final Duration MOVE = Duration.ofSeconds(1);
 
-  /** A login costs both sides milliseconds of a processor, and here they share it. */
+  /** A login takes CPU time from the cluster. */
   private static final Duration RETRY = Duration.ofMillis(50);
 
-  /** The client tries as often as a moving writer, so that these need not. */
   private static final Duration PROBE_RETRY = Duration.ofMillis(100);
+  private static final Duration PROBE_PAUSE = Duration.ofMillis(3);
 
-  private final TestCluster cluster;
-  private final WriteLog log;
-  private final List<RowWriter> staying = new ArrayList<>();
-  private final List<RowWriter> moving = new ArrayList<>();
-  private final SeekingClient client;
-
-  private Workload(TestCluster cluster, WriteLog log, Pace pace) {
-    this.cluster = cluster;
-    this.log = log;
-    for (var node : cluster.nodes()) {
-      staying.add(
-          RowWriter.start(
-              plan("probe-" + node, List.of(node), clients(), STAY, pace.probe(), PROBE_RETRY),
-              log));
-    }
-    for (var number = 1; number <= pace.writers(); number++) {
-      var nodes = new ArrayList<>(cluster.nodes());
-      Collections.rotate(nodes, number);
-      moving.add(
-          RowWriter.start(
-              plan("writer-" + number, nodes, clients(), MOVE, pace.writer(), RETRY), log));
-    }
-    client = SeekingClient.start(cluster.nodes(), clients(), log);
-  }
+  static final RowWriter.Plan CLIENT =
+      new RowWriter.Plan("client", Duration.ofMillis(200), Duration.ofMillis(10), RETRY);
 
   /**
    * How much is written.
    *
-   * @param writers that move
    * @param probe the pause of a probe after a row, and {@code writer} that of a writer
    */
   record Pace(int writers, Duration probe, Duration writer) {
     static Pace of(int writers) {
-      return new Pace(writers, Duration.ofMillis(3), Duration.ofMillis(5));
+      return new Pace(writers, PROBE_PAUSE, Duration.ofMillis(5));
     }
   }
 
-  /** Makes the table anew on the leader, and begins. */
-  static Workload start(TestCluster cluster, JvmNode leader, Pace pace) {
-    return new Workload(cluster, WriteLog.of(leader), pace);
+  private final WriteLog log;
+  private final List<RowWriter> writers = new ArrayList<>();
+
+  /** Creates the table on the leader and starts to write. */
+  Workload(TestCluster cluster, JvmNode leader, Pace pace) {
+    log = WriteLog.create(leader.target());
+    for (var node : cluster.nodes()) {
+      var plan = new RowWriter.Plan("probe-" + node, STAY, pace.probe(), PROBE_RETRY);
+      writers.add(RowWriter.inTurn(List.of(cluster.fromClients(node)), plan, log));
+    }
+    var targets = cluster.nodes().stream().map(cluster::fromClients).toList();
+    for (var number = 1; number <= pace.writers(); number++) {
+      var rotated = new ArrayList<>(targets);
+      Collections.rotate(rotated, number);
+      var plan = new RowWriter.Plan("writer-" + number, MOVE, pace.writer(), RETRY);
+      writers.add(RowWriter.inTurn(rotated, plan, log));
+    }
+    writers.add(RowWriter.searching(targets, CLIENT, log));
   }
 
-  /** One more, on the host of the node that it writes to. */
+  /** Adds a probe on the node's own host, which reaches the node even when that is cut off. */
   void addInside(JvmNode node) {
-    var namespace = node.place().namespace().orElseThrow();
-    staying.add(
-        RowWriter.start(
-            plan("inside-" + node, List.of(node), namespace, STAY, Duration.ofMillis(3), RETRY),
-            log));
-  }
-
-  private static RowWriter.Plan plan(
-      String name,
-      List<JvmNode> nodes,
-      String namespace,
-      Duration patience,
-      Duration pause,
-      Duration retry) {
-    return new RowWriter.Plan(name, nodes, _ -> Optional.of(namespace), patience, pause, retry);
-  }
-
-  private String clients() {
-    return cluster.network().clients();
+    var plan = new RowWriter.Plan("inside-" + node, STAY, PROBE_PAUSE, RETRY);
+    writers.add(RowWriter.inTurn(List.of(node.target()), plan, log));
   }
 
   WriteLog log() {
     return log;
   }
 
-  /** The names of those that go to where rows are taken. */
+  /** The names of the writers that try the nodes in turn. */
   List<String> moving() {
-    return moving.stream().map(RowWriter::name).toList();
+    return writers.stream().map(RowWriter::name).filter(it -> it.startsWith("writer-")).toList();
   }
 
-  /** The names of those that keep their connection to this node, however long a commit takes. */
+  /** The names of the probes of a node. */
   List<String> stayingOn(JvmNode node) {
-    return staying.stream().map(RowWriter::name).filter(it -> it.endsWith("-" + node)).toList();
+    return writers.stream().map(RowWriter::name).filter(it -> it.endsWith("-" + node)).toList();
   }
 
-  /** Whether all who can write to this primary have done so since a moment. */
-  boolean isBusyOn(JvmNode primary, long since) {
-    var names = new ArrayList<>(moving());
-    names.add(SeekingClient.NAME);
-    names.addAll(stayingOn(primary));
+  /** Waits until every client that can write to the primary has done so. */
+  void awaitRows(TestCluster cluster, JvmNode primary) {
+    var since = System.nanoTime();
+    var names =
+        Stream.of(moving(), List.of(CLIENT.name()), stayingOn(primary))
+            .flatMap(List::stream)
+            .toList();
+    cluster.await(
+        "rows of all writers on " + primary,
+        TestCluster.PATIENCE,
+        () ->
+            names.stream()
+                .allMatch(
+                    name -> log.firstSince(since, it -> it.writer().equals(name)).isPresent()));
+  }
+
+  /** The longest time in which one of these clients got no acknowledgment, in milliseconds. */
+  double longestGapOfOne(List<String> names, long from, long until) {
+    var rows = log.acknowledgements();
     return names.stream()
-        .allMatch(name -> log.firstSince(since, it -> it.writer().equals(name)).isPresent());
+        .mapToDouble(name ->
+            rows.where(it -> it.writer().equals(name)).longestGap(from, until).toNanos() / 1e6)
+        .max()
+        .orElse(0);
+  }
+
+  /** The number of acknowledged rows, and of those that the leader does not have. */
+  void countRows(JvmNode leader, Map<Figure, Double> figures) {
+    var lost = log.lostOn(leader.target());
+    figures.put(Figure.ROWS, (double) lost.rows().size());
+    figures.put(Figure.LOST, (double) lost.keys().size());
+  }
+
+  /** No row is acknowledged after this returns. */
+  void end() {
+    writers.forEach(RowWriter::stop);
+    writers.forEach(RowWriter::close);
   }
 
   @Override
   public void close() {
     end();
-  }
-
-  /** After it nothing is written any more. */
-  void end() {
-    var all = new ArrayList<AutoCloseable>(staying);
-    all.addAll(moving);
-    all.add(client);
-    var ends = all.stream().map(it -> Thread.ofVirtual().start(() -> endOne(it))).toList();
-    for (var end : ends) {
-      try {
-        end.join();
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-      }
-    }
-  }
-
-  private static void endOne(AutoCloseable one) {
-    try {
-      one.close();
-    } catch (Exception e) {
-      throw new IllegalStateException("cannot end " + one, e);
-    }
   }
 }

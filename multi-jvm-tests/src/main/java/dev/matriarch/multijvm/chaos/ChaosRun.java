@@ -77,7 +77,7 @@ public final class ChaosRun {
     try (var cluster =
             TestCluster.atSwitch(
                 "chaos-" + name, members.all(), settings.cluster(), members.witnesses());
-        var roles = Roles.watch(cluster)) {
+        var roles = new Roles(cluster)) {
       try {
         var injector = Injector.of(cluster, settings.kinds(), roles::primary);
         // So that there is something to tell if it never forms.
@@ -85,7 +85,7 @@ public final class ChaosRun {
         RoundRun.form(cluster, new Wholeness(cluster, settings.mode()));
         runEpochs(cluster, injector, roles);
         if (problems.isEmpty()) {
-          problems.addAll(new Leftovers(cluster, injector).afterStop());
+          problems.addAll(new Leftovers(cluster).afterStop());
         }
       } catch (AssertionError | RuntimeException e) {
         problems.add(text(e));
@@ -115,7 +115,7 @@ public final class ChaosRun {
       verdict.violations().forEach(it -> problems.add(it.toString()));
       lost += verdict.lost();
       if (problems.isEmpty()) {
-        problems.addAll(new Leftovers(cluster, injector).inWholeCluster());
+        problems.addAll(new Leftovers(cluster).inWholeCluster());
       }
       report.timeline(current.episode(), cluster, roles, settings.name(), number);
     }

@@ -53,7 +53,7 @@ final class Epoch {
         number++;
       }
       if (isWell()) {
-        ends.addAll(workloads.readAll(RoundRun.leader(cluster), Bounds.now(Bounds.REPLAY)));
+        ends.addAll(workloads.readAll(cluster.awaitPrimary(), Bounds.now(Bounds.REPLAY)));
       }
     }
     return number;

@@ -6,7 +6,7 @@ import java.util.Optional;
 /** Who leads a healthy cluster. A short disturbance must change nothing of this. */
 record Leadership(String leader, int timeline, long postmaster) {
   static Leadership of(TestCluster cluster) {
-    var leader = RoundRun.leader(cluster);
+    var leader = cluster.awaitPrimary();
     var postmaster = leader.guarded().map(it -> it.postmaster()).orElse(0L);
     return new Leadership(leader.name(), cluster.awaitTimeline(leader), postmaster);
   }

@@ -2,7 +2,6 @@ package dev.matriarch.multijvm.chaos;
 
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
-import dev.matriarch.multijvm.fault.Injector;
 import dev.matriarch.multijvm.os.OsProcess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -45,11 +44,9 @@ public final class Leftovers {
           Pattern.compile("^\\S*/postgres -D "));
 
   private final TestCluster cluster;
-  private final Injector injector;
 
-  public Leftovers(TestCluster cluster, Injector injector) {
+  public Leftovers(TestCluster cluster) {
     this.cluster = cluster;
-    this.injector = injector;
   }
 
   /** What is left in a whole cluster, a line each. */
@@ -120,7 +117,7 @@ public final class Leftovers {
   /** One agent, and one guardian with its writers and one PostgreSQL where there are data. */
   private List<String> processes(JvmNode node) {
     var titles =
-        Arrays.stream(injector.processes(node))
+        Arrays.stream(cluster.processes(node))
             .mapToObj(OsProcess::title)
             .map(String::strip)
             .toList();
@@ -148,7 +145,7 @@ public final class Leftovers {
           }
         });
     for (var node : cluster.nodes()) {
-      for (var pid : injector.processes(node)) {
+      for (var pid : cluster.processes(node)) {
         found.add("%s has the process %d, %s".formatted(node, pid, OsProcess.title(pid)));
       }
     }

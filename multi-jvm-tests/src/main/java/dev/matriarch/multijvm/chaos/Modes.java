@@ -2,7 +2,7 @@ package dev.matriarch.multijvm.chaos;
 
 import dev.matriarch.multijvm.check.evidence.Mode;
 import dev.matriarch.multijvm.cluster.ClusterSettings;
-import dev.matriarch.multijvm.cluster.ClusterView;
+import dev.matriarch.testkit.ClusterView;
 import java.util.Optional;
 import java.util.stream.Stream;
 

@@ -1,12 +1,12 @@
 package dev.matriarch.multijvm.chaos;
 
-import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.fault.Injector;
 import dev.matriarch.multijvm.fault.Struck;
 import dev.matriarch.multijvm.fault.schedule.Schedule;
 import dev.matriarch.multijvm.fault.schedule.Strike;
 import dev.matriarch.multijvm.history.History;
+import dev.matriarch.multijvm.history.Operation;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.report.AgentEnd;
 import dev.matriarch.multijvm.report.RoundReport;
@@ -66,7 +66,7 @@ public final class RoundRun {
     var healed = System.nanoTime();
     var writable = measured(healed, this::awaitWritable);
     var whole = measured(healed, this::awaitWhole);
-    var outage = Acknowledged.longestGap(history.snapshot(), begun, System.nanoTime());
+    var outage = history.acknowledgements().longestGapWithin(begun, System.nanoTime());
     if (problem.isEmpty()) {
       problem = before.flatMap(it -> changeSince(it, healed)).or(() -> tooLong(outage));
     }
@@ -95,7 +95,7 @@ public final class RoundRun {
         .name("strike-" + strike.kind().option())
         .start(() -> {
           try {
-            sleepUntil(begun + strike.begin().toNanos());
+            Await.pauseUntil(begun + strike.begin().toNanos());
             strike(strike);
             done.complete(null);
           } catch (RuntimeException | AssertionError e) {
@@ -109,7 +109,7 @@ public final class RoundRun {
     var at = System.nanoTime();
     var outcome = injector.inject(strike);
     if (outcome instanceof Struck.Done done) {
-      sleepUntil(System.nanoTime() + strike.hold().toNanos());
+      Await.pause(strike.hold());
       done.heal().run();
     }
     synchronized (struck) {
@@ -121,12 +121,6 @@ public final class RoundRun {
   private List<StrikeReport> struck() {
     synchronized (struck) {
       return List.copyOf(struck);
-    }
-  }
-
-  private static void sleepUntil(long moment) {
-    for (var left = moment - System.nanoTime(); left > 0; left = moment - System.nanoTime()) {
-      LockSupport.parkNanos(left);
     }
   }
 
@@ -178,7 +172,11 @@ public final class RoundRun {
         Bounds.writable(lease),
         () -> {
           startWhatEnded();
-          Acknowledged.firstAfter(history.snapshot(), healed).ifPresent(first::add);
+          history
+              .acknowledgements()
+              .first(it -> it.invoked() >= healed)
+              .map(Operation::completed)
+              .ifPresent(first::add);
           return first.isEmpty()
               ? Optional.of("a client's write is acknowledged")
               : Optional.empty();
@@ -223,7 +221,7 @@ public final class RoundRun {
   }
 
   private Optional<String> changeSince(Leadership before, long healed) {
-    sleepUntil(healed + Bounds.AFTERMATH.toNanos());
+    Await.pauseUntil(healed + Bounds.AFTERMATH.toNanos());
     return before.changeTo(Leadership.of(cluster));
   }
 
@@ -251,10 +249,5 @@ public final class RoundRun {
         Bounds.now(Bounds.FORMATION),
         () -> wholeness.missing().isEmpty(),
         cluster::state);
-  }
-
-  /** The node that leads a whole cluster. */
-  public static JvmNode leader(TestCluster cluster) {
-    return cluster.awaitPrimary(cluster.nodes(), TestCluster.PATIENCE);
   }
 }

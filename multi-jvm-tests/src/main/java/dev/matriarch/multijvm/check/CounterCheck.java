@@ -34,8 +34,7 @@ final class CounterCheck {
       check.lookAtOrder(counted);
     } else {
       for (var timeline : evidence.timelines()) {
-        check.lookAtOrder(
-            counted.stream().filter(it -> Evidence.timeline(it) == timeline).toList());
+        check.lookAtOrder(counted.stream().filter(it -> it.timeline() == timeline).toList());
       }
     }
     var possible =
@@ -99,7 +98,7 @@ final class CounterCheck {
                   .formatted(end.node(), end.counter(), possible)));
     }
     counted.stream()
-        .filter(it -> evidence.keepsAll() || Evidence.timeline(it) >= end.timeline())
+        .filter(it -> evidence.keepsAll() || it.timeline() >= end.timeline())
         .max(Comparator.comparingLong(CounterCheck::count))
         .filter(it -> count(it) > end.counter())
         .ifPresent(it ->

@@ -1,7 +1,6 @@
 package dev.matriarch.multijvm.check;
 
 import dev.matriarch.multijvm.check.evidence.Evidence;
-import dev.matriarch.multijvm.check.evidence.Reign;
 import dev.matriarch.multijvm.check.evidence.Telling;
 import dev.matriarch.multijvm.history.Kind;
 import dev.matriarch.multijvm.history.Operation;
@@ -44,7 +43,7 @@ final class OldPrimaryCheck {
                     .formatted(
                         it.first().node(),
                         Telling.millis(it.nanos()),
-                        Evidence.timeline(it.first()),
+                        it.first().timeline(),
                         Telling.millis(limit.toNanos()),
                         evidence.telling().of(List.of(it.first(), it.last())))))
         .toList();
@@ -58,15 +57,15 @@ final class OldPrimaryCheck {
 
   private static List<Streak> streaks(Evidence evidence) {
     var begins = new TreeMap<Integer, Long>();
-    for (var reign : Reign.of(evidence)) {
-      begins.merge(reign.timeline(), reign.first().completed(), Math::min);
+    for (var period : evidence.periods()) {
+      begins.merge(period.timeline(), period.first().completed(), Math::min);
     }
     return evidence.operations().stream()
         .filter(OldPrimaryCheck::isOfPrimary)
         .filter(it ->
-            begins.tailMap(Evidence.timeline(it), false).values().stream()
+            begins.tailMap(it.timeline(), false).values().stream()
                 .anyMatch(begin -> begin < it.invoked()))
-        .collect(Collectors.groupingBy(it -> it.node() + "/" + Evidence.timeline(it)))
+        .collect(Collectors.groupingBy(it -> it.node() + "/" + it.timeline()))
         .values()
         .stream()
         .flatMap(it -> split(it).stream())

@@ -1,8 +1,9 @@
 package dev.matriarch.multijvm.check;
 
 import dev.matriarch.multijvm.check.evidence.Evidence;
-import dev.matriarch.multijvm.check.evidence.Reign;
 import dev.matriarch.multijvm.check.evidence.Telling;
+import dev.matriarch.multijvm.history.Operation;
+import dev.matriarch.testkit.WritePeriod;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -15,9 +16,9 @@ final class OneWriterCheck {
 
   static List<Violation> of(Evidence evidence) {
     var violations = new ArrayList<Violation>();
-    var reigns = Reign.of(evidence);
-    for (var older : reigns) {
-      for (var newer : reigns) {
+    var periods = evidence.periods();
+    for (var older : periods) {
+      for (var newer : periods) {
         if (older.timeline() < newer.timeline()) {
           inOrder(older, newer, evidence.telling(), violations);
         } else if (older.timeline() == newer.timeline()
@@ -38,12 +39,14 @@ final class OneWriterCheck {
   }
 
   private static void inOrder(
-      Reign older, Reign newer, Telling telling, List<Violation> violations) {
+      WritePeriod<Operation> older,
+      WritePeriod<Operation> newer,
+      Telling telling,
+      List<Violation> violations) {
     var begin = newer.first();
     var end = older.last();
     if (begin.completed() < end.invoked()) {
-      var late =
-          older.acknowledged().stream().filter(it -> it.invoked() > begin.completed()).count();
+      var late = older.writes().stream().filter(it -> it.invoked() > begin.completed()).count();
       violations.add(
           new Violation(
               Rule.ONE_WRITER,

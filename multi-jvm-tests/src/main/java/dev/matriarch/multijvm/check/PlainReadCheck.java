@@ -125,7 +125,7 @@ final class PlainReadCheck {
     var written = writer == null ? Long.MIN_VALUE : writer.completed();
     acknowledged.getOrDefault(register, List.of()).stream()
         .filter(it -> it.invoked() > written && it.completed() < read.invoked())
-        .filter(it -> Evidence.timeline(it) == Evidence.timeline(read))
+        .filter(it -> it.timeline() == read.timeline())
         .findFirst()
         .ifPresent(it ->
             violations.add(

@@ -86,14 +86,14 @@ final class RowsCheck {
     var lastKept = new HashMap<Integer, Long>();
     for (var attempt : attempts.values()) {
       if (attempt.isAcknowledgedWrite() && end.keys().contains(key(attempt))) {
-        lastKept.merge(Evidence.timeline(attempt), attempt.invoked(), Math::max);
+        lastKept.merge(attempt.timeline(), attempt.invoked(), Math::max);
       }
     }
     return missing.stream()
         .filter(it ->
-            Evidence.timeline(it) >= end.timeline()
+            it.timeline() >= end.timeline()
                 || evidence.wasEverywhere(it)
-                || it.completed() < lastKept.getOrDefault(Evidence.timeline(it), Long.MIN_VALUE))
+                || it.completed() < lastKept.getOrDefault(it.timeline(), Long.MIN_VALUE))
         .toList();
   }
 

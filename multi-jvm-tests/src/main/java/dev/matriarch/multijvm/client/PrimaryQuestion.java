@@ -1,6 +1,7 @@
 package dev.matriarch.multijvm.client;
 
 import dev.matriarch.multijvm.cluster.Place;
+import dev.matriarch.multijvm.cluster.TestCluster;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -8,6 +9,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
 
@@ -15,7 +17,10 @@ import java.util.Optional;
  * {@code GET /primary}, again and again over one connection: a new one for each would cost the
  * agent milliseconds of a processor. Of one thread.
  */
-final class PrimaryQuestion implements AutoCloseable {
+public final class PrimaryQuestion implements RoleWatch.Probe<Boolean> {
+  /** An answer costs the agent 2 ms of CPU time. The writers poll more often. */
+  private static final Duration PAUSE = Duration.ofMillis(48);
+
   private static final int TIMEOUT_MS = 1000;
   private static final String LENGTH = "content-length:";
 
@@ -31,8 +36,14 @@ final class PrimaryQuestion implements AutoCloseable {
             .getBytes(StandardCharsets.UTF_8);
   }
 
-  /** Whether the node says so; who does not answer does not. */
-  boolean ask() {
+  /** Asks all agents of a cluster, twenty times a second. */
+  public static RoleWatch<Boolean> watch(TestCluster cluster) {
+    return new RoleWatch<>(cluster.nodes(), it -> new PrimaryQuestion(it.place()), _ -> PAUSE);
+  }
+
+  /** Whether the node reports that it is the primary; false if it does not answer. */
+  @Override
+  public Boolean ask() {
     var kept = open.isPresent();
     try {
       return answer();

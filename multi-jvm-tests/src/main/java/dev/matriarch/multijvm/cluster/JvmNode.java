@@ -1,6 +1,7 @@
 package dev.matriarch.multijvm.cluster;
 
 import dev.matriarch.multijvm.os.OsProcess;
+import dev.matriarch.testkit.Target;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -342,12 +343,17 @@ public final class JvmNode {
 
   /** As superuser, with short time-outs; keeps the server's log free of refused writes. */
   public Connection connect() throws SQLException {
-    return connectFrom(place.namespace());
+    return place.connect(place.namespace());
   }
 
-  /** As {@link #connect}, from another network namespace than the node's own. */
-  public Connection connectFrom(Optional<String> namespace) throws SQLException {
-    return place.connect(namespace);
+  /** Its PostgreSQL, for a client on its own host. */
+  public Target target() {
+    return targetFrom(place.namespace());
+  }
+
+  /** Its PostgreSQL, for a client in a network namespace. */
+  public Target targetFrom(Optional<String> namespace) {
+    return () -> new Target.Link(name, place.connect(namespace));
   }
 
   public void execute(String sql) {

@@ -58,15 +58,17 @@ public record Place(
    * @param from the network namespace of the client; empty: that of the tests
    */
   public Connection connect(Optional<String> from) throws SQLException {
+    return connect(from, "user=postgres&ApplicationName=trial&options=-c%20log_min_messages=fatal");
+  }
+
+  /** As {@link #connect(Optional)}, with the user and other parameters of a JDBC URL. */
+  public Connection connect(Optional<String> from, String parameters) throws SQLException {
     var inside =
         from.map(it ->
                 "&socketFactory=%s&socketFactoryArg=%s".formatted(Sockets.class.getName(), it))
             .orElse("");
     return DriverManager.getConnection(
-        "jdbc:postgresql://%s/postgres?user=postgres&password=%s"
-                .formatted(postgres(), NodeFile.PASSWORD)
-            + "&connectTimeout=1&socketTimeout=3&options=-c%20log_min_messages=fatal"
-            + "&ApplicationName=trial"
-            + inside);
+        "jdbc:postgresql://%s/postgres?password=%s&connectTimeout=1&socketTimeout=3&%s%s"
+            .formatted(postgres(), NodeFile.PASSWORD, parameters, inside));
   }
 }

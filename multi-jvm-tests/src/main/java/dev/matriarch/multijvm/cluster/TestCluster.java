@@ -4,6 +4,8 @@ import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.FreePorts;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.Reaper;
+import dev.matriarch.testkit.ClusterView;
+import dev.matriarch.testkit.Target;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -11,6 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -255,6 +258,16 @@ public final class TestCluster implements AutoCloseable {
     return network.orElseThrow();
   }
 
+  /** The PostgreSQL of a node, for a client on the clients' host. */
+  public Target fromClients(JvmNode node) {
+    return node.targetFrom(Optional.of(network().clients()));
+  }
+
+  /** All processes on the host of a node, whoever started them. */
+  public long[] processes(JvmNode node) {
+    return Arrays.stream(network().processes(number(node))).filter(OsProcess::lives).toArray();
+  }
+
   /** All whose agents do not run. */
   public void startAll() {
     nodes.stream().filter(it -> !it.isAgentAlive()).forEach(JvmNode::start);
@@ -315,6 +328,11 @@ public final class TestCluster implements AutoCloseable {
     return living.stream()
         .map(it -> it.rest().metric("matriarch_members_joined").orElse(0.0))
         .allMatch(it -> it == expected);
+  }
+
+  /** Waits until any node is the primary. */
+  public JvmNode awaitPrimary() {
+    return awaitPrimary(nodes, PATIENCE);
   }
 
   /** Waits for a new primary among these nodes. */

@@ -117,6 +117,7 @@ final class ClockFaults {
         Optional.of(node.name()),
         "%s by %s".formatted(node, offset),
         offset,
+        false,
         () -> set(file, Duration.ZERO));
   }
 

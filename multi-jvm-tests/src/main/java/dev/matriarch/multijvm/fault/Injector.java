@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
-/** Does to a cluster what a schedule says. Threads of several strikes may use it at a time. */
+/** Injects faults into a cluster at a switch. Several threads may use it at a time. */
 public final class Injector {
   private final List<Host> hosts;
   private final Supplier<Optional<JvmNode>> primary;
@@ -61,22 +61,35 @@ public final class Injector {
             : ClockFaults.none());
   }
 
-  /** Does it; returns when it is done, which takes moments for most. */
+  /** For faults that the caller aims, and that need neither disks nor clocks. */
+  public static Injector of(TestCluster cluster) {
+    return of(cluster, List.of(), Optional::empty);
+  }
+
+  /** Injects a scheduled fault; its target depends on the current primary. */
   public Struck inject(Strike strike) {
     primary.get().ifPresent(it -> lastPrimary = it);
     var leader = lastPrimary;
-    var host = host(strike, leader);
-    return switch (strike.kind().fault()) {
-      case Fault.Signal signal -> Signals.send(signal, host, strike.chance());
+    return inject(strike.kind(), host(strike, leader), leader, strike.chance());
+  }
+
+  /** Injects a fault into one node, which also receives what is meant for the leader. */
+  public Struck inject(FaultKind kind, JvmNode node) {
+    return inject(kind, host(node), node, 0);
+  }
+
+  private Struck inject(FaultKind kind, Host host, JvmNode leader, long chance) {
+    return switch (kind.fault()) {
+      case Fault.Signal signal -> Signals.send(signal, host, chance);
       case Fault.PowerLoss _ -> powerLoss(host);
       case Fault.PowerLossIn(var work) -> powerLossIn(work, host, host(leader));
       case Fault.Everywhere(var everyone) -> Signals.everywhere(everyone, hosts);
-      case Fault.Links(var shape) when strike.kind().isShort() -> interrupt(shape, host);
-      case Fault.Links(var shape) -> links.breakLinks(shape, host, strike.chance());
+      case Fault.Links(var shape) when kind.isShort() -> interrupt(shape, host);
+      case Fault.Links(var shape) -> links.breakLinks(shape, host, chance);
       case Fault.Disk disk -> disks.strike(disk, host);
-      case Fault.Clock(var jump) -> clocks.jump(jump, host.node(), strike.chance());
+      case Fault.Clock(var jump) -> clocks.jump(jump, host.node(), chance);
       case Fault.Wipe wipe -> Wipes.wipe(wipe, host);
-      case Fault.Request(var order) -> Requests.ask(order, host, leader, strike.chance());
+      case Fault.Request(var order) -> Requests.ask(order, host, leader, chance);
     };
   }
 
@@ -129,18 +142,12 @@ public final class Injector {
 
   private void switchOn(Host host) {
     host.kill();
-    wiring.plug(host.number());
-    wiring.renew(host.number());
+    wiring.powerOn(host.number());
     Signals.start(host.node());
   }
 
   /** Deletes the data that agents have moved aside, as an operator would, and counts the copies. */
   public int tidy() {
     return hosts.stream().mapToInt(it -> Wipes.tidy(it.node())).sum();
-  }
-
-  /** All that runs on a node, whoever started it. */
-  public long[] processes(JvmNode node) {
-    return host(node).processes();
   }
 }

@@ -3,10 +3,11 @@ package dev.matriarch.multijvm.fault;
 import dev.matriarch.multijvm.fault.schedule.Fault;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 /** Breaks links in the shapes that networks break in. */
 final class LinkFaults {
@@ -60,13 +61,16 @@ final class LinkFaults {
     return Struck.lasting(host, flaps::close);
   }
 
-  /** The ways on which nothing arrives. */
+  /** The ways on which nothing arrives, in the order in which to cut them: the node's own first. */
   static Set<Way> lost(Fault.Shape shape, int node, int nodes) {
-    var lost = new HashSet<Way>();
-    for (var from = 1; from <= nodes; from++) {
-      for (var to = 1; to <= nodes; to++) {
-        if (from != to && isLost(shape, new Way(from, to), node, nodes)) {
-          lost.add(new Way(from, to));
+    var lost = new LinkedHashSet<Way>();
+    for (var one :
+        IntStream.concat(IntStream.of(node), IntStream.rangeClosed(1, nodes)).toArray()) {
+      for (var other = 1; other <= nodes; other++) {
+        for (var way : List.of(new Way(one, other), new Way(other, one))) {
+          if (one != other && isLost(shape, way, node, nodes)) {
+            lost.add(way);
+          }
         }
       }
     }

@@ -1,12 +1,12 @@
 package dev.matriarch.multijvm.fault;
 
-import dev.matriarch.multijvm.cluster.ClusterView;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.fault.schedule.Fault;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.Processors;
+import dev.matriarch.testkit.ClusterView;
 import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;

@@ -35,13 +35,15 @@ final class Requests {
           case CONFIGURE -> configure(leader, chance);
           case PAUSE -> pause(leader, "true");
         };
-    return refusal(answer)
-        .<Struck>map(Struck.NotSupported::new)
-        .orElseGet(() ->
-            Struck.lasting(
-                host,
-                "%s: %s".formatted(node, text(answer)),
-                order == Fault.Order.PAUSE ? () -> resumeInTime(node) : () -> {}));
+    if (answer.status() == NOT_THERE) {
+      return new Struck.NotSupported("this build answers " + text(answer));
+    }
+    return new Struck.Done(
+        Optional.of(node.name()),
+        "%s: %s".formatted(node, text(answer)),
+        Duration.ZERO,
+        answer.status() / 100 != 2,
+        order == Fault.Order.PAUSE ? () -> resumeInTime(node) : () -> {});
   }
 
   private static Rest.Answer pause(JvmNode node, String value) {
@@ -68,12 +70,6 @@ final class Requests {
             "/config",
             "{\"postgresql\": {\"parameters\": {\"work_mem\": \"%dMB\"}}}".formatted(megabytes),
             PATIENCE);
-  }
-
-  private static Optional<String> refusal(Rest.Answer answer) {
-    return Optional.of(answer)
-        .filter(it -> it.status() == NOT_THERE)
-        .map(it -> "this build answers " + text(it));
   }
 
   private static String text(Rest.Answer answer) {

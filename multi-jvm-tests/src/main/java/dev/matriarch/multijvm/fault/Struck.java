@@ -13,9 +13,10 @@ public sealed interface Struck {
    *
    * @param node the name of the node that it met; empty: all, or none in particular
    * @param clockOff by how much a clock of it jumped
+   * @param refused whether an agent rejected the request, or did not answer it
    * @param heal undoes it; may be called when the node has been struck otherwise meanwhile
    */
-  record Done(Optional<String> node, String what, Duration clockOff, Runnable heal)
+  record Done(Optional<String> node, String what, Duration clockOff, boolean refused, Runnable heal)
       implements Struck {}
 
   /** There was nothing to strike: the process does not run, for example. */
@@ -31,7 +32,7 @@ public sealed interface Struck {
 
   /** As the other, with more to tell. */
   static Struck lasting(Host host, String what, Runnable heal) {
-    return new Done(Optional.of(host.node().name()), what, Duration.ZERO, heal);
+    return new Done(Optional.of(host.node().name()), what, Duration.ZERO, false, heal);
   }
 
   /** What needs no healing. */
@@ -41,6 +42,6 @@ public sealed interface Struck {
 
   /** What befalls all nodes. */
   static Struck general(String what, Runnable heal) {
-    return new Done(Optional.empty(), what, Duration.ZERO, heal);
+    return new Done(Optional.empty(), what, Duration.ZERO, false, heal);
   }
 }

@@ -67,8 +67,12 @@ final class Wiring {
     }
   }
 
-  /** The network of a machine that has just been switched on, as broken as the cables to it are. */
-  synchronized void renew(int node) {
+  /**
+   * Undoes one {@link #unplug} by recreating the node's network, so that no buffered packet of the
+   * dead host is delivered. Other faults of its links stay in effect.
+   */
+  synchronized void powerOn(int node) {
+    mended(pulled, node);
     network.renew(node);
     if (pulled.containsKey(node)) {
       network.unplug(node);

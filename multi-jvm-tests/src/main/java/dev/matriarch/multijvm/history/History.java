@@ -1,5 +1,6 @@
 package dev.matriarch.multijvm.history;
 
+import dev.matriarch.testkit.Acknowledgements;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -69,6 +70,11 @@ public final class History {
   /** When all that was acknowledged was everywhere. */
   public synchronized List<Copied> copied() {
     return List.copyOf(copied);
+  }
+
+  public Acknowledgements<Operation> acknowledgements() {
+    return new Acknowledgements<>(
+        snapshot().stream().filter(Operation::isAcknowledgedWrite).toList());
   }
 
   /** All so far, in the order of their completion. */

@@ -1,6 +1,7 @@
 package dev.matriarch.multijvm.history;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import dev.matriarch.testkit.Attempt;
 import java.util.Optional;
 
 /**
@@ -12,10 +13,17 @@ import java.util.Optional;
  * @param completed after the answer had come, or when the client gave up
  */
 public record Operation(
-    String client, Kind kind, String node, long invoked, long completed, Outcome outcome) {
+    String client, Kind kind, String node, long invoked, long completed, Outcome outcome)
+    implements Attempt {
   /** The answer, if it was done and promised. */
   public Optional<Value> value() {
     return outcome instanceof Outcome.Ok(var value) ? Optional.of(value) : Optional.empty();
+  }
+
+  /** Only an operation with a {@link #value} has one. */
+  @Override
+  public int timeline() {
+    return value().orElseThrow().timeline();
   }
 
   /** Whether a server has promised that it lasts: a commit that changed something was answered. */

@@ -46,6 +46,18 @@ public final class Await {
     return Duration.ofNanos(System.nanoTime() - begin);
   }
 
+  /** Lets a fault or a load last. To wait for an event, use {@link #until}. */
+  public static void pause(Duration time) {
+    pauseUntil(System.nanoTime() + time.toNanos());
+  }
+
+  /** As {@link #pause}, until a moment of {@link System#nanoTime}. */
+  public static void pauseUntil(long moment) {
+    for (var left = moment - System.nanoTime(); left > 0; left = moment - System.nanoTime()) {
+      LockSupport.parkNanos(left);
+    }
+  }
+
   /** Fails as soon as the condition does not hold, within this time. */
   public static void holdsFor(Duration time, BooleanSupplier condition, Supplier<String> state) {
     var begin = System.nanoTime();

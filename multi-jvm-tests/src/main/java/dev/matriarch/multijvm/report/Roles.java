@@ -1,51 +1,27 @@
 package dev.matriarch.multijvm.report;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.matriarch.multijvm.client.RoleWatch;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.report.picture.Look;
 import dev.matriarch.multijvm.report.picture.Span;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 
 /** Asks every agent all the time what its node is, for the picture and to find the primary. */
 public final class Roles implements AutoCloseable {
-  private static final long EVERY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-
-  private record Change(long at, Look look) {}
+  private static final Duration PAUSE = Duration.ofMillis(200);
 
   private final List<JvmNode> nodes;
-  private final Map<String, List<Change>> changes = new TreeMap<>();
-  private final List<Thread> threads;
-  private volatile boolean stopped;
+  private final RoleWatch<Look> watch;
 
-  private Roles(List<JvmNode> nodes) {
-    this.nodes = nodes;
-    nodes.forEach(it -> changes.put(it.name(), new ArrayList<>()));
-    threads =
-        nodes.stream()
-            .map(node ->
-                Thread.ofPlatform().daemon().name("roles-" + node).unstarted(() -> watch(node)))
-            .toList();
-  }
-
-  public static Roles watch(TestCluster cluster) {
-    var roles = new Roles(cluster.nodes());
-    roles.threads.forEach(Thread::start);
-    return roles;
-  }
-
-  private void watch(JvmNode node) {
-    while (!stopped) {
-      var asked = System.nanoTime();
-      add(node.name(), new Change(asked, look(node)));
-      LockSupport.parkNanos(EVERY_NANOS);
-    }
+  public Roles(TestCluster cluster) {
+    nodes = cluster.nodes();
+    watch = new RoleWatch<>(nodes, node -> () -> look(node), _ -> PAUSE);
   }
 
   private static Look look(JvmNode node) {
@@ -74,38 +50,25 @@ public final class Roles implements AutoCloseable {
         : Look.REPLICA;
   }
 
-  private synchronized void add(String node, Change change) {
-    var own = changes.getOrDefault(node, List.of());
-    if (own.isEmpty() || own.getLast().look() != change.look()) {
-      own.add(change);
-    }
-  }
-
-  /** The node that last said to be the primary, if any does now. */
-  public synchronized Optional<JvmNode> primary() {
+  /** Of the nodes that report being the primary, the one that began to do so last. */
+  public Optional<JvmNode> primary() {
     return nodes.stream()
-        .filter(it -> last(it.name()).filter(last -> last.look() == Look.PRIMARY).isPresent())
-        .max((one, other) -> Long.compare(since(one), since(other)));
+        .flatMap(it -> watch.of(it.name()).reversed().stream().limit(1))
+        .filter(it -> it.role() == Look.PRIMARY)
+        .max(Comparator.comparingLong(RoleWatch.Period::asked))
+        .flatMap(it -> nodes.stream().filter(node -> node.name().equals(it.node())).findFirst());
   }
 
-  private long since(JvmNode node) {
-    return last(node.name()).map(Change::at).orElse(0L);
-  }
-
-  private Optional<Change> last(String node) {
-    var own = changes.getOrDefault(node, List.of());
-    return own.isEmpty() ? Optional.empty() : Optional.of(own.getLast());
-  }
-
-  /** What a node was, one after the other, between two moments of {@link System#nanoTime}. */
-  synchronized List<Span> spans(String node, long from, long until) {
-    var own = changes.getOrDefault(node, List.of());
+  /** The roles of a node between two moments of {@link System#nanoTime}. */
+  List<Span> spans(String node, long from, long until) {
+    var own = watch.of(node);
     var spans = new ArrayList<Span>();
     for (var index = 0; index < own.size(); index++) {
-      var change = own.get(index);
-      var end = index + 1 < own.size() ? own.get(index + 1).at() : until;
-      if (end > from && change.at() < until) {
-        spans.add(new Span(change.look(), Math.max(from, change.at()), Math.min(until, end), node));
+      var period = own.get(index);
+      var end = index + 1 < own.size() ? own.get(index + 1).asked() : until;
+      if (end > from && period.asked() < until) {
+        spans.add(
+            new Span(period.role(), Math.max(from, period.asked()), Math.min(until, end), node));
       }
     }
     return spans;
@@ -113,13 +76,6 @@ public final class Roles implements AutoCloseable {
 
   @Override
   public void close() {
-    stopped = true;
-    for (var thread : threads) {
-      try {
-        thread.join();
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-      }
-    }
+    watch.close();
   }
 }

@@ -1,8 +1,6 @@
 package dev.matriarch.multijvm.upgrade;
 
-import dev.matriarch.multijvm.chaos.Acknowledged;
 import dev.matriarch.multijvm.chaos.Bounds;
-import dev.matriarch.multijvm.chaos.RoundRun;
 import dev.matriarch.multijvm.chaos.Wholeness;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
@@ -109,7 +107,7 @@ final class Rolling {
    * @throws AssertionError when the cluster does not come back
    */
   void restartAll(Part part, Consumer<JvmNode> prepare) {
-    var leader = RoundRun.leader(cluster);
+    var leader = cluster.awaitPrimary();
     for (var node : cluster.others(leader)) {
       restart(part, node, prepare);
     }
@@ -118,7 +116,7 @@ final class Rolling {
   }
 
   private void restart(Part part, JvmNode node, Consumer<JvmNode> prepare) {
-    var leader = RoundRun.leader(cluster);
+    var leader = cluster.awaitPrimary();
     var timeline = cluster.awaitTimeline(leader);
     var servers = node.guarded();
     stage(
@@ -130,7 +128,7 @@ final class Rolling {
           prepare.accept(node);
           node.start();
         });
-    expect("%s still leads".formatted(leader), RoundRun.leader(cluster).equals(leader));
+    expect("%s still leads".formatted(leader), cluster.awaitPrimary().equals(leader));
     expect("the timeline is still " + timeline, cluster.awaitTimeline(leader) == timeline);
     if (part == Part.AGENT) {
       expect("PostgreSQL of %s was not restarted".formatted(node), node.guarded().equals(servers));
@@ -158,7 +156,7 @@ final class Rolling {
               leader.rest().post("/switchover", "{\"leader\": \"%s\"}".formatted(leader), PATIENCE);
           expect("a switchover, not %s".formatted(answer), answer.ok());
         });
-    var next = RoundRun.leader(cluster);
+    var next = cluster.awaitPrimary();
     expect("%s does not lead any more".formatted(leader), !next.equals(leader));
     // HAProxy takes the new leader for a replica that may stream again soon, and then ends its
     // readers.
@@ -183,7 +181,7 @@ final class Rolling {
   }
 
   private void stage(String what, Duration bound, boolean mayLoseAnswers, Runnable action) {
-    var leader = RoundRun.leader(cluster).name();
+    var leader = cluster.awaitPrimary().name();
     var begun = System.nanoTime();
     action.run();
     Await.until(
@@ -196,7 +194,7 @@ final class Rolling {
         "writes after " + what,
         Bounds.now(PATIENCE),
         () -> count(it -> it.isAcknowledgedWrite() && it.invoked() > whole) > AFTERWARDS);
-    var outage = Acknowledged.longestGap(history.snapshot(), begun, System.nanoTime());
+    var outage = history.acknowledgements().longestGapWithin(begun, System.nanoTime());
     var unknown =
         count(it ->
             it.completed() > begun

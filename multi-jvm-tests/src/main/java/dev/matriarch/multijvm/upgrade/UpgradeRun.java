@@ -10,7 +10,6 @@ import dev.matriarch.multijvm.check.Checks;
 import dev.matriarch.multijvm.check.evidence.Mode;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
-import dev.matriarch.multijvm.fault.Injector;
 import dev.matriarch.multijvm.history.FinalState;
 import dev.matriarch.multijvm.history.History;
 import dev.matriarch.multijvm.os.OsProcess;
@@ -82,7 +81,7 @@ public final class UpgradeRun {
     try (var cluster =
             TestCluster.atSwitch(
                 "upgrade-seed-" + plan.seed(), members.all(), settings, members.witnesses());
-        var roles = Roles.watch(cluster)) {
+        var roles = new Roles(cluster)) {
       var wholeness = new Wholeness(cluster, plan.mode());
       var rolling = new Rolling(cluster, wholeness, history, say);
       try {
@@ -96,7 +95,7 @@ public final class UpgradeRun {
         problems.addAll(rolling.problems());
         Checks.run(history, ends, plan.mode()).forEach(it -> problems.add(it.toString()));
         problems.addAll(strangers(cluster));
-        var left = new Leftovers(cluster, Injector.of(cluster, List.of(), roles::primary));
+        var left = new Leftovers(cluster);
         problems.addAll(left.inWholeCluster());
         problems.addAll(left.afterStop());
       } catch (AssertionError | RuntimeException e) {
@@ -113,7 +112,7 @@ public final class UpgradeRun {
       if (plan.servers()) {
         rolling.restartAll(Rolling.Part.NODE, _ -> {});
       }
-      ends.addAll(workloads.readAll(RoundRun.leader(cluster), Bounds.REPLAY));
+      ends.addAll(workloads.readAll(cluster.awaitPrimary(), Bounds.REPLAY));
     }
   }
 

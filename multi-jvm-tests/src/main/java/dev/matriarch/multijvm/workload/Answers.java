@@ -2,6 +2,7 @@ package dev.matriarch.multijvm.workload;
 
 import dev.matriarch.multijvm.history.Outcome;
 import dev.matriarch.multijvm.history.Value;
+import dev.matriarch.testkit.RowWriter;
 import java.sql.SQLException;
 import java.sql.SQLWarning;
 import java.util.Optional;
@@ -14,7 +15,6 @@ import org.postgresql.util.ServerErrorMessage;
  * if the server reports it before it could have committed; whatever else goes wrong, nobody knows.
  */
 final class Answers {
-  static final String READ_ONLY = "25006";
 
   /**
    * Classes of errors that a server meets while it works on a statement, or while it checks whether
@@ -51,7 +51,7 @@ final class Answers {
   }
 
   static boolean isReadOnly(Outcome outcome) {
-    return outcome instanceof Outcome.Failed(var why) && why.startsWith(READ_ONLY);
+    return outcome instanceof Outcome.Failed(var why) && why.startsWith(RowWriter.READ_ONLY);
   }
 
   private static boolean isRolledBack(SQLException e) {

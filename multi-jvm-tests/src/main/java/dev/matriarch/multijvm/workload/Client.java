@@ -1,14 +1,14 @@
 package dev.matriarch.multijvm.workload;
 
-import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.history.History;
 import dev.matriarch.multijvm.history.Operation;
 import dev.matriarch.multijvm.history.Outcome;
+import dev.matriarch.testkit.Target;
+import dev.matriarch.testkit.Worker;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -18,50 +18,29 @@ import java.util.concurrent.locks.LockSupport;
  * that was due.
  */
 final class Client {
-  private static final Duration LAST_ANSWER = Duration.ofMillis(500);
   private static final long REFUSED_NANOS = Duration.ofMillis(50).toNanos();
   private static final long RECONNECT_NANOS = Duration.ofMillis(50).toNanos();
 
   /**
-   * Who does what, and where.
+   * What a client does, and where.
    *
-   * @param doors tried in turn
-   * @param follows whether it uses a primary only, and else whatever is behind its door
-   * @param namespace the network in which it lives
-   * @param patience with an answer
+   * @param targets are tried in turn
+   * @param follows whether it uses only a primary, rather than any server that it reaches
    * @param pause between two requests
    */
-  record Part(
-      String name,
-      List<Door> doors,
-      boolean follows,
-      Optional<String> namespace,
-      Duration patience,
-      Duration pause,
-      Work work) {
-    Part {
-      doors = List.copyOf(doors);
-    }
-  }
+  record Part(String name, List<Target> targets, boolean follows, Duration pause, Work work) {}
 
   private final Part part;
-  private final Tables tables;
   private final History history;
-  private final Thread thread;
+  private final Worker worker;
   private volatile boolean answered;
-  private volatile boolean stopped;
-  private volatile Optional<Connection> open = Optional.empty();
-  private volatile Optional<RuntimeException> defect = Optional.empty();
 
-  Client(Part part, Tables tables, History history) {
+  /** Starts the client. */
+  Client(Part part, History history) {
     this.part = part;
-    this.tables = tables;
     this.history = history;
-    this.thread = Thread.ofPlatform().daemon().name("chaos-" + part.name()).unstarted(this::run);
-  }
-
-  void start() {
-    thread.start();
+    worker = new Worker("chaos-" + part.name(), _ -> run());
+    worker.start();
   }
 
   String name() {
@@ -78,14 +57,10 @@ final class Client {
   }
 
   private void run() {
-    try {
-      var inVain = 0;
-      for (var turn = 0; !stopped; turn = (turn + 1) % part.doors().size()) {
-        inVain = visit(part.doors().get(turn)) ? 0 : inVain + 1;
-        LockSupport.parkNanos(pause(inVain));
-      }
-    } catch (RuntimeException e) {
-      defect = Optional.of(e);
+    var inVain = 0;
+    for (var turn = 0; !worker.isStopped(); turn = (turn + 1) % part.targets().size()) {
+      inVain = visit(part.targets().get(turn)) ? 0 : inVain + 1;
+      LockSupport.parkNanos(pause(inVain));
     }
   }
 
@@ -97,38 +72,29 @@ final class Client {
     return RECONNECT_NANOS << Math.min(inVain / 4, 3);
   }
 
-  /** Whether there was something to do. */
-  private boolean visit(Door door) {
-    try (var connection = tables.connect(door.place(), part.namespace(), part.patience())) {
-      open = Optional.of(connection);
-      var node = door.reached(connection);
-      if (!part.follows() || isPrimary(connection)) {
-        work(node, connection);
+  /** Returns whether the client could work there. */
+  private boolean visit(Target target) {
+    try (var link = target.connect()) {
+      worker.uses(link);
+      if (!part.follows() || link.ask("SELECT pg_is_in_recovery()").equals("f")) {
+        work(link);
         return true;
       }
     } catch (SQLException down) {
-      // Nothing has been asked yet. The next attempt follows.
-    } finally {
-      open = Optional.empty();
+      // No request was sent, so there is nothing to record.
     }
     return false;
   }
 
-  private static boolean isPrimary(Connection connection) throws SQLException {
-    try (var statement = connection.createStatement();
-        var answer = statement.executeQuery("SELECT NOT pg_is_in_recovery()")) {
-      return answer.next() && answer.getBoolean(1);
-    }
-  }
-
-  private void work(JvmNode node, Connection connection) throws SQLException {
-    while (!stopped) {
+  private void work(Target.Link link) throws SQLException {
+    var connection = link.connection();
+    while (!worker.isStopped()) {
       var request = part.work().next();
       var invoked = System.nanoTime();
       var outcome = take(request, connection);
       var operation =
           new Operation(
-              part.name(), request.kind(), node.name(), invoked, System.nanoTime(), outcome);
+              part.name(), request.kind(), link.node(), invoked, System.nanoTime(), outcome);
       history.add(operation);
       part.work().done(operation);
       if (isAnswer(outcome)) {
@@ -145,7 +111,7 @@ final class Client {
           LockSupport.parkNanos(REFUSED_NANOS);
         }
         case Outcome.Unknown _ -> {
-          abort(connection);
+          link.abort();
           return;
         }
       }
@@ -169,34 +135,11 @@ final class Client {
   // --- the end ----------------------------------------------------------------------------------
 
   void stop() {
-    stopped = true;
-    LockSupport.unpark(thread);
+    worker.stop();
   }
 
-  /**
-   * Waits for the end, though not for an answer that is not coming.
-   *
-   * @throws IllegalStateException if the client has ended before by a defect of its own
-   */
+  /** See {@link Worker#close}. */
   void join() {
-    try {
-      if (!thread.join(LAST_ANSWER)) {
-        open.ifPresent(Client::abort);
-      }
-      thread.join();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-    defect.ifPresent(e -> {
-      throw new IllegalStateException("the client %s has a defect".formatted(part.name()), e);
-    });
-  }
-
-  private static void abort(Connection connection) {
-    try {
-      connection.abort(Runnable::run);
-    } catch (SQLException gone) {
-      // That is what was wanted.
-    }
+    worker.close();
   }
 }

@@ -6,9 +6,7 @@ import dev.matriarch.multijvm.cluster.Place;
 import dev.matriarch.multijvm.history.Beginning;
 import dev.matriarch.multijvm.history.FinalState;
 import dev.matriarch.multijvm.os.Await;
-import dev.matriarch.multijvm.os.Sockets;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -105,18 +103,8 @@ record Tables(String schema) {
    */
   Connection connect(Place place, Optional<String> namespace, Duration patience)
       throws SQLException {
-    var inside =
-        namespace
-            .map(it ->
-                "&socketFactory=%s&socketFactoryArg=%s".formatted(Sockets.class.getName(), it))
-            .orElse("");
     var connection =
-        DriverManager.getConnection(
-            "jdbc:postgresql://%s/postgres?user=chaos&password=%s"
-                    .formatted(place.postgres(), NodeFile.PASSWORD)
-                + "&connectTimeout=1&socketTimeout=3&ApplicationName=chaos&currentSchema="
-                + schema
-                + inside);
+        place.connect(namespace, "user=chaos&ApplicationName=chaos&currentSchema=" + schema);
     connection.setNetworkTimeout(Runnable::run, Math.toIntExact(patience.toMillis()));
     return connection;
   }

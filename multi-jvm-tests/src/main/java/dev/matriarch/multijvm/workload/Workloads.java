@@ -14,45 +14,29 @@ import java.util.stream.Collectors;
 
 /**
  * All clients of a run. Writers insert rows, of which some follow the primary and one stays at each
- * node; others use registers, a counter and accounts; one reader stays at each node. Where hosts
- * have networks of their own, one more writer and one more reader go through a HAProxy.
+ * node; others use registers, a counter and accounts; one reader stays at each node. One more
+ * writer and one more reader go through a HAProxy.
  */
 public final class Workloads implements AutoCloseable {
-  private final Plan plan;
+  private final List<JvmNode> nodes;
   private final Tables tables;
   private final List<Client> clients;
   private Optional<Router> router;
 
-  private Workloads(Plan plan, Tables tables, List<Client> clients, Optional<Router> router) {
-    this.plan = plan;
-    this.tables = tables;
-    this.clients = clients;
-    this.router = router;
+  private Workloads(TestCluster cluster, long seed, History history) {
+    nodes = cluster.dataNodes();
+    tables = Tables.make(cluster.leader());
+    router = Optional.of(Router.start(cluster));
+    clients = new ClientPlan(cluster, tables, seed, history).start(router.get());
   }
 
   /**
-   * As the other, at all nodes with data, and with clients inside each host that has a network of
-   * its own.
+   * Creates the tables on the leader of a cluster at a switch, and starts the clients.
+   *
+   * @param seed determines the requests and their order
    */
   public static Workloads start(TestCluster cluster, long seed, History history) {
-    var nodes = cluster.dataNodes();
-    var inside = nodes.stream().allMatch(it -> it.place().namespace().isPresent());
-    return start(cluster, new Plan(nodes, inside), seed, history);
-  }
-
-  /**
-   * Makes the tables anew on the leader, and begins.
-   *
-   * @param seed what is asked in which order depends on it; what comes of it is up to the machine
-   */
-  public static Workloads start(TestCluster cluster, Plan plan, long seed, History history) {
-    var tables = Tables.make(cluster.leader());
-    var apart = plan.nodes().stream().anyMatch(it -> it.place().namespace().isPresent());
-    var outside = apart ? Optional.of(cluster.network().clients()) : Optional.<String>empty();
-    var router = outside.map(_ -> Router.start(cluster));
-    var clients = Cast.of(plan, tables, outside, router, seed, history);
-    clients.forEach(Client::start);
-    return new Workloads(plan, tables, clients, router);
+    return new Workloads(cluster, seed, history);
   }
 
   /** A client that never gets through is told nothing, and so no other check would notice. */
@@ -79,11 +63,6 @@ public final class Workloads implements AutoCloseable {
     ending.ifPresent(Router::close);
   }
 
-  /** What a node has now; only after {@link #close} and replay of everything it is final. */
-  public FinalState read(JvmNode node) {
-    return tables.read(node);
-  }
-
   /**
    * Waits until each client of the whole cluster has been answered once more, ends them all, waits
    * until every node has replayed what the leader has written, and reads.
@@ -98,9 +77,9 @@ public final class Workloads implements AutoCloseable {
     var timeline = Tables.timeline(leader);
     var end = Tables.position(leader);
     var states = new ArrayList<FinalState>();
-    for (var node : plan.nodes()) {
+    for (var node : nodes) {
       Tables.awaitReplay(node, end, timeline, patience);
-      states.add(read(node));
+      states.add(tables.read(node));
     }
     return states;
   }

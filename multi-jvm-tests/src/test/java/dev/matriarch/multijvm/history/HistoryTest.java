@@ -77,6 +77,15 @@ class HistoryTest {
   }
 
   @Test
+  void failuresAndReadsAreNoAcknowledgments() {
+    var written = operation(new Kind.Increment(), OUTCOMES.getFirst());
+    var read = operation(new Kind.Balances(), OUTCOMES.getFirst());
+    var failed = operation(new Kind.Increment(), new Outcome.Failed("down"));
+    assertThat(History.of(List.of(failed, read, written)).acknowledgements().all())
+        .containsExactly(written);
+  }
+
+  @Test
   void operationsAreInTheOrderOfTheirCompletion() {
     var history = new History();
     var late = new Operation("a", new Kind.Increment(), "node1", 1, 30, OUTCOMES.getFirst());

@@ -22,7 +22,7 @@ class AgentEndTest {
   }
 
   private static List<StrikeReport> struck(FaultKind kind, Optional<String> node) {
-    return struck(kind, new Struck.Done(node, "", Duration.ZERO, () -> {}));
+    return struck(kind, new Struck.Done(node, "", Duration.ZERO, false, () -> {}));
   }
 
   @ParameterizedTest

@@ -15,7 +15,7 @@ class RecoveriesTest {
   private static StrikeReport strike(FaultKind kind) {
     var strike = new Strike(kind, Strike.Whom.PRIMARY, Duration.ZERO, Duration.ofSeconds(1), 0);
     return new StrikeReport(
-        strike, new Struck.Done(Optional.of("node1"), "", Duration.ZERO, () -> {}), 0, 1);
+        strike, new Struck.Done(Optional.of("node1"), "", Duration.ZERO, false, () -> {}), 0, 1);
   }
 
   private static RoundReport round(int number, double outage, FaultKind... kinds) {

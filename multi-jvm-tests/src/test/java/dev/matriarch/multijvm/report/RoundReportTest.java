@@ -15,7 +15,7 @@ class RoundReportTest {
     var strike =
         new Strike(
             FaultKind.LINK_DOWN, Strike.Whom.PRIMARY, Duration.ZERO, Duration.ofSeconds(3), 0);
-    var struck = new Struck.Done(Optional.of("node1"), "node1", Duration.ZERO, () -> {});
+    var struck = new Struck.Done(Optional.of("node1"), "node1", Duration.ZERO, false, () -> {});
     return new RoundReport(
         7,
         List.of(new StrikeReport(strike, struck, 0, 1)),

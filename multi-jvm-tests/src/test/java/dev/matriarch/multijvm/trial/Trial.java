@@ -2,7 +2,8 @@ package dev.matriarch.multijvm.trial;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.multijvm.client.PrimaryWatch;
+import dev.matriarch.multijvm.client.PrimaryQuestion;
+import dev.matriarch.multijvm.client.RoleWatch;
 import dev.matriarch.multijvm.client.WriteHistory;
 import dev.matriarch.multijvm.cluster.TestCluster;
 
@@ -10,9 +11,9 @@ import dev.matriarch.multijvm.cluster.TestCluster;
 public final class Trial implements AutoCloseable {
   private final TestCluster cluster;
   private final WriteHistory writes;
-  private final PrimaryWatch watch;
+  private final RoleWatch<Boolean> watch;
 
-  private Trial(TestCluster cluster, WriteHistory writes, PrimaryWatch watch) {
+  private Trial(TestCluster cluster, WriteHistory writes, RoleWatch<Boolean> watch) {
     this.cluster = cluster;
     this.writes = writes;
     this.watch = watch;
@@ -21,7 +22,8 @@ public final class Trial implements AutoCloseable {
   /** Waits until the cluster is whole, then begins to write and to watch. */
   public static Trial on(TestCluster cluster) {
     var leader = cluster.awaitWhole();
-    var trial = new Trial(cluster, WriteHistory.of(cluster, leader), PrimaryWatch.of(cluster));
+    var trial =
+        new Trial(cluster, WriteHistory.of(cluster, leader), PrimaryQuestion.watch(cluster));
     cluster.await("the first row", TestCluster.PATIENCE, () -> !trial.writes.rows().isEmpty());
     return trial;
   }
@@ -34,8 +36,8 @@ public final class Trial implements AutoCloseable {
   public void judge() {
     var leader = cluster.awaitWhole();
     close();
-    assertThat(watch.sightings()).as("times that a node said to be primary").isPositive();
-    assertThat(watch.twoPrimaries()).as("two primaries at a time, by REST").isEmpty();
+    assertThat(watch.having(true)).as("times that a node said to be primary").isNotEmpty();
+    assertThat(watch.twoHaving(true)).as("two primaries at a time, by REST").isEmpty();
     assertThat(writes.twoWriters()).as("two primaries at a time, by SQL").isEmpty();
     assertThat(writes.unexplainedLosses(leader)).as("lost rows").isEmpty();
   }

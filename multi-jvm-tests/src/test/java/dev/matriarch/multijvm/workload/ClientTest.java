@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.multijvm.cluster.Place;
 import dev.matriarch.multijvm.history.History;
+import dev.matriarch.testkit.Target;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -16,17 +17,15 @@ class ClientTest {
   @Test
   void aClientThatNobodyAnswersIsNamed() {
     var nowhere = new Place("127.0.0.1", 0, 0, NOBODY_LISTENS, Optional.empty());
+    Target target = () -> new Target.Link("nowhere", nowhere.connect(Optional.empty()));
     var part =
         new Client.Part(
             "routed-reader",
-            List.of(new Door(nowhere, List.of())),
+            List.of(target),
             false,
-            Optional.empty(),
-            Duration.ofSeconds(1),
             Duration.ofMillis(10),
             new Rows(new AtomicLong()));
-    var client = new Client(part, new Tables("nowhere"), new History());
-    client.start();
+    var client = new Client(part, new History());
     try {
       assertThatThrownBy(() -> Workloads.awaitAnswers(List.of(client), Duration.ofMillis(200)))
           .isInstanceOf(AssertionError.class)

@@ -2,11 +2,14 @@ package dev.matriarch.multijvm.bench.busy;
 
 import dev.matriarch.multijvm.bench.result.JsonLines;
 import dev.matriarch.multijvm.bench.result.Results;
-import dev.matriarch.multijvm.client.AcknowledgedRow;
-import dev.matriarch.multijvm.client.WriteLog;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.Router;
 import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.os.Await;
+import dev.matriarch.testkit.RowWriter;
+import dev.matriarch.testkit.Target;
+import dev.matriarch.testkit.WriteLog;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashSet;
@@ -15,9 +18,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 
 /** Applies the disturbances to one cluster of each system, one system after the other. */
 public final class BusyBench {
+  private static final Duration ROW_PAUSE = Duration.ofMillis(50);
+
   /**
    * What to run.
    *
@@ -72,7 +78,7 @@ public final class BusyBench {
       disturber.createTables();
     }
     var primary = cluster.awaitHealthyPrimary();
-    var log = WriteLog.of(primary);
+    var log = WriteLog.create(primary.target());
     lost.clear();
     try (var router = Router.start(cluster.hosts())) {
       for (var number = 1; number <= runs; number++) {
@@ -120,14 +126,15 @@ public final class BusyBench {
     JvmNode from(JvmNode primary) throws SQLException {
       var hosts = cluster.hosts();
       hosts.await("HAProxy to route to the primary", TestCluster.PATIENCE, router::isSettled);
-      var clients = hosts.network().clients();
-      try (var direct = OpenSession.open(primary.place(), clients, log);
-          var proxied = OpenSession.open(router.primary(), clients, log)) {
+      var clients = Optional.of(hosts.network().clients());
+      var begun = System.nanoTime();
+      try (var direct = session("direct", primary.place().connect(clients));
+          var proxied = session("proxied", router.primary().connect(clients))) {
         var error = disturb(primary);
-        Disturber.pause(disturbance.aftermath());
+        Await.pause(disturbance.aftermath());
         cluster.awaitHealthyPrimary();
-        var directKept = direct.isAlive();
-        var proxiedKept = proxied.isAlive();
+        var directKept = commits(direct);
+        var proxiedKept = commits(proxied);
         var after = directKept ? primary : cluster.awaitHealthyPrimary();
         if (error.isPresent() && directKept) {
           // Only the end of the server's sessions excuses a load that failed.
@@ -141,7 +148,7 @@ public final class BusyBench {
                   directKept,
                   proxiedKept,
                   newlyLost(after),
-                  direct.longestCommit()));
+                  longestCommit(direct, begun)));
         }
         return after;
       }
@@ -156,11 +163,41 @@ public final class BusyBench {
       }
     }
 
+    /** A session that waits for each commit however long it takes, and never reconnects. */
+    private RowWriter session(String name, Connection connection) {
+      var pace = new RowWriter.Plan(name, Duration.ZERO, ROW_PAUSE, Duration.ZERO);
+      return RowWriter.once(new Target.Link(name, connection), pace, log);
+    }
+
+    /** Whether the session commits another row. One that hangs for a minute is lost as well. */
+    private boolean commits(RowWriter session) {
+      var asked = System.nanoTime();
+      BooleanSupplier committed =
+          () ->
+              log.firstSince(asked, it -> it.writer().equals(session.name()) && it.begun() > asked)
+                  .isPresent();
+      try {
+        Await.until(
+            "a commit",
+            TestCluster.PATIENCE,
+            () -> committed.getAsBoolean() || !session.isRunning());
+      } catch (AssertionError hangs) {
+        return false;
+      }
+      return committed.getAsBoolean();
+    }
+
+    private Duration longestCommit(RowWriter session, long since) {
+      return log.acknowledgements().all().stream()
+          .filter(it -> it.writer().equals(session.name()) && it.begun() > since)
+          .map(it -> Duration.ofNanos(it.acknowledged() - it.begun()))
+          .max(Duration::compareTo)
+          .orElse(Duration.ZERO);
+    }
+
     private int newlyLost(JvmNode primary) {
-      var acknowledged = log.rows().stream().map(AcknowledgedRow::id).toList();
-      var stored = WriteLog.storedOn(primary);
       var before = lost.size();
-      acknowledged.stream().filter(it -> !stored.contains(it)).forEach(lost::add);
+      lost.addAll(log.lostOn(primary.target()).keys());
       return lost.size() - before;
     }
 

@@ -3,6 +3,9 @@ package dev.matriarch.multijvm.bench.busy;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.PostgresPrograms;
 import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.fault.Injector;
+import dev.matriarch.multijvm.fault.Struck;
+import dev.matriarch.multijvm.fault.schedule.FaultKind;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.OsProcess;
 import java.io.IOException;
@@ -14,7 +17,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -46,7 +48,7 @@ final class Disturber implements AutoCloseable {
     this.primary = primary;
     this.size = size;
     this.time = time;
-    control = primary.connectFrom(Optional.of(hosts.network().clients()));
+    control = primary.place().connect(Optional.of(hosts.network().clients()));
     control.setNetworkTimeout(Runnable::run, Math.toIntExact(time.plusMinutes(2).toMillis()));
   }
 
@@ -68,12 +70,12 @@ final class Disturber implements AutoCloseable {
       case COMPUTE -> compute();
       case AGENT_RESTART -> {
         cluster.killAgent(primary);
-        pause(Duration.ofSeconds(1));
+        Await.pause(Duration.ofSeconds(1));
         cluster.startAgent(primary);
       }
-      case HOST_AWAY_1S -> detach(List.of(primary), Duration.ofSeconds(1));
-      case HOST_AWAY_1500MS -> detach(List.of(primary), Duration.ofMillis(1500));
-      case NETWORK_OUTAGE -> detach(hosts.nodes(), Duration.ofSeconds(3));
+      case HOST_AWAY_1S -> interrupt(FaultKind.SHORT_ISOLATION, Duration.ofSeconds(1));
+      case HOST_AWAY_1500MS -> interrupt(FaultKind.SHORT_ISOLATION, Duration.ofMillis(1500));
+      case NETWORK_OUTAGE -> interrupt(FaultKind.SHORT_NETWORK_OUTAGE, Duration.ofSeconds(3));
       case MEMORY_PRESSURE -> memoryPressure();
       case DISK_SATURATED -> saturatedDisk();
     }
@@ -124,7 +126,7 @@ final class Disturber implements AutoCloseable {
       throw new UncheckedIOException(e);
     }
     try (var others = removedAtTheEnd(ControlGroup.withCpuPriority())) {
-      hosts.others(primary).forEach(it -> others.add(processes(it)));
+      hosts.others(primary).forEach(it -> others.add(hosts.processes(it)));
       others.add(hosts.network().clientProcesses());
       others.add(ProcessHandle.current().pid());
       sessions(size.computers(), "-f", script.toString());
@@ -178,10 +180,11 @@ final class Disturber implements AutoCloseable {
 
   // --- the host ---------------------------------------------------------------------------------
 
-  private void detach(List<JvmNode> nodes, Duration away) {
-    var restore = hosts.network().interrupt(nodes.stream().map(hosts::number).toList());
-    pause(away);
-    restore.run();
+  private void interrupt(FaultKind kind, Duration away) {
+    if (Injector.of(hosts).inject(kind, primary) instanceof Struck.Done done) {
+      Await.pause(away);
+      done.heal().run();
+    }
   }
 
   /**
@@ -208,13 +211,13 @@ final class Disturber implements AutoCloseable {
   private void compete(ControlGroup limit, List<List<String>> commands) {
     var loads = new ArrayList<Load>();
     try (var group = removedAtTheEnd(limit)) {
-      group.add(processes(primary));
+      group.add(hosts.processes(primary));
       try {
         for (var command : commands) {
           var words = Stream.concat(group.launcher().stream(), command.stream()).toList();
           loads.add(new Load(words, hosts.folder()));
         }
-        pause(time);
+        Await.pause(time);
         loads.forEach(it -> it.runFor(Duration.ZERO));
       } finally {
         loads.forEach(Load::close);
@@ -226,17 +229,6 @@ final class Disturber implements AutoCloseable {
   private ControlGroup removedAtTheEnd(ControlGroup group) {
     hosts.whenItEnds(() -> {}, group::close);
     return group;
-  }
-
-  private long[] processes(JvmNode node) {
-    return hosts.network().processes(hosts.number(node));
-  }
-
-  static void pause(Duration time) {
-    var end = System.nanoTime() + time.toNanos();
-    for (var left = time.toNanos(); left > 0; left = end - System.nanoTime()) {
-      LockSupport.parkNanos(left);
-    }
   }
 
   @Override

@@ -1,7 +1,7 @@
 package dev.matriarch.multijvm.bench.result;
 
 import dev.matriarch.multijvm.cluster.ClusterSettings;
-import dev.matriarch.multijvm.cluster.ClusterView;
+import dev.matriarch.testkit.ClusterView;
 import java.util.Locale;
 
 /** The {@code synchronous_mode}. */

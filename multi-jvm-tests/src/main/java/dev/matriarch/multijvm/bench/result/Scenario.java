@@ -19,6 +19,7 @@ import static dev.matriarch.multijvm.bench.result.Figure.WHOLE;
 import static dev.matriarch.multijvm.bench.result.Figure.WRITER_OUTAGE;
 import static dev.matriarch.multijvm.bench.result.Figure.WRITE_GAP;
 
+import dev.matriarch.multijvm.fault.schedule.FaultKind;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -90,20 +91,18 @@ public enum Scenario {
     return Stream.of(values()).filter(it -> it.option().equals(option)).findFirst();
   }
 
-  /** Whether PostgreSQL of the old primary goes on, so that somebody must stop its clients. */
-  boolean leavesOldPrimary() {
+  /** The fault to inject; empty if the agents have nothing to respond to. */
+  public Optional<FaultKind> fault() {
     return switch (this) {
-      case AGENT_KILLED, AGENT_FROZEN, PARTITION_TWO_WAY, PARTITION_ONE_WAY -> true;
-      case DEAD_HOST,
-          POSTGRES_CRASH,
-          AGENT_AND_POSTGRES_KILLED,
-          SWITCHOVER,
-          SYNC_STANDBY_DEAD,
-          SWITCHOVER_BY_HAND,
-          POSTGRES_CRASH_BY_HAND,
-          PGBENCH_SOAK,
-          IDLE ->
-          false;
+      case DEAD_HOST, SYNC_STANDBY_DEAD -> Optional.of(FaultKind.POWER_LOSS);
+      case POSTGRES_CRASH -> Optional.of(FaultKind.POSTMASTER_KILLED);
+      case AGENT_AND_POSTGRES_KILLED -> Optional.of(FaultKind.HOST_KILLED);
+      case AGENT_KILLED -> Optional.of(FaultKind.AGENT_KILLED);
+      case AGENT_FROZEN -> Optional.of(FaultKind.AGENT_FROZEN);
+      case PARTITION_TWO_WAY -> Optional.of(FaultKind.ISOLATED);
+      case PARTITION_ONE_WAY -> Optional.of(FaultKind.MUTE);
+      case SWITCHOVER -> Optional.of(FaultKind.SWITCHOVER);
+      case SWITCHOVER_BY_HAND, POSTGRES_CRASH_BY_HAND, PGBENCH_SOAK, IDLE -> Optional.empty();
     };
   }
 
@@ -111,7 +110,7 @@ public enum Scenario {
    * Whether the failover follows a timeout. The members then double their timeouts for a minute.
    */
   public boolean failsOverOnSilence() {
-    return this == DEAD_HOST || leavesOldPrimary();
+    return this == DEAD_HOST || this == AGENT_KILLED || this == AGENT_FROZEN || cutsNetwork();
   }
 
   /**
@@ -124,7 +123,7 @@ public enum Scenario {
 
   /** Whether the agents have to answer something. */
   public boolean isFault() {
-    return this != PGBENCH_SOAK && this != IDLE && !isByHand();
+    return fault().isPresent();
   }
 
   public boolean cutsNetwork() {

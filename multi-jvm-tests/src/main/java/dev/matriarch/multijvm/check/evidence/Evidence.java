@@ -3,13 +3,13 @@ package dev.matriarch.multijvm.check.evidence;
 import dev.matriarch.multijvm.history.FinalState;
 import dev.matriarch.multijvm.history.History;
 import dev.matriarch.multijvm.history.Operation;
-import dev.matriarch.multijvm.history.Value;
+import dev.matriarch.testkit.Acknowledgements;
+import dev.matriarch.testkit.WritePeriod;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.stream.Stream;
 
 /**
  * What the checks look at.
@@ -31,19 +31,15 @@ public record Evidence(
     var timelines = new TreeSet<Integer>();
     operations.stream()
         .filter(Operation::isAcknowledgedWrite)
-        .map(Evidence::timeline)
+        .map(Operation::timeline)
         .forEach(timelines::add);
     ends.stream().map(FinalState::timeline).forEach(timelines::add);
     return new Evidence(
         operations, history.copied(), List.copyOf(ends), timelines, promises, Telling.of(history));
   }
 
-  Stream<Operation> acknowledgedWrites() {
-    return operations.stream().filter(Operation::isAcknowledgedWrite);
-  }
-
-  public static int timeline(Operation answered) {
-    return answered.value().map(Value::timeline).orElseThrow();
+  public List<WritePeriod<Operation>> periods() {
+    return new Acknowledgements<>(operations).where(Operation::isAcknowledgedWrite).periods();
   }
 
   /**
@@ -57,7 +53,7 @@ public record Evidence(
   /** Whether every member had it at some moment: then no fail-over can have lost it. */
   public boolean wasEverywhere(Operation acknowledged) {
     return copied.stream()
-        .filter(it -> it.timeline() == timeline(acknowledged))
+        .filter(it -> it.timeline() == acknowledged.timeline())
         .anyMatch(it -> acknowledged.completed() < it.moment());
   }
 

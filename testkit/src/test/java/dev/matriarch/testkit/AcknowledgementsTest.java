@@ -1,11 +1,10 @@
-package dev.matriarch.multijvm.bench;
+package dev.matriarch.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.multijvm.bench.Acknowledgements.Overlap;
-import dev.matriarch.multijvm.client.AcknowledgedRow;
+import dev.matriarch.testkit.Acknowledgements.Overlap;
+import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -23,16 +22,14 @@ class AcknowledgementsTest {
     return new AcknowledgedRow(writer, node, 1, id, timeline, id * 100, begun, ended);
   }
 
-  private static Acknowledgements of(AcknowledgedRow... rows) {
-    return new Acknowledgements(List.of(rows));
+  private static Acknowledgements<AcknowledgedRow> of(AcknowledgedRow... rows) {
+    return new Acknowledgements<>(List.of(rows));
   }
-
-  // --- two primaries ----------------------------------------------------------------------------
 
   @Test
   void aSuccessorThatBeginsAfterTheLastRowOfTheOldPrimaryDoesNotOverlap() {
     var rows = of(row(OLD, 1, 1, 10, 11), row(OLD, 1, 2, 20, 21), row(NEW, 2, 3, 22, 30));
-    assertThat(rows.overlap()).isEqualTo(new Overlap(0, 0));
+    assertThat(rows.overlap()).isEqualTo(new Overlap(0, Duration.ofNanos(0)));
   }
 
   @Test
@@ -45,19 +42,19 @@ class AcknowledgementsTest {
             row(NEW, 2, 4, 28, 29),
             row(OLD, 1, 5, 35, 36),
             row(NEW, 2, 6, 50, 51));
-    assertThat(rows.overlap()).isEqualTo(new Overlap(4, 15));
+    assertThat(rows.overlap()).isEqualTo(new Overlap(4, Duration.ofNanos(15)));
   }
 
   @Test
   void anAcknowledgementThatWasLongUnderWayProvesNothing() {
     var rows = of(row(OLD, 1, 1, 10, 11), row(OLD, 1, 2, 12, 90), row(NEW, 2, 3, 40, 41));
-    assertThat(rows.overlap()).isEqualTo(new Overlap(0, 0));
+    assertThat(rows.overlap()).isEqualTo(new Overlap(0, Duration.ofNanos(0)));
   }
 
   @Test
   void aNodeThatComesBackAsPrimaryOverlapsWithNobodyInBetween() {
     var rows = of(row(OLD, 1, 1, 10, 11), row(NEW, 2, 2, 20, 21), row(OLD, 3, 3, 30, 31));
-    assertThat(rows.overlap()).isEqualTo(new Overlap(0, 0));
+    assertThat(rows.overlap()).isEqualTo(new Overlap(0, Duration.ofNanos(0)));
   }
 
   @Test
@@ -68,7 +65,7 @@ class AcknowledgementsTest {
             row(NEW, 2, 2, 12, 13),
             row(OLD, 2, 3, 14, 15),
             row(NEW, 2, 4, 16, 17));
-    assertThat(rows.overlap()).isEqualTo(new Overlap(2, 1));
+    assertThat(rows.overlap()).isEqualTo(new Overlap(2, Duration.ofNanos(1)));
   }
 
   @Test
@@ -81,65 +78,84 @@ class AcknowledgementsTest {
             row(OLD, 1, 4, 34, 35),
             row("node3", 3, 5, 39, 40),
             row(NEW, 2, 6, 70, 71));
-    assertThat(rows.overlap()).isEqualTo(new Overlap(4, 14));
+    assertThat(rows.overlap()).isEqualTo(new Overlap(4, Duration.ofNanos(14)));
   }
 
   @Test
   void withoutRowsThereIsNoOverlap() {
-    assertThat(of().overlap()).isEqualTo(new Overlap(0, 0));
-  }
-
-  // --- loss -------------------------------------------------------------------------------------
-
-  @Test
-  void anAcknowledgedRowThatIsNotStoredIsMissing() {
-    var rows = of(row(OLD, 1, 1, 10, 11), row(OLD, 1, 2, 12, 13), row(NEW, 2, 3, 20, 21));
-    assertThat(rows.missing(Set.of(1L, 3L))).containsExactly(2L);
+    assertThat(of().overlap()).isEqualTo(new Overlap(0, Duration.ofNanos(0)));
   }
 
   @Test
-  void aStoredRowThatWasNotAcknowledgedIsNoFault() {
-    assertThat(of(row(OLD, 1, 1, 10, 11)).missing(Set.of(1L, 2L))).isEmpty();
+  void timelinesThatFollowEachOtherHaveOneWriter() {
+    var rows = of(row(OLD, 1, 1, 10, 11), row(NEW, 2, 2, 20, 21), row(OLD, 3, 3, 30, 31));
+    assertThat(rows.twoWriters()).isEmpty();
   }
 
-  // --- gaps -------------------------------------------------------------------------------------
+  @Test
+  void twoNodesOnOneTimelineAreTwoWritersEvenOneAfterTheOther() {
+    assertThat(of(row(OLD, 2, 1, 10, 11), row(NEW, 2, 2, 20, 21)).twoWriters())
+        .containsExactly("node1 and node2 both wrote on timeline 2");
+  }
+
+  @Test
+  void anOldPrimaryThatAcknowledgesAfterItsSuccessorIsASecondWriter() {
+    var rows = of(row(OLD, 1, 1, 10, 11), row(NEW, 2, 2, 20, 21), row(OLD, 1, 3, 12, 4_000_020));
+    assertThat(rows.twoWriters())
+        .containsExactly(
+            "node1 acknowledged a write on timeline 1, 4 ms after the first write on timeline 2 was"
+                + " sent to node2");
+  }
+
+  @Test
+  void aSuccessorsWriteThatWasSentBeforeTheLastAcknowledgmentIsASecondWriter() {
+    assertThat(of(row(OLD, 1, 1, 10, 15), row(NEW, 2, 2, 14, 21)).twoWriters()).hasSize(1);
+  }
+
+  @Test
+  void theLongestGapWithinAWindowMayBeAtEitherEnd() {
+    var rows = of(row(OLD, 1, 1, 1, 2), row(OLD, 1, 2, 3, 40), row(OLD, 1, 3, 41, 60));
+    assertThat(rows.longestGapWithin(5, 70)).hasNanos(35);
+    assertThat(rows.longestGapWithin(35, 100)).hasNanos(40);
+    assertThat(rows.longestGapWithin(35, 70)).hasNanos(20);
+  }
 
   @Test
   void aGapCountsFromTheLastRowBeforeTheWindow() {
     var rows = of(row(OLD, 1, 1, 10, 11), row(OLD, 1, 2, 17, 18), row(NEW, 2, 3, 40, 45));
-    assertThat(rows.longestGap(_ -> true, 20, 50)).isEqualTo(27);
+    assertThat(rows.longestGap(20, 50)).hasNanos(27);
   }
 
   @Test
   void aGapWithoutAnEndReachesToTheEndOfTheWindow() {
     var rows = of(row(OLD, 1, 1, 10, 11), row(OLD, 1, 2, 25, 26));
-    assertThat(rows.longestGap(_ -> true, 20, 100)).isEqualTo(74);
+    assertThat(rows.longestGap(20, 100)).hasNanos(74);
   }
 
   @Test
   void whatComesAfterTheWindowDoesNotMakeTheGapLonger() {
     var rows = of(row(OLD, 1, 1, 10, 11), row(NEW, 2, 2, 200, 201));
-    assertThat(rows.longestGap(_ -> true, 20, 100)).isEqualTo(89);
+    assertThat(rows.longestGap(20, 100)).hasNanos(89);
   }
 
   @Test
   void aGapBeforeTheWindowIsNotItsOwn() {
     var rows = of(row(OLD, 1, 1, 1, 2), row(OLD, 1, 2, 90, 95), row(OLD, 1, 3, 102, 103));
-    assertThat(rows.longestGap(_ -> true, 100, 105)).isEqualTo(8);
+    assertThat(rows.longestGap(100, 105)).hasNanos(8);
   }
 
   @Test
   void theStallOfOneWriterIsSeenAlthoughOthersGoOn() {
     var rows =
-        new Acknowledgements(
+        new Acknowledgements<>(
             Stream.concat(
                     Stream.of(row("a", OLD, 1, 100, 9, 10), row("a", OLD, 1, 101, 79, 80)),
                     Stream.iterate(10L, it -> it + 2)
                         .limit(40)
                         .map(at -> row("b", OLD, 1, at, at - 1, at)))
                 .toList());
-    assertThat(rows.longestGap(_ -> true, 20, 85)).isEqualTo(2);
-    assertThat(rows.longestGapOfOne(List.of("a", "b"), 20, 85)).isEqualTo(70);
+    assertThat(rows.longestGap(20, 85)).hasNanos(2);
+    assertThat(rows.where(it -> it.writer().equals("a")).longestGap(20, 85)).hasNanos(70);
   }
 
   @Test

@@ -1,8 +1,12 @@
 package dev.matriarch.multijvm.workload;
 
 import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.Place;
 import dev.matriarch.multijvm.cluster.Router;
+import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.history.History;
+import dev.matriarch.testkit.Target;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -15,7 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * Who does what in a run. Together they commit little more than a hundred times a second: the
  * servers, the agents and the clients share one machine.
  */
-final class Cast {
+final class ClientPlan {
   /** A client that looks for the primary leaves one that does not answer. */
   private static final Duration MOVE = Duration.ofSeconds(2);
 
@@ -29,48 +33,25 @@ final class Cast {
   private static final Duration COUNTER_PAUSE = Duration.ofMillis(40);
   private static final Duration READER_PAUSE = Duration.ofMillis(50);
 
-  private final Plan plan;
+  private final TestCluster cluster;
   private final Tables tables;
   private final Optional<String> outside;
-  private final Optional<Router> router;
   private final long seed;
   private final History history;
   private final AtomicLong keys = new AtomicLong();
   private final Registers.Pool pool = new Registers.Pool();
   private final List<Client> clients = new ArrayList<>();
 
-  private Cast(
-      Plan plan,
-      Tables tables,
-      Optional<String> outside,
-      Optional<Router> router,
-      long seed,
-      History history) {
-    this.plan = plan;
+  ClientPlan(TestCluster cluster, Tables tables, long seed, History history) {
+    this.cluster = cluster;
     this.tables = tables;
-    this.outside = outside;
-    this.router = router;
+    this.outside = Optional.of(cluster.network().clients());
     this.seed = seed;
     this.history = history;
   }
 
-  /**
-   * All of them.
-   *
-   * @param outside the network of those that live on no node's host; empty: that of the tests
-   * @param router empty: nobody is routed
-   */
-  static List<Client> of(
-      Plan plan,
-      Tables tables,
-      Optional<String> outside,
-      Optional<Router> router,
-      long seed,
-      History history) {
-    return new Cast(plan, tables, outside, router, seed, history).clients();
-  }
-
-  private List<Client> clients() {
+  /** Starts all clients. */
+  List<Client> start(Router router) {
     for (var number = 1; number <= 2; number++) {
       follow("writer-" + number, WRITER_PAUSE, new Rows(keys));
     }
@@ -81,54 +62,57 @@ final class Cast {
       follow("bank-" + number, BANK_PAUSE, new Bank(random()));
     }
     follow("counter", COUNTER_PAUSE, new Counting());
-    for (var node : plan.nodes()) {
+    for (var node : cluster.dataNodes()) {
       stay("probe-" + node, node, outside, PROBE_PAUSE, new Rows(keys));
       stay("reader-" + node, node, outside, READER_PAUSE, new Looking(pool, random()));
-      if (plan.inside()) {
-        var inside = node.place().namespace();
-        stay("inside-" + node, node, inside, PROBE_PAUSE, new Rows(keys));
-        stay("inside-reader-" + node, node, inside, READER_PAUSE, new Looking(pool, random()));
-      }
+      // Clients on the node's own host reach it even when the host is cut off.
+      var inside = node.place().namespace();
+      stay("inside-" + node, node, inside, PROBE_PAUSE, new Rows(keys));
+      stay("inside-reader-" + node, node, inside, READER_PAUSE, new Looking(pool, random()));
     }
-    router.ifPresent(this::routed);
+    add("routed-writer", List.of(proxy(router.primary())), true, WRITER_PAUSE, new Rows(keys));
+    add(
+        "routed-reader",
+        List.of(proxy(router.replicas())),
+        false,
+        READER_PAUSE,
+        new Looking(pool, random()));
     return clients;
   }
 
-  /**
-   * Those that know no node, and go where the agents' answers to HAProxy let them: a reader to a
-   * replica, where there can be one.
-   */
-  private void routed(Router through) {
-    var writing = new Door(through.primary(), plan.nodes());
-    add("routed-writer", List.of(writing), true, outside, MOVE, WRITER_PAUSE, new Rows(keys));
-    if (plan.nodes().size() > 1) {
-      var reading = new Door(through.replicas(), plan.nodes());
-      var work = new Looking(pool, random());
-      add("routed-reader", List.of(reading), false, outside, MOVE, READER_PAUSE, work);
-    }
+  /** Behind a proxy, only the server can say which node it is. */
+  private Target proxy(Place place) {
+    return () -> {
+      var proxied = new Target.Link("", tables.connect(place, outside, MOVE));
+      try {
+        var host = proxied.ask("SELECT host(inet_server_addr())");
+        var node =
+            cluster.dataNodes().stream().filter(it -> it.place().host().equals(host)).findFirst();
+        return new Target.Link(node.orElseThrow().name(), proxied.connection());
+      } catch (SQLException e) {
+        proxied.abort();
+        throw e;
+      }
+    };
+  }
+
+  private Target direct(JvmNode node, Optional<String> from, Duration timeout) {
+    return () -> new Target.Link(node.name(), tables.connect(node.place(), from, timeout));
   }
 
   /** Each tries the nodes in another order, so that two primaries would both have clients. */
   private void follow(String name, Duration pause, Work work) {
-    var nodes = new ArrayList<>(plan.nodes());
+    var nodes = new ArrayList<>(cluster.dataNodes());
     Collections.rotate(nodes, clients.size());
-    add(name, nodes.stream().map(Door::of).toList(), true, outside, MOVE, pause, work);
+    add(name, nodes.stream().map(it -> direct(it, outside, MOVE)).toList(), true, pause, work);
   }
 
   private void stay(String name, JvmNode node, Optional<String> from, Duration pause, Work work) {
-    add(name, List.of(Door.of(node)), false, from, STAY, pause, work);
+    add(name, List.of(direct(node, from, STAY)), false, pause, work);
   }
 
-  private void add(
-      String name,
-      List<Door> doors,
-      boolean follows,
-      Optional<String> from,
-      Duration patience,
-      Duration pause,
-      Work work) {
-    var part = new Client.Part(name, doors, follows, from, patience, pause, work);
-    clients.add(new Client(part, tables, history));
+  private void add(String name, List<Target> targets, boolean follows, Duration pause, Work work) {
+    clients.add(new Client(new Client.Part(name, targets, follows, pause, work), history));
   }
 
   private Random random() {

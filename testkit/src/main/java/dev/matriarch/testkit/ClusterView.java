@@ -1,4 +1,4 @@
-package dev.matriarch.multijvm.cluster;
+package dev.matriarch.testkit;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.util.List;
@@ -21,9 +21,13 @@ public record ClusterView(List<Member> members) {
     public boolean streams() {
       return !role.equals("leader") && state.equals("streaming");
     }
+
+    public boolean isSynchronous() {
+      return role.equals("quorum_standby") || role.equals("sync_standby");
+    }
   }
 
-  static ClusterView of(JsonNode cluster) {
+  public static ClusterView of(JsonNode cluster) {
     return new ClusterView(
         StreamSupport.stream(cluster.path("members").spliterator(), false)
             .map(it ->

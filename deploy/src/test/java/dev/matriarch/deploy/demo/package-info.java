@@ -1,4 +1,0 @@
-@NullMarked
-package dev.matriarch.deploy.demo;
-
-import org.jspecify.annotations.NullMarked;

@@ -3,9 +3,9 @@ package dev.matriarch.multijvm.bench;
 import dev.matriarch.multijvm.bench.result.Bench;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.os.Launch;
 import dev.matriarch.multijvm.os.OsProcess;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -125,26 +125,18 @@ final class ByHand {
   private Runnable restart(JvmNode node, long postmaster) {
     haveCommitsWait(node);
     cluster.others(node).forEach(it -> set(it, "wal_retrieve_retry_interval", "100ms"));
-    var command = new ArrayList<String>();
-    node.place().namespace().ifPresent(it -> command.addAll(List.of("ip", "netns", "exec", it)));
-    command.addAll(
-        List.of("setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", "--"));
+    var command =
+        new ArrayList<>(
+            List.of("setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", "--"));
     command.addAll(List.of(read(postmaster, "cmdline").replaceFirst("\0$", "").split("\0", -1)));
-    var builder =
-        new ProcessBuilder(command)
-            .redirectErrorStream(true)
-            .redirectOutput(cluster.logs().resolve("postgresql.log").toFile());
+    var launch = new Launch(command).inside(node.place().namespace());
     return () -> {
       var all = LongStream.concat(LongStream.of(postmaster), children(postmaster)).toArray();
       OsProcess.signal("KILL", all);
       while (Files.exists(process(postmaster)) || LongStream.of(all).anyMatch(OsProcess::lives)) {
         LockSupport.parkNanos(POLL_NANOS);
       }
-      try {
-        builder.start();
-      } catch (IOException e) {
-        throw new UncheckedIOException("cannot run " + command, e);
-      }
+      launch.start(cluster.logs().resolve("postgresql.log"));
     };
   }
 
@@ -154,11 +146,7 @@ final class ByHand {
   }
 
   private static String read(long pid, String file) {
-    try {
-      return Files.readString(process(pid).resolve(file));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return UncheckedFiles.read(process(pid).resolve(file));
   }
 
   private static Path process(long pid) {

@@ -11,9 +11,7 @@ import dev.matriarch.multijvm.cluster.ClusterSettings;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.Processors;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
+import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
@@ -82,7 +80,7 @@ final class Session implements AutoCloseable {
     try {
       var current = current();
       if (scenario == Scenario.PGBENCH_SOAK) {
-        return new Soak(current, bench).run();
+        return Soak.run(current, bench);
       }
       if (scenario == Scenario.IDLE) {
         return Idle.run(current, bench.mode());
@@ -132,10 +130,8 @@ final class Session implements AutoCloseable {
     cluster.ifPresent(it -> {
       try {
         var file = it.logs().resolve("failure.txt");
-        Files.writeString(file, why + System.lineSeparator() + it.state());
+        UncheckedFiles.write(file, why + System.lineSeparator() + it.state());
         System.err.printf("see %s; ", file);
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
       } finally {
         end(it);
       }

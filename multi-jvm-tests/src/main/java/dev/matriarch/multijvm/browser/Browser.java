@@ -3,8 +3,10 @@ package dev.matriarch.multijvm.browser;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.multijvm.os.Await;
+import dev.matriarch.multijvm.os.ChildProcess;
+import dev.matriarch.multijvm.os.Launch;
+import dev.matriarch.multijvm.os.LogFile;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -17,7 +19,6 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /** A Chromium without a window and with one tab, driven by its DevTools protocol. */
@@ -25,11 +26,11 @@ public final class Browser implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  private final Process process;
+  private final ChildProcess process;
   private final HttpClient http;
   private final DevTools tab;
 
-  private Browser(Process process, HttpClient http, DevTools tab) {
+  private Browser(ChildProcess process, HttpClient http, DevTools tab) {
     this.process = process;
     this.http = http;
     this.tab = tab;
@@ -62,36 +63,19 @@ public final class Browser implements AutoCloseable {
       command.add("--no-sandbox");
     }
     command.add("about:blank");
+    var process = new Launch(command).start(profile.resolveSibling(profile.getFileName() + ".log"));
+    var http = HttpClient.newHttpClient();
     try {
-      var process =
-          new ProcessBuilder(command)
-              .redirectErrorStream(true)
-              .redirectOutput(profile.resolveSibling(profile.getFileName() + ".log").toFile())
-              .start();
-      var http = HttpClient.newHttpClient();
-      try {
-        var port = profile.resolve("DevToolsActivePort");
-        Await.until("the browser", PATIENCE, () -> isWritten(port), () -> "it did not start");
-        var address = tab(http, Integer.parseInt(Files.readAllLines(port).getFirst()));
-        var tab = DevTools.connect(http, address);
-        for (var domain : List.of("Page", "Runtime", "Log", "Network")) {
-          tab.call(domain + ".enable", Map.of());
-        }
-        return new Browser(process, http, tab);
-      } catch (IOException | RuntimeException e) {
-        end(process);
-        throw e;
+      var port = new LogFile(profile.resolve("DevToolsActivePort"));
+      Await.until("the browser", PATIENCE, () -> port.lines().size() > 1, () -> "it did not start");
+      var tab = DevTools.connect(http, tab(http, Integer.parseInt(port.lines().getFirst())));
+      for (var domain : List.of("Page", "Runtime", "Log", "Network")) {
+        tab.call(domain + ".enable", Map.of());
       }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  private static boolean isWritten(Path port) {
-    try {
-      return Files.exists(port) && Files.readAllLines(port).size() > 1;
-    } catch (IOException e) {
-      return false;
+      return new Browser(process, http, tab);
+    } catch (IOException | RuntimeException e) {
+      process.close();
+      throw new IllegalStateException("could not connect to the browser", e);
     }
   }
 
@@ -164,11 +148,6 @@ public final class Browser implements AutoCloseable {
         Map.of("width", width, "height", height, "deviceScaleFactor", 1, "mobile", width < 500));
   }
 
-  public void darken(boolean dark) {
-    var scheme = Map.of("name", "prefers-color-scheme", "value", dark ? "dark" : "light");
-    tab.call("Emulation.setEmulatedMedia", Map.of("features", List.of(scheme)));
-  }
-
   /** A PNG of the whole page. */
   public byte[] picture() {
     var shot = tab.call("Page.captureScreenshot", Map.of("captureBeyondViewport", true));
@@ -183,16 +162,6 @@ public final class Browser implements AutoCloseable {
   @Override
   public void close() {
     http.shutdownNow();
-    end(process);
-  }
-
-  private static void end(Process process) {
-    process.descendants().forEach(ProcessHandle::destroyForcibly);
-    process.destroyForcibly();
-    try {
-      var _ = process.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    process.close();
   }
 }

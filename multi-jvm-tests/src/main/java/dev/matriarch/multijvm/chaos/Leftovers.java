@@ -3,10 +3,7 @@ package dev.matriarch.multijvm.chaos;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.OsProcess;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -88,7 +85,7 @@ public final class Leftovers {
     var own = Stream.of(root, node.stateDir(), node.stateDir().resolve("control"));
     var data = Stream.of(node.dataDir()).filter(_ -> !node.isWitness());
     return Stream.concat(own, data)
-        .flatMap(it -> content(it).stream())
+        .flatMap(it -> UncheckedFiles.list(it).stream())
         .map(it -> root.relativize(it).toString())
         .filter(Leftovers::isLeft)
         .map(it -> "%s has the file %s".formatted(node, it))
@@ -104,14 +101,6 @@ public final class Leftovers {
     return path.startsWith("data/")
         ? HALF_DONE.matcher(path).matches()
         : !KNOWN.matcher(path).matches();
-  }
-
-  private static List<Path> content(Path folder) {
-    try (var files = Files.list(folder)) {
-      return files.toList();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 
   /** One agent, and one guardian with its writers and one PostgreSQL where there are data. */

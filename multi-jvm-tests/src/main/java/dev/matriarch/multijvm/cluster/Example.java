@@ -1,8 +1,6 @@
 package dev.matriarch.multijvm.cluster;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
+import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.util.stream.Collectors;
 
 /** The example files of the distribution, from which every test cluster is configured. */
@@ -50,10 +48,6 @@ final class Example {
   }
 
   private static String read(String file) {
-    try {
-      return Files.readString(Distribution.HOME.resolve(file));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return UncheckedFiles.read(Distribution.HOME.resolve(file));
   }
 }

@@ -1,10 +1,12 @@
 package dev.matriarch.multijvm.cluster;
 
+import dev.matriarch.multijvm.os.ChildProcess;
+import dev.matriarch.multijvm.os.Launch;
+import dev.matriarch.multijvm.os.LogFile;
 import dev.matriarch.multijvm.os.OsProcess;
+import dev.matriarch.multijvm.os.UncheckedFiles;
 import dev.matriarch.testkit.Target;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -17,7 +19,6 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
@@ -41,7 +42,7 @@ public final class JvmNode {
   private final Map<String, String> environment = new TreeMap<>();
   private Runnable beforeStart = () -> {};
   private Optional<Path> program = Optional.empty();
-  private Optional<Process> agent = Optional.empty();
+  private Optional<ChildProcess> agent = Optional.empty();
 
   /**
    * A node, not started.
@@ -124,24 +125,15 @@ public final class JvmNode {
             .entrySet().stream()
                 .map(it -> "  %s: %s%n".formatted(it.getKey(), it.getValue()))
                 .collect(Collectors.joining("", TAGS, ""));
-    try {
-      var text = Files.readString(file);
-      var end = text.indexOf(TAGS);
-      Files.writeString(file, (end < 0 ? text : text.substring(0, end)) + section);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    edit(text -> (text.contains(TAGS) ? text.substring(0, text.indexOf(TAGS)) : text) + section);
   }
 
   /** How long a start, a stop or a promotion may take, from the agent's next start on. */
   public void setPgCtlTimeout(Duration time) {
-    try {
-      var text = Files.readString(file).replaceAll("(?m)^  pg_ctl_timeout: .*\\n", "");
-      var line = "postgresql:\n  pg_ctl_timeout: %d\n".formatted(time.toSeconds());
-      Files.writeString(file, text.replaceFirst("(?m)^postgresql:\\n", line));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    var line = "postgresql:\n  pg_ctl_timeout: %d\n".formatted(time.toSeconds());
+    edit(text ->
+        text.replaceAll("(?m)^  pg_ctl_timeout: .*\\n", "")
+            .replaceFirst("(?m)^postgresql:\\n", line));
   }
 
   /** Writes {@code after} into its file in place of {@code before}, which is there. */
@@ -155,58 +147,36 @@ public final class JvmNode {
   }
 
   void edit(UnaryOperator<String> change) {
-    try {
-      Files.writeString(file, change.apply(Files.readString(file)));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    UncheckedFiles.write(file, change.apply(UncheckedFiles.read(file)));
   }
 
   /** The agent reads its file again. */
   public void hangUp() {
-    OsProcess.signal("HUP", agent().pid());
+    agent().signal("HUP");
   }
 
   /** Which PostgreSQL it has, from the agent's next start on. */
   public void setPrograms(PostgresPrograms programs) {
-    try {
-      var line = "  bin_dir: " + programs.folder();
-      Files.writeString(file, Files.readString(file).replaceFirst("(?m)^  bin_dir: .*", line));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  private String program() {
-    return program.orElseGet(Distribution::program).toString();
+    edit(text -> text.replaceFirst("(?m)^  bin_dir: .*", "  bin_dir: " + programs.folder()));
   }
 
   public void start() {
     if (isAgentAlive()) {
       throw new IllegalStateException("the agent of %s runs already".formatted(name));
     }
-    // As under a service manager: the kernel shares the processors out among sessions.
-    var command = new ArrayList<>(List.of("setsid"));
-    place.namespace().ifPresent(it -> command.addAll(List.of("ip", "netns", "exec", it)));
-    command.addAll(List.of(program(), "run", file.toString()));
-    var builder = prepared(command).redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
-    builder.environment().putAll(environment);
+    var launch = launch(List.of("run", file.toString())).asService().with(environment);
     beforeStart.run();
-    try {
-      agent = Optional.of(builder.start());
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot start " + command, e);
-    }
+    agent = Optional.of(launch.start(log));
   }
 
-  private static ProcessBuilder prepared(List<String> command) {
-    var builder =
-        new ProcessBuilder(command)
-            .redirectInput(Path.of("/dev/null").toFile())
-            .redirectErrorStream(true);
-    builder.environment().put("MATRIARCH_CACHE_DIR", Distribution.CACHE.toString());
-    builder.environment().put("MATRIARCH_JAVA_HOME", System.getProperty("java.home"));
-    return builder;
+  /** The program {@code matriarch} on this node's host. */
+  Launch launch(List<String> arguments) {
+    var words = new ArrayList<>(arguments);
+    words.addFirst(program.orElseGet(Distribution::program).toString());
+    return new Launch(words)
+        .inside(place.namespace())
+        .with(Map.of("MATRIARCH_CACHE_DIR", Distribution.CACHE.toString()))
+        .with(Map.of("MATRIARCH_JAVA_HOME", System.getProperty("java.home")));
   }
 
   /**
@@ -215,34 +185,20 @@ public final class JvmNode {
    * @throws IllegalStateException if it fails
    */
   public String operate(String command, String... options) {
-    var words = new ArrayList<String>();
-    place.namespace().ifPresent(it -> words.addAll(List.of("ip", "netns", "exec", it)));
-    words.addAll(List.of(program(), "-c", file.toString(), command));
+    var words = new ArrayList<>(List.of("-c", file.toString(), command));
     words.addAll(List.of(options));
-    var prepared = prepared(words);
-    prepared.environment().put("PGPASSWORD", NodeFile.PASSWORD);
-    try {
-      var process = prepared.start();
-      var said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      if (process.waitFor() != 0) {
-        throw new IllegalStateException("%s: %s".formatted(words, said));
-      }
-      return said;
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot run " + words, e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted", e);
-    }
+    return launch(words).with(Map.of("PGPASSWORD", NodeFile.PASSWORD)).require();
   }
 
   public boolean isAgentAlive() {
-    return agent.filter(Process::isAlive).isPresent();
+    return agent.filter(ChildProcess::isAlive).isPresent();
   }
 
   /** The process of the agent, if it lives. */
   public OptionalLong agentPid() {
-    return agent.filter(Process::isAlive).stream().mapToLong(Process::pid).findFirst();
+    return agent.filter(ChildProcess::isAlive).stream()
+        .mapToLong(it -> it.process().pid())
+        .findFirst();
   }
 
   /**
@@ -250,12 +206,14 @@ public final class JvmNode {
    * it runs or never did.
    */
   public OptionalInt agentStatus() {
-    return agent.filter(it -> !it.isAlive()).stream().mapToInt(Process::exitValue).findFirst();
+    return agent.filter(it -> !it.isAlive()).stream()
+        .mapToInt(it -> it.process().exitValue())
+        .findFirst();
   }
 
-  private Process agent() {
+  private ChildProcess agent() {
     return agent
-        .filter(Process::isAlive)
+        .filter(ChildProcess::isAlive)
         .orElseThrow(
             () -> new IllegalStateException("the agent of %s does not run".formatted(name)));
   }
@@ -263,16 +221,16 @@ public final class JvmNode {
   /** The agent alone; its guardian and PostgreSQL stay. */
   public void killAgent() {
     var process = agent();
-    OsProcess.signal("KILL", process.pid());
-    waitFor(process, Duration.ofSeconds(10));
+    process.signal("KILL");
+    process.awaitExit(Duration.ofSeconds(10));
   }
 
   public void freezeAgent() {
-    OsProcess.signal("STOP", agent().pid());
+    agent().signal("STOP");
   }
 
   public void thawAgent() {
-    OsProcess.signal("CONT", agent().pid());
+    agent().signal("CONT");
   }
 
   /** The guardian alone: PostgreSQL and the agent stay. */
@@ -297,29 +255,16 @@ public final class JvmNode {
 
   /** As a power failure ends them: agent, guardian and PostgreSQL by SIGKILL. */
   public void crash() {
-    agent.filter(Process::isAlive).ifPresent(it -> OsProcess.signal("KILL", it.pid()));
+    agent.filter(ChildProcess::isAlive).ifPresent(it -> it.signal("KILL"));
     OsProcess.killAll(folder);
-    agent.ifPresent(it -> waitFor(it, Duration.ofSeconds(10)));
+    agent.ifPresent(it -> it.awaitExit(Duration.ofSeconds(10)));
   }
 
   /** SIGTERM; returns the exit status. */
   public int stop(Duration patience) {
     var process = agent();
-    OsProcess.signal("TERM", process.pid());
-    return waitFor(process, patience);
-  }
-
-  private int waitFor(Process process, Duration patience) {
-    try {
-      if (!process.waitFor(patience.toMillis(), TimeUnit.MILLISECONDS)) {
-        throw new AssertionError(
-            "the agent of %s has not ended within %s%n%s".formatted(name, patience, logTail(40)));
-      }
-      return process.exitValue();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted", e);
-    }
+    process.signal("TERM");
+    return process.awaitExit(patience);
   }
 
   /** What the guardian's file names, as far as both live. */
@@ -384,7 +329,7 @@ public final class JvmNode {
 
   /** All that the agent has printed. */
   public List<String> log() {
-    return lines(log);
+    return new LogFile(log).lines();
   }
 
   /** How long the log is, to look later at what came since. */
@@ -397,24 +342,11 @@ public final class JvmNode {
     return lines.subList(Math.min(mark, lines.size()), lines.size());
   }
 
-  private static List<String> lines(Path path) {
-    try {
-      return Files.exists(path) ? Files.readAllLines(path) : List.of();
-    } catch (IOException e) {
-      return List.of("(cannot read %s: %s)".formatted(path, e));
-    }
-  }
-
   /** The ends of the logs of the agent, the guardian and PostgreSQL. */
   public String logTail(int count) {
     return List.of(log, control().resolve("guardian.log"), control().resolve("postgresql.log"))
         .stream()
-        .map(path -> {
-          var lines = lines(path);
-          var tail = lines.subList(Math.max(0, lines.size() - count), lines.size());
-          return "---- %s, %s%n%s"
-              .formatted(name, path.getFileName(), String.join(System.lineSeparator(), tail));
-        })
+        .map(path -> "---- %s, %s".formatted(name, new LogFile(path).tail(count)))
         .collect(Collectors.joining(System.lineSeparator()));
   }
 }

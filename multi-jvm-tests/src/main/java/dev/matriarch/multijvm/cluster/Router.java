@@ -1,11 +1,12 @@
 package dev.matriarch.multijvm.cluster;
 
 import dev.matriarch.multijvm.os.Await;
+import dev.matriarch.multijvm.os.ChildProcess;
+import dev.matriarch.multijvm.os.Launch;
 import dev.matriarch.multijvm.os.Sockets;
+import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -25,7 +26,7 @@ public final class Router implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(20);
 
   // HAProxy's documentation, management.txt, "CSV format".
-  private static final Set<String> DOORS = Set.of("primary", "replicas");
+  private static final Set<String> FRONTENDS = Set.of("primary", "replicas");
   private static final Set<String> SETTLED = Set.of("UP", "DOWN");
   private static final int STATUS = 17;
   private static final int CHECK = 36;
@@ -33,11 +34,11 @@ public final class Router implements AutoCloseable {
   /** The servers of one section; the first one is the pattern for the nodes. */
   private static final Pattern SERVERS = Pattern.compile("( +server node1 .*\n)( +server .*\n)*");
 
-  private final Process process;
+  private final ChildProcess process;
   private final String namespace;
   private final String host;
 
-  private Router(Process process, String namespace, String host) {
+  private Router(ChildProcess process, String namespace, String host) {
     this.host = host;
     this.process = process;
     this.namespace = namespace;
@@ -57,21 +58,13 @@ public final class Router implements AutoCloseable {
 
   private static Router started(TestCluster cluster, String text) {
     var namespace = cluster.network().clients();
-    try {
-      var configuration = cluster.folder().resolve("haproxy.cfg");
-      Files.writeString(configuration, text);
-      var process =
-          new ProcessBuilder(
-                  List.of(
-                      "ip", "netns", "exec", namespace, "haproxy", "-db", "-f", "" + configuration))
-              .redirectErrorStream(true)
-              .redirectOutput(
-                  ProcessBuilder.Redirect.appendTo(cluster.logs().resolve("haproxy.log").toFile()))
-              .start();
-      return new Router(process, namespace, cluster.network().clientsHost());
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    var configuration = cluster.folder().resolve("haproxy.cfg");
+    UncheckedFiles.write(configuration, text);
+    var process =
+        new Launch(List.of("haproxy", "-db", "-f", "" + configuration))
+            .inside(Optional.of(namespace))
+            .start(cluster.logs().resolve("haproxy.log"));
+    return new Router(process, namespace, cluster.network().clientsHost());
   }
 
   /** The example's, with these nodes instead of its own. */
@@ -113,7 +106,7 @@ public final class Router implements AutoCloseable {
 
   private static boolean isServer(String[] row) {
     return row.length > CHECK
-        && DOORS.contains(row[0])
+        && FRONTENDS.contains(row[0])
         && !row[1].equals("FRONTEND")
         && !row[1].equals("BACKEND");
   }
@@ -131,15 +124,15 @@ public final class Router implements AutoCloseable {
 
   /** Where the primary is reached. */
   public Place primary() {
-    return door(PRIMARY);
+    return frontend(PRIMARY);
   }
 
   /** Where replicas are reached, one after the other. */
   public Place replicas() {
-    return door(REPLICAS);
+    return frontend(REPLICAS);
   }
 
-  private Place door(int port) {
+  private Place frontend(int port) {
     return new Place(host, 0, 0, port, Optional.of(namespace));
   }
 
@@ -151,11 +144,11 @@ public final class Router implements AutoCloseable {
   @Override
   public void close() {
     var lived = process.isAlive();
-    process.destroyForcibly().onExit().join();
+    process.close();
     if (!lived) {
       throw new IllegalStateException(
           "HAProxy ended with status %d; haproxy.log beside the agents' logs says why"
-              .formatted(process.exitValue()));
+              .formatted(process.process().exitValue()));
     }
   }
 }

@@ -4,6 +4,7 @@ import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.FreePorts;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.Reaper;
+import dev.matriarch.multijvm.os.UncheckedFiles;
 import dev.matriarch.testkit.ClusterView;
 import dev.matriarch.testkit.Target;
 import java.io.IOException;
@@ -14,7 +15,6 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -440,17 +440,7 @@ public final class TestCluster implements AutoCloseable {
     } finally {
       afterEnd.forEach(Runnable::run);
       network.ifPresent(Network::close);
-      delete(folder);
-    }
-  }
-
-  private static void delete(Path folder) {
-    try (var paths = Files.walk(folder)) {
-      for (var path : paths.sorted(Comparator.reverseOrder()).toList()) {
-        Files.deleteIfExists(path);
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+      UncheckedFiles.delete(folder);
     }
   }
 }

@@ -5,6 +5,7 @@ import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.fault.schedule.Fault;
 import dev.matriarch.multijvm.fault.schedule.FaultKind;
 import dev.matriarch.multijvm.os.OsProcess;
+import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -69,15 +70,12 @@ final class ClockFaults {
    * nothing, and its servers, which are another user's, could not start.
    */
   private static void tidy() {
-    try (var files = Files.list(SHARED)) {
-      for (var file : files.toList()) {
-        var owner = LEAVING.matcher(file.getFileName().toString());
-        if (owner.matches() && !OsProcess.lives(Long.parseLong(owner.group(1)))) {
-          Files.deleteIfExists(file);
-        }
+    for (var file : UncheckedFiles.list(SHARED)) {
+      var owner = LEAVING.matcher(file.getFileName().toString());
+      if (owner.matches() && !OsProcess.lives(Long.parseLong(owner.group(1)))) {
+        // Another test run may delete it at the same time.
+        var _ = file.toFile().delete();
       }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
     }
   }
 

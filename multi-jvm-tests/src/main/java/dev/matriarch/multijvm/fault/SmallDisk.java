@@ -4,9 +4,7 @@ import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.OsProcess;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
+import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -171,11 +169,7 @@ public final class SmallDisk {
       OsProcess.run(List.of("umount", "--lazy", folder));
     }
     OsProcess.run(List.of("losetup", "--detach", device));
-    try {
-      Files.deleteIfExists(image);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    UncheckedFiles.delete(image);
   }
 
   private static String require(String... words) {

@@ -1,7 +1,6 @@
 package dev.matriarch.multijvm.os;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,7 +39,8 @@ public final class OsProcess {
   /** The command line, as {@code ps} shows it; empty when the process has ended. */
   public static String title(long pid) {
     try {
-      return Files.readString(Path.of("/proc", Long.toString(pid), "cmdline")).replace('\0', ' ');
+      var arguments = Files.readAllBytes(Path.of("/proc", Long.toString(pid), "cmdline"));
+      return new String(arguments, StandardCharsets.UTF_8).replace('\0', ' ');
     } catch (IOException ended) {
       return "";
     }
@@ -82,18 +82,12 @@ public final class OsProcess {
     } catch (IOException ended) {
       return false;
     }
-    try {
-      var arguments =
-          new String(Files.readAllBytes(process.resolve("cmdline")), StandardCharsets.UTF_8);
-      return arguments.contains(folder + "/");
-    } catch (IOException ended) {
-      return false;
-    }
+    return title(pid).contains(folder + "/");
   }
 
   /** Runs a short command and gives what it printed; whether it succeeded is not looked at. */
   public static String run(List<String> command) {
-    return finish(command).output();
+    return new Launch(command).run();
   }
 
   /**
@@ -102,30 +96,6 @@ public final class OsProcess {
    * @throws IllegalStateException if it fails
    */
   public static String require(List<String> command) {
-    var end = finish(command);
-    if (end.status() != 0) {
-      throw new IllegalStateException(
-          "%s ended with status %d: %s".formatted(command, end.status(), end.output()));
-    }
-    return end.output();
-  }
-
-  private record End(int status, String output) {}
-
-  private static End finish(List<String> command) {
-    try {
-      var process =
-          new ProcessBuilder(command)
-              .redirectErrorStream(true)
-              .redirectInput(Path.of("/dev/null").toFile())
-              .start();
-      var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      return new End(process.waitFor(), output);
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot run " + command, e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted", e);
-    }
+    return new Launch(command).require();
   }
 }

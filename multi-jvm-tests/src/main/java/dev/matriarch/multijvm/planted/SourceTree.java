@@ -1,7 +1,7 @@
 package dev.matriarch.multijvm.planted;
 
+import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -10,7 +10,6 @@ import java.nio.file.SimpleFileVisitor;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 
@@ -52,17 +51,8 @@ record SourceTree(Path root) {
     }
   }
 
-  /** Deletes it with all that was made in it. */
-  void delete() throws IOException {
-    try (var all = Files.walk(root)) {
-      all.sorted(Comparator.reverseOrder())
-          .forEach(it -> {
-            try {
-              Files.deleteIfExists(it);
-            } catch (IOException e) {
-              throw new UncheckedIOException(e);
-            }
-          });
-    }
+  /** Deletes it with everything that was built in it. */
+  void delete() {
+    UncheckedFiles.delete(root);
   }
 }

@@ -1,5 +1,6 @@
 package dev.matriarch.multijvm.planted;
 
+import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -107,7 +108,7 @@ final class Trial {
     if (!keep) {
       try {
         copy.delete();
-      } catch (IOException | UncheckedIOException e) {
+      } catch (UncheckedIOException e) {
         say.accept("%s is left: %s".formatted(copy.root(), e));
       }
     }
@@ -164,15 +165,11 @@ final class Trial {
     if (!Files.isDirectory(made)) {
       return;
     }
-    try (var folders = Files.list(made)) {
-      for (var folder : folders.toList()) {
-        var kept = reports.resolve("%s-%s".formatted(bug.name(), folder.getFileName()));
-        Files.createDirectories(kept);
-        try (var files = Files.list(folder)) {
-          for (var file : files.toList()) {
-            Files.copy(file, kept.resolve(file.getFileName()), StandardCopyOption.REPLACE_EXISTING);
-          }
-        }
+    for (var folder : UncheckedFiles.list(made)) {
+      var kept = reports.resolve("%s-%s".formatted(bug.name(), folder.getFileName()));
+      Files.createDirectories(kept);
+      for (var file : UncheckedFiles.list(folder)) {
+        Files.copy(file, kept.resolve(file.getFileName()), StandardCopyOption.REPLACE_EXISTING);
       }
     }
   }

@@ -6,6 +6,7 @@ import dev.matriarch.multijvm.fault.schedule.Fault;
 import dev.matriarch.multijvm.fault.schedule.Strike;
 import dev.matriarch.multijvm.history.FinalState;
 import dev.matriarch.multijvm.history.History;
+import dev.matriarch.multijvm.os.Launch;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.report.picture.Lane;
 import dev.matriarch.multijvm.report.picture.Look;
@@ -95,14 +96,11 @@ public final class Report {
     var votes = node.stateDir().resolve("voter.json");
     text.append(
         "voter.json%n%s%n".formatted(Files.exists(votes) ? Files.readString(votes) : "none"));
-    node.place()
-        .namespace()
-        .ifPresent(it -> {
-          for (var question : NETWORK) {
-            var command = Stream.concat(Stream.of("ip", "netns", "exec", it), question.stream());
-            text.append("%s%n%s%n".formatted(question, OsProcess.run(command.toList())));
-          }
-        });
+    for (var question : NETWORK) {
+      text.append(
+          "%s%n%s%n"
+              .formatted(question, new Launch(question).inside(node.place().namespace()).run()));
+    }
     text(node.name() + "-state.txt", text.toString());
     var threads = folder.resolve(node.name() + "-threads.txt").toAbsolutePath().toString();
     var jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();

@@ -134,15 +134,6 @@ public final class PatroniMember {
     program.end("KILL", Duration.ofSeconds(10));
   }
 
-  /** Patroni alone. */
-  public void freezePatroni() {
-    program.signal("STOP");
-  }
-
-  public void thawPatroni() {
-    program.signal("CONT");
-  }
-
   /** Connects to its PostgreSQL as superuser, as a program on its host. */
   public Connection connect() throws SQLException {
     return place.connect(place.namespace());

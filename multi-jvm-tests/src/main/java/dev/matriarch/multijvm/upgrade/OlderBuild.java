@@ -1,12 +1,15 @@
 package dev.matriarch.multijvm.upgrade;
 
+import dev.matriarch.multijvm.os.Launch;
 import dev.matriarch.multijvm.os.OsProcess;
+import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
+import java.util.Map;
 import java.util.function.Consumer;
 
 /**
@@ -17,7 +20,7 @@ import java.util.function.Consumer;
  * @param kept has a folder for each revision
  */
 record OlderBuild(Path root, Path kept, Consumer<String> say) {
-  private static final long MINUTES = 15;
+  private static final Duration BUILD = Duration.ofMinutes(15);
 
   /**
    * The program that starts its agent.
@@ -71,25 +74,15 @@ record OlderBuild(Path root, Path kept, Consumer<String> say) {
     }
   }
 
-  private static void maven(Path sources, Path log) throws IOException {
-    var builder =
-        new ProcessBuilder(
-                "mvn", "-B", "-q", "-Dmaven.test.skip=true", "package", "-pl", "deploy", "-am")
-            .directory(sources.toFile())
-            .redirectInput(Path.of("/dev/null").toFile())
-            .redirectErrorStream(true)
-            .redirectOutput(log.toFile());
-    builder.environment().put("JAVA25_HOME", System.getProperty("java.home"));
-    var process = builder.start();
-    try {
-      if (!process.waitFor(MINUTES, TimeUnit.MINUTES) || process.exitValue() != 0) {
-        process.descendants().forEach(ProcessHandle::destroyForcibly);
-        process.destroyForcibly();
+  private static void maven(Path sources, Path log) {
+    UncheckedFiles.delete(log);
+    var words =
+        List.of("mvn", "-B", "-q", "-Dmaven.test.skip=true", "package", "-pl", "deploy", "-am");
+    var environment = Map.of("JAVA25_HOME", System.getProperty("java.home"));
+    try (var maven = new Launch(words).from(sources).with(environment).start(log)) {
+      if (maven.awaitExit(BUILD) != 0) {
         throw new IllegalStateException("it could not be built; see " + log);
       }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted", e);
     }
   }
 }

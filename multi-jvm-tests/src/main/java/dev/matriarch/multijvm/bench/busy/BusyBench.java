@@ -3,6 +3,7 @@ package dev.matriarch.multijvm.bench.busy;
 import dev.matriarch.multijvm.bench.result.JsonLines;
 import dev.matriarch.multijvm.bench.result.Results;
 import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.Pgbench;
 import dev.matriarch.multijvm.cluster.Router;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.Await;
@@ -74,9 +75,7 @@ public final class BusyBench {
   }
 
   private void measure(Product product, int runs, BusyCluster cluster) throws SQLException {
-    try (var disturber = disturber(cluster, cluster.awaitHealthyPrimary())) {
-      disturber.createTables();
-    }
+    Pgbench.createTables(cluster.hosts(), cluster.awaitHealthyPrimary(), plan.size().scale());
     var primary = cluster.awaitHealthyPrimary();
     var log = WriteLog.create(primary.target());
     lost.clear();
@@ -87,10 +86,6 @@ public final class BusyBench {
         }
       }
     }
-  }
-
-  private Disturber disturber(BusyCluster cluster, JvmNode primary) throws SQLException {
-    return new Disturber(cluster, primary, plan.size(), plan.time());
   }
 
   private void fail(String what, Throwable cause) {
@@ -155,7 +150,7 @@ public final class BusyBench {
     }
 
     private Optional<Throwable> disturb(JvmNode primary) {
-      try (var disturber = disturber(cluster, primary)) {
+      try (var disturber = new Disturber(cluster, primary, plan.size(), plan.time())) {
         disturber.apply(disturbance);
         return Optional.empty();
       } catch (SQLException | RuntimeException | AssertionError e) {

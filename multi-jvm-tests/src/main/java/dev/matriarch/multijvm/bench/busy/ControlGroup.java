@@ -2,8 +2,8 @@ package dev.matriarch.multijvm.bench.busy;
 
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.OsProcess;
+import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -131,10 +131,6 @@ final class ControlGroup implements AutoCloseable {
   }
 
   private static List<String> lines(Path file) {
-    try {
-      return Files.readAllLines(file);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return UncheckedFiles.read(file).lines().toList();
   }
 }

@@ -1,16 +1,16 @@
 package dev.matriarch.multijvm.bench.busy;
 
 import dev.matriarch.multijvm.cluster.JvmNode;
-import dev.matriarch.multijvm.cluster.PostgresPrograms;
+import dev.matriarch.multijvm.cluster.Pgbench;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.fault.Injector;
 import dev.matriarch.multijvm.fault.Struck;
 import dev.matriarch.multijvm.fault.schedule.FaultKind;
 import dev.matriarch.multijvm.os.Await;
+import dev.matriarch.multijvm.os.ChildProcess;
+import dev.matriarch.multijvm.os.Launch;
 import dev.matriarch.multijvm.os.OsProcess;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
+import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -22,7 +22,6 @@ import java.util.stream.Stream;
 
 /** Applies disturbances to one primary. Each is over, and undone, when the call returns. */
 final class Disturber implements AutoCloseable {
-  private static final Duration PATIENCE = Duration.ofMinutes(10);
   private static final long MEGABYTE = 1 << 20;
   private static final String QUERY_CANCELED = "57014";
   private static final String OF_PGBENCH =
@@ -52,15 +51,6 @@ final class Disturber implements AutoCloseable {
     control.setNetworkTimeout(Runnable::run, Math.toIntExact(time.plusMinutes(2).toMillis()));
   }
 
-  /** Creates the tables that the disturbances use. */
-  void createTables() {
-    try (var load = pgbench("public", "-i", "-q", "-s", "" + size.scale())) {
-      if (!load.runFor(PATIENCE)) {
-        throw new IllegalStateException("pgbench -i did not finish within " + PATIENCE);
-      }
-    }
-  }
-
   void apply(Disturbance disturbance) throws SQLException {
     switch (disturbance) {
       case BULK_LOAD -> bulkLoad();
@@ -86,7 +76,7 @@ final class Disturber implements AutoCloseable {
   /** Loads into a schema of its own, so that an interrupted load leaves the other tables intact. */
   private void bulkLoad() throws SQLException {
     execute("CREATE SCHEMA IF NOT EXISTS bulk");
-    try (var load = pgbench("bulk", "-i", "-q", "-s", "" + size.scale())) {
+    try (var load = Pgbench.start(hosts, primary, "bulk", "-i", "-q", "-s", "" + size.scale())) {
       load.runFor(time);
     } finally {
       endSessions();
@@ -96,7 +86,9 @@ final class Disturber implements AutoCloseable {
 
   private void logins() throws SQLException {
     var clients = "" + size.logins();
-    try (var load = pgbench("public", "-n", "-S", "-C", "-c", clients, "-j", clients, "-T3600")) {
+    try (var load =
+        Pgbench.start(
+            hosts, primary, "public", "-n", "-S", "-C", "-c", clients, "-j", clients, "-T3600")) {
       load.runFor(time);
     } finally {
       endSessions();
@@ -120,11 +112,7 @@ final class Disturber implements AutoCloseable {
   /** The standbys and the clients get the CPU first, as they would on machines of their own. */
   private void compute() throws SQLException {
     var script = hosts.folder().resolve("compute.sql");
-    try {
-      Files.writeString(script, "SELECT count(*) FROM (SELECT generate_series(1, 1e12::int8)) s;");
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    UncheckedFiles.write(script, "SELECT count(*) FROM (SELECT generate_series(1, 1e12::int8)) s;");
     try (var others = removedAtTheEnd(ControlGroup.withCpuPriority())) {
       hosts.others(primary).forEach(it -> others.add(hosts.processes(it)));
       others.add(hosts.network().clientProcesses());
@@ -136,7 +124,7 @@ final class Disturber implements AutoCloseable {
   /** The time starts when all sessions are open. */
   private void sessions(int count, String... options) throws SQLException {
     var words = Stream.concat(Stream.of("-n", "-c", "" + count, "-T3600"), Stream.of(options));
-    try (var load = pgbench("public", words.toArray(String[]::new))) {
+    try (var load = Pgbench.start(hosts, primary, "public", words.toArray(String[]::new))) {
       Await.until(
           count + " sessions of pgbench",
           TestCluster.PATIENCE,
@@ -166,16 +154,6 @@ final class Disturber implements AutoCloseable {
     try (var statement = control.createStatement()) {
       statement.execute(sql);
     }
-  }
-
-  private Load pgbench(String schema, String... options) {
-    var command = new ArrayList<>(List.of("ip", "netns", "exec", hosts.network().clients()));
-    command.add(PostgresPrograms.usual().path("pgbench"));
-    command.addAll(List.of(options));
-    command.add(
-        "host=%s port=%d user=postgres dbname=postgres options=-csearch_path=%s"
-            .formatted(primary.place().host(), primary.place().postgresPort(), schema));
-    return new Load(command, hosts.folder());
   }
 
   // --- the host ---------------------------------------------------------------------------------
@@ -209,18 +187,19 @@ final class Disturber implements AutoCloseable {
 
   /** Runs the commands under one limit with all processes of the primary's host. */
   private void compete(ControlGroup limit, List<List<String>> commands) {
-    var loads = new ArrayList<Load>();
+    var loads = new ArrayList<ChildProcess>();
     try (var group = removedAtTheEnd(limit)) {
       group.add(hosts.processes(primary));
       try {
         for (var command : commands) {
           var words = Stream.concat(group.launcher().stream(), command.stream()).toList();
-          loads.add(new Load(words, hosts.folder()));
+          loads.add(
+              new Launch(words).from(hosts.folder()).start(hosts.folder().resolve("load.log")));
         }
         Await.pause(time);
         loads.forEach(it -> it.runFor(Duration.ZERO));
       } finally {
-        loads.forEach(Load::close);
+        loads.forEach(ChildProcess::close);
       }
     }
   }

@@ -3,9 +3,7 @@ package dev.matriarch.multijvm.bench.result;
 import dev.matriarch.multijvm.cluster.Distribution;
 import dev.matriarch.multijvm.cluster.PostgresPrograms;
 import dev.matriarch.multijvm.os.OsProcess;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
+import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -32,12 +30,8 @@ public record Machine(
 
   /** Processes that ran or waited, on average of 1, 5 and 15 minutes. */
   public static List<Double> load() {
-    try {
-      var words = Files.readString(Path.of("/proc/loadavg")).split(" ", -1);
-      return List.of(words).subList(0, 3).stream().map(Double::valueOf).toList();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    var words = UncheckedFiles.read(Path.of("/proc/loadavg")).split(" ", -1);
+    return List.of(words).subList(0, 3).stream().map(Double::valueOf).toList();
   }
 
   public String text() {

@@ -5,12 +5,12 @@ import dev.matriarch.multijvm.bench.busy.Product;
 import dev.matriarch.multijvm.bench.result.Bench;
 import dev.matriarch.multijvm.bench.result.JsonLines;
 import dev.matriarch.multijvm.bench.result.Machine;
-import dev.matriarch.multijvm.bench.result.Mode;
 import dev.matriarch.multijvm.bench.result.Outcome;
 import dev.matriarch.multijvm.bench.result.Results;
 import dev.matriarch.multijvm.bench.result.Scenario;
 import dev.matriarch.multijvm.bench.result.Timeouts;
 import dev.matriarch.multijvm.cluster.ClusterSettings;
+import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.os.Program;
 import dev.matriarch.multijvm.store.EtcdServers;
 import dev.matriarch.multijvm.store.PatroniMember;
@@ -27,7 +27,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -171,10 +170,7 @@ final class Benchmark extends Program {
                 seconds("suspicion", Timeouts.DEFAULT.suspicion()),
                 seconds("primary_race_backoff", Timeouts.DEFAULT.backoff())),
             newClusters);
-    var settings = mode.in(ClusterSettings.defaults());
-    for (var entry : set.entrySet()) {
-      settings = settings.with(entry.getKey(), entry.getValue());
-    }
+    var settings = mode.in(ClusterSettings.defaults()).with(set);
     try (var lines = lines()) {
       return measure(chosen, bench, settings, new JsonLines(lines)) ? 0 : 1;
     }
@@ -254,12 +250,7 @@ final class Benchmark extends Program {
         .flatMap(name ->
             name.equals(ALL)
                 ? Stream.of(Scenario.values()).filter(Scenario::isFault)
-                : Stream.of(
-                    Scenario.of(name)
-                        .orElseThrow(() ->
-                            wrong(
-                                "--scenario: there is no '%s'; there are %s"
-                                    .formatted(name, String.join(", ", new Scenarios()))))))
+                : Stream.of(choose("--scenario", name, List.of(Scenario.values()))))
         .distinct()
         .toList();
   }
@@ -276,17 +267,7 @@ final class Benchmark extends Program {
   }
 
   private Mode mode() {
-    return Stream.of(Mode.values())
-        .filter(it -> it.option().equals(modeName))
-        .findFirst()
-        .orElseThrow(() ->
-            wrong(
-                "--mode: '%s' is none of %s"
-                    .formatted(
-                        modeName,
-                        Stream.of(Mode.values())
-                            .map(Mode::option)
-                            .collect(Collectors.joining(", ")))));
+    return choose("--mode", modeName, List.of(Mode.QUORUM, Mode.ON, Mode.OFF));
   }
 
   private PrintStream lines() {

@@ -4,6 +4,7 @@ import dev.matriarch.multijvm.bench.busy.BusyBench;
 import dev.matriarch.multijvm.bench.busy.Disturbance;
 import dev.matriarch.multijvm.bench.busy.Product;
 import dev.matriarch.multijvm.bench.busy.Size;
+import dev.matriarch.multijvm.os.Choice;
 import dev.matriarch.multijvm.os.Program;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -11,8 +12,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
-import java.util.stream.Stream;
 import picocli.CommandLine.Option;
 
 /** The options of the scenario {@code busy}. */
@@ -20,7 +19,7 @@ final class BusyOptions {
   private static final class Disturbances implements Iterable<String> {
     @Override
     public Iterator<String> iterator() {
-      return Stream.of(Disturbance.values()).map(Disturbance::option).iterator();
+      return Choice.options(Disturbance.values()).iterator();
     }
   }
 
@@ -60,27 +59,14 @@ final class BusyOptions {
     program.require("--seconds", seconds, 1, 300);
     patroniRuns.ifPresent(it -> program.require("--patroni-runs", it, 1, 1000));
     var counts = new EnumMap<Product, Integer>(Product.class);
-    for (var product : chosen(program, "--systems", systems, Product.values(), Product::option)) {
+    for (var product : program.chooseAll("--systems", systems, List.of(Product.values()))) {
       counts.put(product, product == Product.PATRONI ? patroniRuns.orElse(runs) : runs);
     }
     return new BusyBench.Plan(
         counts,
-        chosen(program, "--disturbances", disturbances, Disturbance.values(), Disturbance::option),
+        program.chooseAll("--disturbances", disturbances, List.of(Disturbance.values())),
         small ? Size.SMALL : Size.FULL,
         Duration.ofSeconds(seconds),
         set);
-  }
-
-  private static <T> List<T> chosen(
-      Program program, String option, List<String> names, T[] all, Function<T, String> name) {
-    var known = Stream.of(all).map(name).toList();
-    for (var given : names) {
-      if (!known.contains(given)) {
-        throw program.wrong(
-            "%s: '%s' does not exist. Choose from: %s."
-                .formatted(option, given, String.join(", ", known)));
-      }
-    }
-    return Stream.of(all).filter(it -> names.isEmpty() || names.contains(name.apply(it))).toList();
   }
 }

@@ -1,9 +1,9 @@
 package dev.matriarch.multijvm.bench;
 
 import dev.matriarch.multijvm.bench.result.Figure;
-import dev.matriarch.multijvm.bench.result.Mode;
 import dev.matriarch.multijvm.bench.result.Outcome;
 import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.cluster.Router;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.Await;

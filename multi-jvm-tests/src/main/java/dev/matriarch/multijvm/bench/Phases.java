@@ -2,11 +2,10 @@ package dev.matriarch.multijvm.bench;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.report.LogTime;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.LocalDateTime;
 import java.time.ZoneId;
-import java.time.format.DateTimeFormatter;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,10 +14,7 @@ import java.util.regex.Pattern;
 
 /** Where the time of a fail-over went, as far as the new primary tells it. */
 final class Phases {
-  private static final DateTimeFormatter TIME =
-      DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss,SSS");
-  private static final Pattern LINE =
-      Pattern.compile("(\\d{4}-\\d\\d-\\d\\d \\d\\d:\\d\\d:\\d\\d,\\d{3}) [A-Z]+: (.*)");
+  private static final Pattern LINE = Pattern.compile("[-0-9]+ [0-9:,]+ [A-Z]+: (.*)");
 
   private Phases() {}
 
@@ -29,8 +25,7 @@ final class Phases {
    * @param mark the length of its log before the fault
    */
   static Map<String, Double> toldBy(JvmNode primary, int mark, Instant fault) {
-    var phases =
-        logged(primary.logSince(mark), fault.atZone(ZoneId.systemDefault()).toLocalDateTime());
+    var phases = logged(primary.logSince(mark), fault);
     primary.rest().json("/failovers").map(Phases::recorded).ifPresent(phases::putAll);
     return phases;
   }
@@ -48,18 +43,15 @@ final class Phases {
     return phases;
   }
 
-  /**
-   * The first line of each kind.
-   *
-   * @param fault in the time zone of the log
-   */
-  static Map<String, Double> logged(List<String> log, LocalDateTime fault) {
+  /** The first line of each kind, in milliseconds since the fault. */
+  static Map<String, Double> logged(List<String> log, Instant fault) {
     var phases = new LinkedHashMap<String, Double>();
     for (var line : log) {
       var parts = LINE.matcher(line);
-      if (parts.matches()) {
-        var ms = Duration.between(fault, LocalDateTime.parse(parts.group(1), TIME)).toMillis();
-        phase(parts.group(2)).ifPresent(it -> phases.putIfAbsent(it, (double) ms));
+      var time = LogTime.of(line, ZoneId.systemDefault());
+      if (parts.matches() && time.isPresent()) {
+        var ms = Duration.between(fault, time.get()).toMillis();
+        phase(parts.group(1)).ifPresent(it -> phases.putIfAbsent(it, (double) ms));
       }
     }
     return phases;

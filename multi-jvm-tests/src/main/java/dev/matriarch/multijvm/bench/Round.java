@@ -2,11 +2,11 @@ package dev.matriarch.multijvm.bench;
 
 import dev.matriarch.multijvm.bench.result.Bench;
 import dev.matriarch.multijvm.bench.result.Figure;
-import dev.matriarch.multijvm.bench.result.Mode;
 import dev.matriarch.multijvm.bench.result.Outcome;
 import dev.matriarch.multijvm.bench.result.Scenario;
 import dev.matriarch.multijvm.client.RoleWatch;
 import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.fault.Injector;
 import dev.matriarch.multijvm.fault.Struck;
@@ -128,7 +128,7 @@ final class Round implements AutoCloseable {
             cluster
                 .primary(cluster.nodes())
                 .flatMap(TestCluster::view)
-                .filter(mode::isInForce)
+                .filter(it -> !mode.isSynchronous() || !mode.standbys(it).isEmpty())
                 .isPresent());
     return cluster.awaitPrimary();
   }
@@ -150,9 +150,9 @@ final class Round implements AutoCloseable {
       return old;
     }
     var standbys = cluster.others(old);
-    var members = cluster.awaitView(old);
+    var synchronous = bench.mode().standbys(cluster.awaitView(old));
     return standbys.stream()
-        .filter(it -> members.member(it.name()).filter(bench.mode()::isSynchronous).isPresent())
+        .filter(it -> synchronous.contains(it.name()))
         .findFirst()
         .orElse(standbys.getFirst());
   }

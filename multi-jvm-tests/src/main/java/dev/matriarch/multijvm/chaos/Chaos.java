@@ -1,6 +1,7 @@
 package dev.matriarch.multijvm.chaos;
 
 import dev.matriarch.multijvm.fault.schedule.FaultKind;
+import dev.matriarch.multijvm.os.Choice;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -10,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -35,7 +35,7 @@ final class Chaos extends ClusterProgram {
   private static final class Kinds implements Iterable<String> {
     @Override
     public Iterator<String> iterator() {
-      return Stream.of(FaultKind.values()).map(FaultKind::option).iterator();
+      return Choice.options(FaultKind.values()).iterator();
     }
   }
 
@@ -129,20 +129,7 @@ final class Chaos extends ClusterProgram {
         first,
         rounds,
         overlap,
-        kinds(),
+        chooseAll("--faults", faults, List.of(FaultKind.values())),
         new TreeMap<>(set));
-  }
-
-  private List<FaultKind> kinds() {
-    return faults.isEmpty()
-        ? List.of(FaultKind.values())
-        : faults.stream()
-            .map(it ->
-                FaultKind.of(it)
-                    .orElseThrow(() ->
-                        wrong(
-                            "--faults: there is no '%s'; there are %s"
-                                .formatted(it, String.join(", ", new Kinds())))))
-            .toList();
   }
 }

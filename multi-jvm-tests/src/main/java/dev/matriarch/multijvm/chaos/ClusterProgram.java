@@ -1,10 +1,11 @@
 package dev.matriarch.multijvm.chaos;
 
-import dev.matriarch.multijvm.check.evidence.Mode;
+import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.os.Program;
 import java.time.LocalTime;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
+import java.util.List;
 import picocli.CommandLine.Option;
 
 /** A program that does something to one cluster, while clients work on it. */
@@ -43,7 +44,7 @@ public abstract class ClusterProgram extends Program {
    * @throws picocli.CommandLine.ParameterException if there is no such mode
    */
   public final Mode mode() {
-    return Modes.of(modeName).orElseThrow(() -> wrong(Modes.unknown(modeName)));
+    return choose("--mode", modeName, List.of(Mode.values()));
   }
 
   /** A line with the time of day. */

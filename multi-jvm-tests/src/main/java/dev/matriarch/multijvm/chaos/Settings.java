@@ -1,8 +1,8 @@
 package dev.matriarch.multijvm.chaos;
 
-import dev.matriarch.multijvm.check.evidence.Mode;
 import dev.matriarch.multijvm.check.evidence.Promises;
 import dev.matriarch.multijvm.cluster.ClusterSettings;
+import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.fault.schedule.FaultKind;
 import dev.matriarch.multijvm.fault.schedule.Schedule;
 import java.time.Duration;
@@ -90,22 +90,19 @@ public record Settings(
 
   /** Of the cluster: small servers, as many copies as the members can lose, and what is set. */
   ClusterSettings cluster() {
-    var settings = Modes.cluster(mode, members).with("ttl", Long.toString(lease().toSeconds()));
+    var settings = members.settings(mode).with("ttl", Long.toString(lease().toSeconds()));
     if (hasDefaultTiming()) {
       var dynamic = new TreeMap<>(settings.dynamic());
       dynamic.remove("suspicion");
       settings = new ClusterSettings(dynamic, settings.parameters());
     }
-    for (var entry : set.entrySet()) {
-      settings = settings.with(entry.getKey(), entry.getValue());
-    }
-    return settings;
+    return settings.with(set);
   }
 
   /** A name for folders and pictures. */
   String name() {
     var witnesses = members.witnesses() == 0 ? "" : "-%d-witnesses".formatted(members.witnesses());
-    return "%s-%d-nodes%s-seed-%d".formatted(Modes.option(mode), members.all(), witnesses, seed);
+    return "%s-%d-nodes%s-seed-%d".formatted(mode.option(), members.all(), witnesses, seed);
   }
 
   /**
@@ -116,8 +113,7 @@ public record Settings(
     var words =
         new StringBuilder(
             "multi-jvm-tests/chaos --minutes %d --seed %d --nodes %d --mode %s --overlap %d"
-                .formatted(
-                    2 * time.toMinutes() + 5, seed, members.all(), Modes.option(mode), overlap));
+                .formatted(2 * time.toMinutes() + 5, seed, members.all(), mode.option(), overlap));
     if (members.witnesses() > 0) {
       words.append(" --witnesses %d".formatted(members.witnesses()));
     }

@@ -1,7 +1,7 @@
 package dev.matriarch.multijvm.chaos;
 
-import dev.matriarch.multijvm.check.evidence.Mode;
 import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import java.sql.SQLException;
 import java.util.LinkedHashMap;
@@ -37,7 +37,7 @@ public final class Wholeness {
         cluster
             .primary(nodes)
             .flatMap(TestCluster::view)
-            .filter(it -> Modes.isInForce(it, mode, members))
+            .filter(it -> mode.standbys(it).size() == members.synchronousStandbys(mode))
             .isPresent();
     if (!inForce) {
       return Optional.of("commits wait for all standbys that they should wait for");

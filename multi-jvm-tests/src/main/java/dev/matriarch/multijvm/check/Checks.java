@@ -1,15 +1,12 @@
 package dev.matriarch.multijvm.check;
 
 import dev.matriarch.multijvm.check.evidence.Evidence;
-import dev.matriarch.multijvm.check.evidence.Mode;
 import dev.matriarch.multijvm.check.evidence.Promises;
+import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.history.FinalState;
 import dev.matriarch.multijvm.history.History;
-import dev.matriarch.multijvm.history.Operation;
-import dev.matriarch.multijvm.history.Outcome;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Predicate;
 
 /** All checks of a run. */
 public final class Checks {
@@ -40,13 +37,7 @@ public final class Checks {
     violations.addAll(AdvanceCheck.of(evidence));
     violations.addAll(OldPrimaryCheck.of(evidence));
     violations.addAll(AgreementCheck.of(evidence));
-    return new Verdict(
-        few(violations),
-        rows.lost(),
-        count(evidence, it -> it.outcome() instanceof Outcome.Ok),
-        count(evidence, it -> it.outcome() instanceof Outcome.Failed),
-        count(evidence, it -> it.outcome() instanceof Outcome.Unknown),
-        OldPrimaryCheck.longest(evidence));
+    return new Verdict(few(violations), rows.lost());
   }
 
   /** One defect may show thousands of times. */
@@ -62,9 +53,5 @@ public final class Checks {
       }
     }
     return few;
-  }
-
-  private static int count(Evidence evidence, Predicate<Operation> counted) {
-    return (int) evidence.operations().stream().filter(counted).count();
   }
 }

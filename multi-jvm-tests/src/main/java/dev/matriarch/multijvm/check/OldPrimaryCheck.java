@@ -49,12 +49,6 @@ final class OldPrimaryCheck {
         .toList();
   }
 
-  /** The longest time. */
-  static Duration longest(Evidence evidence) {
-    return Duration.ofNanos(
-        streaks(evidence).stream().mapToLong(Streak::nanos).filter(it -> it > 0).max().orElse(0));
-  }
-
   private static List<Streak> streaks(Evidence evidence) {
     var begins = new TreeMap<Integer, Long>();
     for (var period : evidence.periods()) {

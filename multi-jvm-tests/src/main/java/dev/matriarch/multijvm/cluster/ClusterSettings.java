@@ -64,6 +64,15 @@ public record ClusterSettings(
         : new ClusterSettings(changed, parameters);
   }
 
+  /** As {@link #with(String, String)}, for several keys. */
+  public ClusterSettings with(Map<String, String> changes) {
+    var settings = this;
+    for (var change : changes.entrySet()) {
+      settings = settings.with(change.getKey(), change.getValue());
+    }
+    return settings;
+  }
+
   /** The example's {@code bootstrap.dcs} with these overrides; YAML, not indented. */
   public String text() {
     var text = new StringBuilder();

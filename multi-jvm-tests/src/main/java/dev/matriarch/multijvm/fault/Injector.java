@@ -37,7 +37,7 @@ public final class Injector {
     this.links = new LinkFaults(wiring, hosts.size());
     this.disks = disks;
     this.clocks = clocks;
-    this.longWork = new LongWork(hosts, wiring);
+    this.longWork = new LongWork(hosts);
     this.lastPrimary = cluster.node(1);
   }
 

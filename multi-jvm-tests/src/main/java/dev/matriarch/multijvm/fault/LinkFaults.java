@@ -13,9 +13,6 @@ import java.util.stream.IntStream;
 final class LinkFaults {
   private static final Duration LONGEST_FLAP = Duration.ofMillis(1500);
 
-  /** A direction between two nodes, counted from 1. */
-  record Way(int from, int to) {}
-
   private final Wiring wiring;
   private final int nodes;
 
@@ -34,14 +31,13 @@ final class LinkFaults {
       case FLAPPING -> flapping(host, chance);
       case LOSSY -> {
         var ways = lost(Fault.Shape.ISOLATED, number, nodes);
-        ways.forEach(it -> wiring.losePart(it.from(), it.to()));
-        yield Struck.lasting(
-            host, () -> ways.forEach(it -> wiring.loseNothing(it.from(), it.to())));
+        ways.forEach(wiring::losePart);
+        yield Struck.lasting(host, () -> ways.forEach(wiring::loseNothing));
       }
       case MUTE, DEAF, ISOLATED, BRIDGE, RING, SHATTERED -> {
         var ways = lost(shape, number, nodes);
-        ways.forEach(it -> wiring.cut(it.from(), it.to()));
-        Runnable heal = () -> ways.forEach(it -> wiring.open(it.from(), it.to()));
+        ways.forEach(wiring::cut);
+        Runnable heal = () -> ways.forEach(wiring::open);
         yield shape == Fault.Shape.RING || shape == Fault.Shape.SHATTERED
             ? Struck.general("all links", heal)
             : Struck.lasting(host, heal);

@@ -48,11 +48,9 @@ final class LongWork {
   record Begun(Host source, Runnable next, Runnable goesOn, Runnable end) {}
 
   private final List<Host> hosts;
-  private final Wiring wiring;
 
-  LongWork(List<Host> hosts, Wiring wiring) {
+  LongWork(List<Host> hosts) {
     this.hosts = hosts;
-    this.wiring = wiring;
   }
 
   /**
@@ -77,13 +75,16 @@ final class LongWork {
 
   /** Over a line on which it takes a while. */
   private Begun rebuild(Host host, Host source, String underWay) {
-    wiring.narrow(host.number());
+    host.network().narrow(host.number());
     Signals.start(host.node());
     await(
         "%s to get the data of %s".formatted(host.node(), source.node()),
         () -> !source.node().query(underWay).isEmpty());
     return new Begun(
-        source, () -> wiring.widen(host.number()), () -> awaitAnother(host, source), () -> {});
+        source,
+        () -> host.network().widen(host.number()),
+        () -> awaitAnother(host, source),
+        () -> {});
   }
 
   /** Where there is nobody else to get the data from, the member has to wait for the source. */

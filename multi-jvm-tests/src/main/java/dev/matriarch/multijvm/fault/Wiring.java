@@ -9,7 +9,6 @@ import java.util.Map;
  * again when all that have broken it have mended it.
  */
 final class Wiring {
-  private record Way(int from, int to) {}
 
   private final Network network;
   private final Map<Integer, Integer> pulled = new HashMap<>();
@@ -32,38 +31,27 @@ final class Wiring {
     }
   }
 
-  /** What is sent to this node gets there slowly. */
-  void narrow(int node) {
-    network.narrow(node);
-  }
-
-  void widen(int node) {
-    network.widen(node);
-  }
-
-  synchronized void cut(int from, int to) {
-    var way = new Way(from, to);
+  synchronized void cut(Way way) {
     if (cut.merge(way, 1, Integer::sum) == 1) {
-      network.cutWay(from, to);
+      network.cutWay(way.from(), way.to());
     }
   }
 
-  synchronized void open(int from, int to) {
-    if (mended(cut, new Way(from, to))) {
-      network.openWay(from, to);
+  synchronized void open(Way way) {
+    if (mended(cut, way)) {
+      network.openWay(way.from(), way.to());
     }
   }
 
-  synchronized void losePart(int from, int to) {
-    var way = new Way(from, to);
+  synchronized void losePart(Way way) {
     if (lossy.merge(way, 1, Integer::sum) == 1) {
-      network.losePart(from, to);
+      network.losePart(way.from(), way.to());
     }
   }
 
-  synchronized void loseNothing(int from, int to) {
-    if (mended(lossy, new Way(from, to))) {
-      network.loseNothing(from, to);
+  synchronized void loseNothing(Way way) {
+    if (mended(lossy, way)) {
+      network.loseNothing(way.from(), way.to());
     }
   }
 

@@ -1,8 +1,5 @@
 package dev.matriarch.multijvm.history;
 
-import java.io.IOException;
-import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -29,23 +26,5 @@ public record FinalState(
     keys = Collections.unmodifiableSortedSet(new TreeSet<>(keys));
     registers = Collections.unmodifiableSortedMap(new TreeMap<>((Map<Integer, Long>) registers));
     accounts = List.copyOf(accounts);
-  }
-
-  /** Writes one line for each. */
-  public static void write(Path file, List<FinalState> states) throws IOException {
-    Lines.write(file, states);
-  }
-
-  /**
-   * What {@link #write} has written.
-   *
-   * @throws IOException also if a line is something else; it says which
-   */
-  public static List<FinalState> read(Path file) throws IOException {
-    try (var lines = Lines.open(file)) {
-      var states = new ArrayList<FinalState>();
-      lines.forEach(FinalState.class, states::add);
-      return states;
-    }
   }
 }

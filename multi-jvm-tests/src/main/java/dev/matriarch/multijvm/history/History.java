@@ -1,11 +1,8 @@
 package dev.matriarch.multijvm.history;
 
 import dev.matriarch.testkit.Acknowledgements;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -35,24 +32,14 @@ public final class History {
    */
   public record Copied(long moment, int timeline) {}
 
-  private final Origin origin;
-  private final List<Copied> copied;
-  private final List<Operation> operations;
+  private final Origin origin = Origin.now();
+  private final List<Copied> copied = new ArrayList<>();
+  private final List<Operation> operations = new ArrayList<>();
 
-  private History(Origin origin, List<Copied> copied, List<Operation> operations) {
-    this.origin = origin;
-    this.copied = copied;
-    this.operations = operations;
-  }
-
-  /** Empty; it begins now. */
-  public History() {
-    this(Origin.now(), new ArrayList<>(), new ArrayList<>());
-  }
-
-  /** Of these operations. */
   public static History of(Collection<Operation> operations) {
-    return new History(Origin.now(), new ArrayList<>(), new ArrayList<>(operations));
+    var history = new History();
+    operations.forEach(history::add);
+    return history;
   }
 
   public Origin origin() {
@@ -84,27 +71,10 @@ public final class History {
 
   // --- files ------------------------------------------------------------------------------------
 
-  /** Writes the origin, what was copied when, and each operation so far, a line each. */
-  public void write(Path file) throws IOException {
-    var lines = new ArrayList<Object>();
-    lines.add(origin);
-    lines.add(copied());
+  /** What {@code history.jsonl} holds, one line each. */
+  public List<Object> lines() {
+    var lines = new ArrayList<Object>(List.of(origin, copied()));
     lines.addAll(snapshot());
-    Lines.write(file, lines);
-  }
-
-  /**
-   * What {@link #write} has written.
-   *
-   * @throws IOException also if a line is something else; it says which
-   */
-  public static History read(Path file) throws IOException {
-    try (var lines = Lines.open(file)) {
-      var origin = lines.next(Origin.class).orElseThrow(() -> new IOException(file + " is empty"));
-      var copied = lines.next(Copied[].class).stream().flatMap(Arrays::stream).toList();
-      var operations = new ArrayList<Operation>();
-      lines.forEach(Operation.class, operations::add);
-      return new History(origin, new ArrayList<>(copied), operations);
-    }
+    return lines;
   }
 }

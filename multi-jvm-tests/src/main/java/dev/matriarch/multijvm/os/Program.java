@@ -1,6 +1,7 @@
 package dev.matriarch.multijvm.os;
 
 import java.io.PrintWriter;
+import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -57,6 +58,28 @@ public abstract class Program implements Callable<Integer> {
     if (value < min || value > max) {
       throw wrong("%s: %d is not between %d and %d".formatted(option, value, min, max));
     }
+  }
+
+  /**
+   * Looks up the value of an option.
+   *
+   * @throws ParameterException if none has this name
+   */
+  public final <T extends Choice> T choose(String option, String name, List<T> all) {
+    var names = all.stream().map(Choice::option).toList();
+    if (!names.contains(name)) {
+      throw wrong(
+          "%s: '%s' does not exist. Choose from: %s."
+              .formatted(option, name, String.join(", ", names)));
+    }
+    return all.get(names.indexOf(name));
+  }
+
+  /** As {@link #choose}, for several names, in the order of {@code all}. No names means all. */
+  public final <T extends Choice> List<T> chooseAll(
+      String option, List<String> names, List<T> all) {
+    var chosen = names.stream().map(it -> choose(option, it, all)).toList();
+    return all.stream().filter(it -> names.isEmpty() || chosen.contains(it)).toList();
   }
 
   /** What to throw if the program is used wrongly. */

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
  * The time at the beginning of a line of a log. Agents write {@code 2026-01-02 03:04:05,678},
  * PostgreSQL {@code 2026-01-02 03:04:05.678 UTC}, guardians {@code 2026-01-02 03:04:05+0000}.
  */
-final class LogTime {
+public final class LogTime {
   private static final Pattern STAMP =
       Pattern.compile(
           "^(\\d{4}-\\d\\d-\\d\\d \\d\\d:\\d\\d:\\d\\d)(?:[,.](\\d{3}))?(?:"
@@ -27,7 +27,7 @@ final class LogTime {
    *
    * @param here the zone of a time that names none
    */
-  static Optional<Instant> of(String line, ZoneId here) {
+  public static Optional<Instant> of(String line, ZoneId here) {
     var found = STAMP.matcher(line);
     if (!found.find()) {
       return Optional.empty();

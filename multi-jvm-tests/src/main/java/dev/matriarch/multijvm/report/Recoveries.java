@@ -2,7 +2,7 @@ package dev.matriarch.multijvm.report;
 
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.SortedMap;
@@ -11,17 +11,6 @@ import java.util.function.Function;
 
 /** How long it took to recover, by kind of fault: as a table in Markdown and as a picture. */
 public final class Recoveries {
-  /** Median of an even number of values: the mean of the two in the middle. */
-  record Times(int count, double median, double worst) {
-    static Times of(Collection<Duration> durations) {
-      if (durations.isEmpty()) {
-        throw new IllegalArgumentException("no times");
-      }
-      var sorted = durations.stream().map(it -> it.toNanos() / 1e9).sorted().toList();
-      var middle = (sorted.get((sorted.size() - 1) / 2) + sorted.get(sorted.size() / 2)) / 2;
-      return new Times(sorted.size(), middle, sorted.getLast());
-    }
-  }
 
   private final SortedMap<String, List<RoundReport>> kinds = new TreeMap<>();
 
@@ -39,10 +28,6 @@ public final class Recoveries {
     return kinds;
   }
 
-  static Times times(List<RoundReport> rounds, Function<RoundReport, Duration> figure) {
-    return Times.of(rounds.stream().map(figure).toList());
-  }
-
   /** Seconds, median and worst. */
   public String table() {
     var lines = new ArrayList<String>();
@@ -56,13 +41,15 @@ public final class Recoveries {
                 .formatted(
                     kind,
                     rounds.size(),
-                    cells(times(rounds, RoundReport::outage)),
-                    cells(times(rounds, RoundReport::writable)),
-                    cells(times(rounds, RoundReport::whole)))));
+                    cells(rounds, RoundReport::outage),
+                    cells(rounds, RoundReport::writable),
+                    cells(rounds, RoundReport::whole))));
     return String.join(System.lineSeparator(), lines);
   }
 
-  private static String cells(Times times) {
+  private static String cells(List<RoundReport> rounds, Function<RoundReport, Duration> figure) {
+    var seconds = rounds.stream().map(figure).map(it -> it.toNanos() / 1e9).toList();
+    var times = Summary.of(seconds, Comparator.naturalOrder()).orElseThrow();
     return String.format(Locale.ROOT, "%.1f | %.1f", times.median(), times.worst());
   }
 }

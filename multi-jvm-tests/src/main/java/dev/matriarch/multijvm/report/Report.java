@@ -1,10 +1,10 @@
 package dev.matriarch.multijvm.report;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.fault.schedule.Fault;
 import dev.matriarch.multijvm.fault.schedule.Strike;
-import dev.matriarch.multijvm.history.FinalState;
 import dev.matriarch.multijvm.history.History;
 import dev.matriarch.multijvm.os.Launch;
 import dev.matriarch.multijvm.os.OsProcess;
@@ -42,6 +42,16 @@ public final class Report {
     Files.writeString(folder.resolve(file), text + System.lineSeparator());
   }
 
+  private void jsonLines(String file, List<?> objects) throws IOException {
+    var json = new ObjectMapper();
+    try (var writer = Files.newBufferedWriter(folder.resolve(file))) {
+      for (var object : objects) {
+        writer.write(json.writeValueAsString(object));
+        writer.newLine();
+      }
+    }
+  }
+
   /** Tables and pictures of the recovery times. */
   public void recoveries(String title, List<RoundReport> rounds) throws IOException {
     var recoveries = Recoveries.of(rounds);
@@ -53,8 +63,8 @@ public final class Report {
   public void episode(Episode episode, TestCluster cluster, Roles roles, String title)
       throws IOException {
     var until = System.nanoTime();
-    episode.history().write(folder.resolve("history.jsonl"));
-    FinalState.write(folder.resolve("ends.jsonl"), episode.ends());
+    jsonLines("history.jsonl", episode.history().lines());
+    jsonLines("ends.jsonl", episode.ends());
     text("timeline.svg", timeline(episode, cluster, roles, title, until));
     var merged =
         new MergedLog(ZoneId.systemDefault(), episode.history().origin().wall(episode.begun()));

@@ -3,12 +3,11 @@ package dev.matriarch.multijvm.upgrade;
 import dev.matriarch.multijvm.chaos.Bounds;
 import dev.matriarch.multijvm.chaos.Leftovers;
 import dev.matriarch.multijvm.chaos.Members;
-import dev.matriarch.multijvm.chaos.Modes;
 import dev.matriarch.multijvm.chaos.RoundRun;
 import dev.matriarch.multijvm.chaos.Wholeness;
 import dev.matriarch.multijvm.check.Checks;
-import dev.matriarch.multijvm.check.evidence.Mode;
 import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.history.FinalState;
 import dev.matriarch.multijvm.history.History;
@@ -76,7 +75,7 @@ public final class UpgradeRun {
   }
 
   private List<Rolling.Stage> onCluster() throws IOException {
-    var settings = Modes.cluster(plan.mode(), plan.members());
+    var settings = plan.members().settings(plan.mode());
     var members = plan.members();
     try (var cluster =
             TestCluster.atSwitch(

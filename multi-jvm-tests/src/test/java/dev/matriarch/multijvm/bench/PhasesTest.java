@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.time.LocalDateTime;
+import java.time.ZoneId;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -20,7 +21,8 @@ class PhasesTest {
             "2026-11-21 22:51:00,382 INFO: promoting node1 to primary: elected in term 6",
             "2026-11-21 22:51:00,811 INFO: promotion completed: now on timeline 5, took 171 ms",
             "2026-11-21 22:52:00,811 WARNING: lost the leader node1: host unreachable");
-    assertThat(Phases.logged(log, LocalDateTime.parse("2026-11-21T22:50:55.048")))
+    var fault = LocalDateTime.parse("2026-11-21T22:50:55.048").atZone(ZoneId.systemDefault());
+    assertThat(Phases.logged(log, fault.toInstant()))
         .containsExactly(
             Map.entry("leader_lost", 500.0),
             Map.entry("elected", 5332.0),

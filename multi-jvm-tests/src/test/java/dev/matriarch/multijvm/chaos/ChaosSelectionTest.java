@@ -3,7 +3,7 @@ package dev.matriarch.multijvm.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.matriarch.multijvm.check.evidence.Mode;
+import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.cluster.Network;
 import dev.matriarch.multijvm.fault.schedule.FaultKind;
 import java.io.IOException;

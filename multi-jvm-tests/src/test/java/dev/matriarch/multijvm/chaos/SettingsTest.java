@@ -2,13 +2,13 @@ package dev.matriarch.multijvm.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.multijvm.check.evidence.Mode;
+import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.fault.schedule.FaultKind;
+import dev.matriarch.multijvm.os.Choice;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class SettingsTest {
@@ -40,10 +40,8 @@ class SettingsTest {
   }
 
   @Test
-  void eachModeIsFoundByItsOption() {
-    assertThat(Stream.of(Mode.values()))
-        .allSatisfy(it -> assertThat(Modes.of(Modes.option(it))).contains(it));
-    assertThat(Modes.of("sometimes")).isEmpty();
+  void theModesHaveTheirDocumentedOptions() {
+    assertThat(Choice.options(Mode.values())).containsExactly("off", "on", "quorum", "strict");
   }
 
   @Test
@@ -66,7 +64,7 @@ class SettingsTest {
   void anOldPrimaryMayAnswerUntilItsLeaseOrItsFenceTimeoutEnds() {
     assertThat(staleReads(Mode.QUORUM, Map.of("ttl", "20"))).hasSeconds(22);
     assertThat(staleReads(Mode.QUORUM, Map.of("ttl", "20", "fence_timeout", "3"))).hasSeconds(5);
-    assertThat(staleReads(Mode.ASYNCHRONOUS, Map.of("fence_timeout", "3"))).hasSeconds(7);
+    assertThat(staleReads(Mode.OFF, Map.of("fence_timeout", "3"))).hasSeconds(7);
   }
 
   private static Duration staleReads(Mode mode, Map<String, String> set) {

@@ -2,7 +2,7 @@ package dev.matriarch.multijvm.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.multijvm.check.evidence.Mode;
+import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.history.FinalState;
 import dev.matriarch.multijvm.history.Kind;
 import java.util.List;
@@ -23,7 +23,7 @@ class AgreementCheckTest {
   }
 
   private static void assertDiffers(Script script, String... words) {
-    assertThat(script.judge(Mode.ASYNCHRONOUS).violations())
+    assertThat(script.judge(Mode.OFF).violations())
         .singleElement()
         .satisfies(it -> assertThat(it.rule()).isEqualTo(Rule.NODES_AGREE))
         .asString()

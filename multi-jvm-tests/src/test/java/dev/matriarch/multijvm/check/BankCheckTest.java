@@ -2,7 +2,7 @@ package dev.matriarch.multijvm.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.multijvm.check.evidence.Mode;
+import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.history.FinalState;
 import java.util.List;
 import java.util.TreeMap;
@@ -24,7 +24,7 @@ class BankCheckTest {
     var verdict =
         new Script()
             .balances("node3", 0, 1, 0L, 200L, 90L, 110L, 100L, 100L, 150L, 51L)
-            .judge(Mode.ASYNCHRONOUS);
+            .judge(Mode.OFF);
     assertThat(verdict.violations())
         .singleElement()
         .satisfies(it -> assertThat(it.rule()).isEqualTo(Rule.BALANCES_CONSTANT))

@@ -2,10 +2,9 @@ package dev.matriarch.multijvm.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.multijvm.check.evidence.Mode;
+import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.history.History;
 import dev.matriarch.multijvm.history.Kind;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -18,7 +17,7 @@ class ChecksTest {
   }
 
   @Test
-  void outcomesAreCounted() {
+  void aWriteOfUnknownOutcomeMayBeStored() {
     var verdict =
         new Script()
             .insert("node1", 1, 0, 1, 1)
@@ -27,8 +26,7 @@ class ChecksTest {
             .unknown("node1", 6, 7, new Kind.Insert(4))
             .endRows("node1", 1, 1L, 2L, 4L)
             .judge(Mode.ON);
-    assertThat(verdict).isEqualTo(new Verdict(List.of(), 0, 2, 1, 1, Duration.ZERO));
-    assertThat(verdict.isClean()).isTrue();
+    assertThat(verdict).isEqualTo(new Verdict(List.of(), 0));
   }
 
   @Test
@@ -50,6 +48,5 @@ class ChecksTest {
     assertThat(verdict.violations().getFirst())
         .hasToString(
             "what is there was written by somebody: rows on node1 that nobody has inserted: 4");
-    assertThat(verdict.isClean()).isFalse();
   }
 }

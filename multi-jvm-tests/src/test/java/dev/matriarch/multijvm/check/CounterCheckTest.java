@@ -2,7 +2,7 @@ package dev.matriarch.multijvm.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.multijvm.check.evidence.Mode;
+import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.history.Kind;
 import java.util.Map;
 import java.util.Set;
@@ -68,7 +68,7 @@ class CounterCheckTest {
             .increment("node1", 1, 0, 1, 1)
             .increment("node1", 1, 2, 3, 2)
             .increment("node2", 2, 4, 5, 2);
-    assertThat(end(script, 2, 2).broken(Mode.ASYNCHRONOUS)).isEmpty();
+    assertThat(end(script, 2, 2).broken(Mode.OFF)).isEmpty();
     assertThat(script.broken()).containsExactly(Rule.COUNTER_COUNTS);
   }
 }

@@ -2,7 +2,7 @@ package dev.matriarch.multijvm.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.multijvm.check.evidence.Mode;
+import dev.matriarch.multijvm.cluster.Mode;
 import org.junit.jupiter.api.Test;
 
 class OneWriterCheckTest {
@@ -35,7 +35,7 @@ class OneWriterCheckTest {
             .insert("node2", 2, 18, 20, 2)
             .insert("node1", 1, 24, 25, 3)
             .insert("node1", 1, 50, 51, 4);
-    assertThat(script.broken(Mode.ASYNCHRONOUS)).containsExactly(Rule.ONE_WRITER);
+    assertThat(script.broken(Mode.OFF)).containsExactly(Rule.ONE_WRITER);
     assertThat(script.judge(Mode.STRICT).violations())
         .singleElement()
         .asString()

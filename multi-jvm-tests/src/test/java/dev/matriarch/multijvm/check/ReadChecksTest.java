@@ -2,8 +2,7 @@ package dev.matriarch.multijvm.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.multijvm.check.evidence.Mode;
-import java.time.Duration;
+import dev.matriarch.multijvm.cluster.Mode;
 import org.junit.jupiter.api.Test;
 
 /** What readers of the counter see, which nothing else than they can prove. */
@@ -28,7 +27,7 @@ class ReadChecksTest {
             .look("node2", 100, 1, true, 0, 1, 5)
             .look("node2", 100, 1, true, 2, 3, 6)
             .look("node2", 100, 2, true, 4, 5, 5)
-            .judge(Mode.ASYNCHRONOUS);
+            .judge(Mode.OFF);
     assertThat(verdict.violations())
         .singleElement()
         .satisfies(it -> assertThat(it.rule()).isEqualTo(Rule.READS_ADVANCE))
@@ -86,7 +85,6 @@ class ReadChecksTest {
     answers(script, "node1", 0, 1900);
     var verdict = script.judge(Mode.QUORUM);
     assertThat(verdict.violations()).isEmpty();
-    assertThat(verdict.oldPrimary()).isBetween(Duration.ofMillis(1500), Duration.ofSeconds(2));
   }
 
   @Test

@@ -2,7 +2,7 @@ package dev.matriarch.multijvm.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.multijvm.check.evidence.Mode;
+import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.history.Kind;
 import java.util.Map;
 import java.util.Set;
@@ -135,7 +135,7 @@ class RegisterCheckTest {
             .write(TWO, 2, 12, 13, 9)
             .endRegister(2, 9);
     assertThat(script.broken()).containsExactly(Rule.REGISTERS_LINEARIZABLE);
-    assertThat(script.broken(Mode.ASYNCHRONOUS)).isEmpty();
+    assertThat(script.broken(Mode.OFF)).isEmpty();
   }
 
   @Test
@@ -147,7 +147,7 @@ class RegisterCheckTest {
             .write(TWO, 2, 12, 13, 9)
             .read(TWO, 2, 14, 15, 7, true)
             .endRegister(2, 9);
-    assertThat(script.broken(Mode.ASYNCHRONOUS)).containsExactly(Rule.REGISTERS_LINEARIZABLE);
+    assertThat(script.broken(Mode.OFF)).containsExactly(Rule.REGISTERS_LINEARIZABLE);
   }
 
   // --- limits -----------------------------------------------------------------------------------
@@ -234,6 +234,6 @@ class RegisterCheckTest {
             .insert(ONE, 1, 0, 1, 2)
             .read(TWO, 2, 6, 7, 7, true)
             .end("node2", 2, Set.of(1L, 2L), Map.of(1, 7L), 0);
-    assertThat(script.broken(Mode.ASYNCHRONOUS)).containsExactly(Rule.FAILED_IS_ABSENT);
+    assertThat(script.broken(Mode.OFF)).containsExactly(Rule.FAILED_IS_ABSENT);
   }
 }

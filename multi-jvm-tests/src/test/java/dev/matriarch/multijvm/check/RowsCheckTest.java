@@ -2,7 +2,7 @@ package dev.matriarch.multijvm.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.multijvm.check.evidence.Mode;
+import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.history.Kind;
 import org.junit.jupiter.api.Test;
 
@@ -64,7 +64,7 @@ class RowsCheckTest {
             .insert("node1", 1, 2, 3, 2)
             .insert("node2", 2, 10, 11, 3)
             .endRows("node2", 2, 1L, 3L)
-            .judge(Mode.ASYNCHRONOUS);
+            .judge(Mode.OFF);
     assertThat(verdict.lost()).isEqualTo(1);
     assertThat(verdict.violations()).isEmpty();
   }
@@ -79,7 +79,7 @@ class RowsCheckTest {
             .copied(2, 20)
             .insert("node1", 3, 30, 31, 4)
             .endRows("node1", 3, 1L, 4L);
-    assertThat(script.broken(Mode.ASYNCHRONOUS)).containsExactly(Rule.ACKNOWLEDGED_IS_KEPT);
+    assertThat(script.broken(Mode.OFF)).containsExactly(Rule.ACKNOWLEDGED_IS_KEPT);
   }
 
   @Test
@@ -93,7 +93,7 @@ class RowsCheckTest {
             .insert("node2", 2, 7_010, 7_011, 4)
             .copied(2, 8_000)
             .endRows("node2", 2, 1L, 4L);
-    var verdict = script.judge(Mode.ASYNCHRONOUS);
+    var verdict = script.judge(Mode.OFF);
     assertThat(verdict.violations()).isEmpty();
     assertThat(verdict.lost()).isEqualTo(2);
   }
@@ -105,7 +105,7 @@ class RowsCheckTest {
             .insert("node1", 1, 0, 1, 1)
             .insert("node1", 1, 2, 3, 2)
             .endRows("node1", 1, 1L);
-    assertThat(script.broken(Mode.ASYNCHRONOUS)).containsExactly(Rule.ACKNOWLEDGED_IS_KEPT);
+    assertThat(script.broken(Mode.OFF)).containsExactly(Rule.ACKNOWLEDGED_IS_KEPT);
   }
 
   @Test
@@ -116,7 +116,7 @@ class RowsCheckTest {
             .insert("node1", 1, 2, 3, 2)
             .insert("node2", 2, 10, 11, 3)
             .endRows("node2", 2, 2L, 3L);
-    assertThat(script.broken(Mode.ASYNCHRONOUS)).containsExactly(Rule.ACKNOWLEDGED_IS_KEPT);
+    assertThat(script.broken(Mode.OFF)).containsExactly(Rule.ACKNOWLEDGED_IS_KEPT);
   }
 
   @Test
@@ -126,6 +126,6 @@ class RowsCheckTest {
             .insert("node1", 1, 0, 1, 1)
             .insert("node2", 2, 10, 11, 3)
             .endRows("node2", 2, 1L);
-    assertThat(script.broken(Mode.ASYNCHRONOUS)).containsExactly(Rule.ACKNOWLEDGED_IS_KEPT);
+    assertThat(script.broken(Mode.OFF)).containsExactly(Rule.ACKNOWLEDGED_IS_KEPT);
   }
 }

@@ -1,8 +1,8 @@
 package dev.matriarch.multijvm.check;
 
 import dev.matriarch.multijvm.check.evidence.Evidence;
-import dev.matriarch.multijvm.check.evidence.Mode;
 import dev.matriarch.multijvm.check.evidence.Promises;
+import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.history.Beginning;
 import dev.matriarch.multijvm.history.FinalState;
 import dev.matriarch.multijvm.history.History;

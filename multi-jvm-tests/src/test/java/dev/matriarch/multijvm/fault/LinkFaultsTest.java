@@ -9,8 +9,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class LinkFaultsTest {
-  private static LinkFaults.Way way(int from, int to) {
-    return new LinkFaults.Way(from, to);
+  private static Way way(int from, int to) {
+    return new Way(from, to);
   }
 
   @Test

@@ -1,18 +1,15 @@
 package dev.matriarch.multijvm.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 class HistoryTest {
   private static final List<Kind> KINDS =
@@ -35,7 +32,7 @@ class HistoryTest {
           new Outcome.Failed("40001 \"no\"\nwhy"),
           new Outcome.Unknown("the connection broke"));
 
-  @TempDir private Path folder;
+  private final ObjectMapper json = new ObjectMapper();
 
   private static List<Operation> all() {
     return KINDS.stream()
@@ -51,13 +48,12 @@ class HistoryTest {
   void everyKindAndOutcomeIsReadAsItWasWritten() throws IOException {
     var history = History.of(all());
     history.copied(new History.Copied(30, 3));
-    var file = folder.resolve("history.jsonl");
-    history.write(file);
-    var again = History.read(file);
-    assertThat(again.snapshot()).isEqualTo(history.snapshot()).hasSize(48);
-    assertThat(again.origin()).isEqualTo(history.origin());
-    assertThat(again.copied()).containsExactly(new History.Copied(30, 3));
-    assertThat(Files.readAllLines(file)).hasSize(50);
+    var lines = history.lines();
+    assertThat(lines).hasSize(50).startsWith(history.origin(), history.copied());
+    for (var operation : lines.subList(2, lines.size())) {
+      assertThat(json.readValue(json.writeValueAsString(operation), Operation.class))
+          .isEqualTo(operation);
+    }
   }
 
   @Test
@@ -96,25 +92,6 @@ class HistoryTest {
   }
 
   @Test
-  void aLineThatIsNoOperationIsNamed() throws IOException {
-    var file = folder.resolve("history.jsonl");
-    History.of(all()).write(file);
-    var lines = Files.readAllLines(file);
-    lines.set(7, "{\"client\": \"writer-1\", \"kind\": {\"kind\": \"guess\"}}");
-    Files.write(file, lines);
-    assertThatThrownBy(() -> History.read(file))
-        .isInstanceOf(IOException.class)
-        .hasMessageContaining("line 8")
-        .hasMessageContaining("guess");
-  }
-
-  @Test
-  void aFileWithoutAHistoryIsRefused() throws IOException {
-    var file = Files.createFile(folder.resolve("history.jsonl"));
-    assertThatThrownBy(() -> History.read(file)).hasMessageContaining("is empty");
-  }
-
-  @Test
   void finalStatesAreReadAsTheyWereWritten() throws IOException {
     var registers = new TreeMap<Integer, Long>();
     registers.put(17, 5L);
@@ -123,8 +100,7 @@ class HistoryTest {
             new FinalState(
                 "node1", 3, new TreeSet<>(Set.of(1L, 9L)), registers, List.of(1L, 2L), 7),
             new FinalState("node2", 3, new TreeSet<>(), new TreeMap<>(), List.of(), 0));
-    var file = folder.resolve("ends.jsonl");
-    FinalState.write(file, states);
-    assertThat(FinalState.read(file)).isEqualTo(states);
+    assertThat(json.readValue(json.writeValueAsString(states), FinalState[].class))
+        .containsExactlyElementsOf(states);
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.multijvm.check.Rule;
 import dev.matriarch.multijvm.fault.schedule.FaultKind;
+import dev.matriarch.multijvm.os.Choice;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -86,7 +87,7 @@ class PlantedBugTest {
     assertThat(bugs())
         .allSatisfy(bug ->
             assertThat(bug.chaos().get(bug.chaos().indexOf("--faults") + 1).split(","))
-                .allSatisfy(it -> assertThat(FaultKind.of(it)).as(it).isPresent()));
+                .allSatisfy(it -> assertThat(Choice.options(FaultKind.values())).contains(it)));
   }
 
   @Test

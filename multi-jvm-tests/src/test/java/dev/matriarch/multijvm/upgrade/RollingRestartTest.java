@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.matriarch.multijvm.chaos.Members;
-import dev.matriarch.multijvm.check.evidence.Mode;
 import dev.matriarch.multijvm.cluster.Distribution;
+import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.cluster.Network;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.matriarch.multijvm.check.Checks;
-import dev.matriarch.multijvm.check.evidence.Mode;
 import dev.matriarch.multijvm.cluster.ClusterSettings;
 import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.cluster.Network;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.history.FinalState;
@@ -75,7 +75,7 @@ class WorkloadsTest {
         awaitAll(history, leader, replica, System.nanoTime());
         ends = workloads.readAll(cluster.leader(), TestCluster.PATIENCE);
       }
-      assertThat(Checks.run(history, ends, Mode.ASYNCHRONOUS)).isEmpty();
+      assertThat(Checks.run(history, ends, Mode.OFF)).isEmpty();
       assertThat(withoutTheLast(history, ends)).isNotEmpty();
       assertOneAtATime(history.snapshot());
       assertThat(clients(history)).hasSize(18);
@@ -97,7 +97,7 @@ class WorkloadsTest {
         history.snapshot().stream()
             .filter(it -> !(it.kind() instanceof Kind.Insert(var key) && key == end.keys().last()))
             .toList();
-    return Checks.run(History.of(kept), ends, Mode.ASYNCHRONOUS);
+    return Checks.run(History.of(kept), ends, Mode.OFF);
   }
 
   private static Set<String> clients(History history) {

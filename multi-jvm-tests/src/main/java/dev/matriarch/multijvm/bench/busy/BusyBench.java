@@ -56,12 +56,7 @@ public final class BusyBench {
   }
 
   private void measure(Product product, int runs) {
-    var settings = plan.size().cluster();
-    if (product == Product.MATRIARCH) {
-      for (var entry : plan.set().entrySet()) {
-        settings = settings.with(entry.getKey(), entry.getValue());
-      }
-    }
+    var settings = plan.size().cluster().with(product == Product.MATRIARCH ? plan.set() : Map.of());
     System.err.printf("busy, %s: creating the cluster and its tables%n", product.option());
     try (var cluster = new BusyCluster(product, settings)) {
       switch (product) {

@@ -1,10 +1,10 @@
 package dev.matriarch.multijvm.bench.busy;
 
+import dev.matriarch.multijvm.os.Choice;
 import java.time.Duration;
-import java.util.Locale;
 
 /** An everyday event on a busy primary. None of them is a failure. */
-public enum Disturbance {
+public enum Disturbance implements Choice {
   BULK_LOAD,
   WRITERS,
   LOGINS,
@@ -16,11 +16,6 @@ public enum Disturbance {
   NETWORK_OUTAGE,
   MEMORY_PRESSURE,
   DISK_SATURATED;
-
-  /** The name on the command line. */
-  public String option() {
-    return name().toLowerCase(Locale.ROOT).replace('_', '-');
-  }
 
   /** A health check cannot tell an absent agent from an absent primary. */
   boolean failsHealthChecks() {

@@ -1,14 +1,9 @@
 package dev.matriarch.multijvm.bench.busy;
 
-import java.util.Locale;
+import dev.matriarch.multijvm.os.Choice;
 
 /** The high availability system that manages a cluster. */
-public enum Product {
+public enum Product implements Choice {
   MATRIARCH,
-  PATRONI;
-
-  /** The name on the command line. */
-  public String option() {
-    return name().toLowerCase(Locale.ROOT);
-  }
+  PATRONI
 }

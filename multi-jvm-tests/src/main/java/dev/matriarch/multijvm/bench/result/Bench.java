@@ -1,5 +1,6 @@
 package dev.matriarch.multijvm.bench.result;
 
+import dev.matriarch.multijvm.cluster.Mode;
 import java.time.Duration;
 import java.util.Optional;
 

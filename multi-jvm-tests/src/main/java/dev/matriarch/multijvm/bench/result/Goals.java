@@ -1,5 +1,7 @@
 package dev.matriarch.multijvm.bench.result;
 
+import dev.matriarch.multijvm.cluster.Mode;
+import dev.matriarch.multijvm.report.Summary;
 import java.util.Optional;
 
 /** What the figures should be, with default settings, on a machine where nothing else runs. */
@@ -88,7 +90,7 @@ final class Goals {
       return NONE;
     }
     return switch (mode) {
-      case QUORUM -> limit(200, 200);
+      case QUORUM, STRICT -> limit(200, 200);
       case ON -> limit(1200, 1200);
       case OFF -> NONE;
     };

@@ -1,5 +1,7 @@
 package dev.matriarch.multijvm.bench.result;
 
+import dev.matriarch.multijvm.cluster.Mode;
+import dev.matriarch.multijvm.report.Summary;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

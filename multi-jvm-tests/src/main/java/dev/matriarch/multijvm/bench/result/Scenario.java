@@ -20,32 +20,27 @@ import static dev.matriarch.multijvm.bench.result.Figure.WRITER_OUTAGE;
 import static dev.matriarch.multijvm.bench.result.Figure.WRITE_GAP;
 
 import dev.matriarch.multijvm.fault.schedule.FaultKind;
+import dev.matriarch.multijvm.os.Choice;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** What happens to the cluster. */
-public enum Scenario {
-  DEAD_HOST(Expect.SUCCESSOR, 3, "the primary's host: link down, then SIGKILL of everything"),
-  POSTGRES_CRASH(Expect.PRIMARY, 3, "SIGKILL of the primary's postmaster, its agent lives"),
-  AGENT_AND_POSTGRES_KILLED(
-      Expect.SUCCESSOR, 3, "SIGKILL of agent, guardian and PostgreSQL; the host lives"),
-  AGENT_KILLED(
-      Expect.SUCCESSOR, 16, "SIGKILL of the primary's agent alone, with a writer that stays"),
-  AGENT_FROZEN(Expect.SUCCESSOR, 16, "SIGSTOP of the primary's agent, with a writer that stays"),
-  PARTITION_TWO_WAY(
-      Expect.SUCCESSOR, 16, "the primary and the other nodes do not hear each other; clients do"),
-  PARTITION_ONE_WAY(Expect.SUCCESSOR, 16, "the other nodes do not hear the primary, it hears them"),
-  SWITCHOVER(Expect.SUCCESSOR, 3, "POST /switchover"),
-  SYNC_STANDBY_DEAD(Expect.NOTHING, 10, "a synchronous standby's host: link down, then SIGKILL"),
-  SWITCHOVER_BY_HAND(
-      Expect.SUCCESSOR, 3, "the same steps of PostgreSQL alone: no agents, nothing is checked"),
-  POSTGRES_CRASH_BY_HAND(
-      Expect.PRIMARY, 3, "the same, and started again at once: no agents, nothing is checked"),
-  PGBENCH_SOAK(Expect.NOTHING, 0, "pgbench at full load; nothing must happen"),
-  IDLE(Expect.NOTHING, 0, "no clients, only the health checks of HAProxy");
+/** What happens to the cluster; {@code docs/development/benchmark-method.md} describes each. */
+public enum Scenario implements Choice {
+  DEAD_HOST(Expect.SUCCESSOR, 3),
+  POSTGRES_CRASH(Expect.PRIMARY, 3),
+  AGENT_AND_POSTGRES_KILLED(Expect.SUCCESSOR, 3),
+  AGENT_KILLED(Expect.SUCCESSOR, 16),
+  AGENT_FROZEN(Expect.SUCCESSOR, 16),
+  PARTITION_TWO_WAY(Expect.SUCCESSOR, 16),
+  PARTITION_ONE_WAY(Expect.SUCCESSOR, 16),
+  SWITCHOVER(Expect.SUCCESSOR, 3),
+  SYNC_STANDBY_DEAD(Expect.NOTHING, 10),
+  SWITCHOVER_BY_HAND(Expect.SUCCESSOR, 3),
+  POSTGRES_CRASH_BY_HAND(Expect.PRIMARY, 3),
+  PGBENCH_SOAK(Expect.NOTHING, 0),
+  IDLE(Expect.NOTHING, 0);
 
   /** What must come before the cluster is healed. */
   public enum Expect {
@@ -61,12 +56,10 @@ public enum Scenario {
 
   private final Expect expect;
   private final int watchSeconds;
-  private final String text;
 
-  Scenario(Expect expect, int watchSeconds, String text) {
+  Scenario(Expect expect, int watchSeconds) {
     this.expect = expect;
     this.watchSeconds = watchSeconds;
-    this.text = text;
   }
 
   public Expect expect() {
@@ -76,19 +69,6 @@ public enum Scenario {
   /** So long after the fault it is not healed, whatever has happened by then. */
   public Duration watch() {
     return Duration.ofSeconds(watchSeconds);
-  }
-
-  String text() {
-    return text;
-  }
-
-  /** As it is written on the command line. */
-  public String option() {
-    return name().toLowerCase(Locale.ROOT).replace('_', '-');
-  }
-
-  public static Optional<Scenario> of(String option) {
-    return Stream.of(values()).filter(it -> it.option().equals(option)).findFirst();
   }
 
   /** The fault to inject; empty if the agents have nothing to respond to. */

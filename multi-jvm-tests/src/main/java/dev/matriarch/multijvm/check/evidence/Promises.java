@@ -1,5 +1,6 @@
 package dev.matriarch.multijvm.check.evidence;
 
+import dev.matriarch.multijvm.cluster.Mode;
 import java.time.Duration;
 
 /**

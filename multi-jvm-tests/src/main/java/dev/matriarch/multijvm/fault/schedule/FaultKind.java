@@ -1,13 +1,11 @@
 package dev.matriarch.multijvm.fault.schedule;
 
+import dev.matriarch.multijvm.os.Choice;
 import java.time.Duration;
-import java.util.Locale;
-import java.util.Optional;
-import java.util.stream.Stream;
 
 /** All that can be drawn: the fault, whom it may meet, and how long it may last. */
 @SuppressWarnings("ImmutableEnumChecker") // A fault is a record of enums.
-public enum FaultKind {
+public enum FaultKind implements Choice {
   AGENT_KILLED(signal(Fault.Victim.AGENT, Fault.Name.KILL), Aim.ANY, 1, 15),
   AGENT_FROZEN(signal(Fault.Victim.AGENT, Fault.Name.STOP), Aim.ANY, 1, 15),
   AGENT_STOPPED(signal(Fault.Victim.AGENT, Fault.Name.TERM), Aim.ANY, 2, 10),
@@ -177,14 +175,5 @@ public enum FaultKind {
 
   public boolean needsClock() {
     return fault instanceof Fault.Clock;
-  }
-
-  /** As it is written on the command line. */
-  public String option() {
-    return name().toLowerCase(Locale.ROOT).replace('_', '-');
-  }
-
-  public static Optional<FaultKind> of(String option) {
-    return Stream.of(values()).filter(it -> it.option().equals(option)).findFirst();
   }
 }

@@ -2,6 +2,8 @@ package dev.matriarch.multijvm.bench.result;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.multijvm.cluster.Mode;
+import dev.matriarch.multijvm.report.Summary;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

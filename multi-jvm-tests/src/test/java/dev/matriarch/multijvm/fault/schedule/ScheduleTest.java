@@ -125,10 +125,4 @@ class ScheduleTest {
     assertThat(round.toString())
         .matches("round 1: link-down of (primary|standby), 0\\.0 to [0-9]+\\.[0-9] s");
   }
-
-  @Test
-  void eachKindIsFoundByItsOption() {
-    assertThat(ALL).allSatisfy(it -> assertThat(FaultKind.of(it.option())).contains(it));
-    assertThat(FaultKind.of("earthquake")).isEmpty();
-  }
 }

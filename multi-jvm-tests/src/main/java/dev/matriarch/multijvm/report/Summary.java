@@ -1,4 +1,4 @@
-package dev.matriarch.multijvm.bench.result;
+package dev.matriarch.multijvm.report;
 
 import java.util.Collection;
 import java.util.Comparator;
@@ -9,13 +9,13 @@ import java.util.Optional;
  *
  * @param median of an even number of values: the mean of the two in the middle
  */
-record Summary(int count, double median, double worst) {
+public record Summary(int count, double median, double worst) {
   /**
    * Empty for no values.
    *
    * @param order the worst comes last
    */
-  static Optional<Summary> of(Collection<Double> values, Comparator<Double> order) {
+  public static Optional<Summary> of(Collection<Double> values, Comparator<Double> order) {
     if (values.isEmpty()) {
       return Optional.empty();
     }

@@ -243,8 +243,6 @@ final class Benchmark extends Program {
     return all.isEmpty() ? "default settings" : "settings " + all;
   }
 
-  // --- what was asked for -----------------------------------------------------------------------
-
   private List<Scenario> chosen() {
     return scenarios.stream()
         .flatMap(name ->

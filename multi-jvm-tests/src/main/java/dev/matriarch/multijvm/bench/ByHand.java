@@ -53,8 +53,6 @@ final class ByHand {
     return phases;
   }
 
-  // --- switchover -------------------------------------------------------------------------------
-
   private Runnable handOver(JvmNode primary, long postmaster, JvmNode successor) {
     cluster.nodes().forEach(it -> it.signalGuardian("KILL"));
     follow(
@@ -114,8 +112,6 @@ final class ByHand {
     node.execute("ALTER SYSTEM SET %s = '%s'".formatted(name, value.replace("'", "''")));
     node.execute("SELECT pg_reload_conf()");
   }
-
-  // --- crash ------------------------------------------------------------------------------------
 
   /**
    * By its own command line. Where commits wait for a standby, these look for the server as often

@@ -8,8 +8,8 @@ import dev.matriarch.multijvm.client.RoleWatch;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.fault.FaultOutcome;
 import dev.matriarch.multijvm.fault.Injector;
-import dev.matriarch.multijvm.fault.Struck;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.testkit.AcknowledgedRow;
 import dev.matriarch.testkit.Acknowledgements;
@@ -72,10 +72,10 @@ final class Round implements AutoCloseable {
     var marks = cluster.nodes().stream().collect(Collectors.toMap(JvmNode::name, JvmNode::logMark));
     var wallClock = begin();
     var outcome = injector.inject(scenario.fault().orElseThrow(), victim);
-    if (outcome instanceof Struck.NotSupported(var why)) {
+    if (outcome instanceof FaultOutcome.NotSupported(var why)) {
       return new Outcome.NotSupported(why);
     }
-    if (!(outcome instanceof Struck.Done done) || done.refused()) {
+    if (!(outcome instanceof FaultOutcome.Done done) || done.refused()) {
       throw new IllegalStateException("could not inject the fault: " + outcome.what());
     }
     awaitRecovery();

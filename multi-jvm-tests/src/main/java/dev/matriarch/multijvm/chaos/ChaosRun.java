@@ -2,9 +2,9 @@ package dev.matriarch.multijvm.chaos;
 
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.fault.Injector;
+import dev.matriarch.multijvm.report.AgentRoles;
 import dev.matriarch.multijvm.report.Recoveries;
 import dev.matriarch.multijvm.report.Report;
-import dev.matriarch.multijvm.report.Roles;
 import dev.matriarch.multijvm.report.RoundReport;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -77,12 +77,12 @@ public final class ChaosRun {
     try (var cluster =
             TestCluster.atSwitch(
                 "chaos-" + name, members.all(), settings.cluster(), members.witnesses());
-        var roles = new Roles(cluster)) {
+        var roles = new AgentRoles(cluster)) {
       try {
         var injector = Injector.of(cluster, settings.kinds(), roles::primary);
         // So that there is something to tell if it never forms.
         epoch = Optional.of(new Epoch(settings, cluster, injector, say));
-        RoundRun.form(cluster, new Wholeness(cluster, settings.mode()));
+        RoundRun.form(cluster, new ClusterHealth(cluster, settings.mode()));
         runEpochs(cluster, injector, roles);
         if (problems.isEmpty()) {
           problems.addAll(new Leftovers(cluster).afterStop());
@@ -96,7 +96,8 @@ public final class ChaosRun {
     }
   }
 
-  private void runEpochs(TestCluster cluster, Injector injector, Roles roles) throws IOException {
+  private void runEpochs(TestCluster cluster, Injector injector, AgentRoles roles)
+      throws IOException {
     var end = System.nanoTime() + settings.time().toNanos();
     // In this order: their sum may be too large.
     var last = settings.first() - 1 + Math.min(settings.rounds(), 1_000_000_000);
@@ -127,7 +128,7 @@ public final class ChaosRun {
     return cause == null ? failure.toString() : "%s: %s".formatted(failure, cause);
   }
 
-  private void explain(TestCluster cluster, Roles roles) throws IOException {
+  private void explain(TestCluster cluster, AgentRoles roles) throws IOException {
     var replay = settings.replay(rounds.isEmpty() ? next : rounds.getLast().number());
     report.text("problems.txt", String.join(System.lineSeparator(), problems));
     report.text("replay.txt", replay);

@@ -41,12 +41,12 @@ final class Epoch {
    * @return the number of the next round
    */
   int run(int first, int last, long until) {
-    var wholeness = new Wholeness(cluster, settings.mode());
+    var health = new ClusterHealth(cluster, settings.mode());
     var schedule = settings.schedule();
     var number = first;
     try (var workloads = Workloads.start(cluster, settings.seed() + first, history)) {
       while (isWell() && number <= last && System.nanoTime() < until) {
-        var run = new RoundRun(cluster, injector, wholeness, history, settings.lease());
+        var run = new RoundRun(cluster, injector, health, history, settings.lease());
         var report = run.run(schedule.round(number));
         rounds.add(report);
         say.accept(report.text());

@@ -1,16 +1,16 @@
 package dev.matriarch.multijvm.chaos;
 
 import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.fault.FaultOutcome;
 import dev.matriarch.multijvm.fault.Injector;
-import dev.matriarch.multijvm.fault.Struck;
 import dev.matriarch.multijvm.fault.schedule.Schedule;
-import dev.matriarch.multijvm.fault.schedule.Strike;
+import dev.matriarch.multijvm.fault.schedule.ScheduledFault;
 import dev.matriarch.multijvm.history.History;
 import dev.matriarch.multijvm.history.Operation;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.report.AgentEnd;
+import dev.matriarch.multijvm.report.FaultReport;
 import dev.matriarch.multijvm.report.RoundReport;
-import dev.matriarch.multijvm.report.StrikeReport;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,11 +34,11 @@ public final class RoundRun {
 
   private final TestCluster cluster;
   private final Injector injector;
-  private final Wholeness wholeness;
-  private final Copies copies;
+  private final ClusterHealth health;
+  private final ReplicationCheck replication;
   private final History history;
   private final Duration lease;
-  private final List<StrikeReport> struck = new ArrayList<>();
+  private final List<FaultReport> injected = new ArrayList<>();
   private String lastMissing = "";
   private int movedAside;
   private Optional<String> problem = Optional.empty();
@@ -46,13 +46,13 @@ public final class RoundRun {
   RoundRun(
       TestCluster cluster,
       Injector injector,
-      Wholeness wholeness,
+      ClusterHealth health,
       History history,
       Duration lease) {
     this.cluster = cluster;
     this.injector = injector;
-    this.wholeness = wholeness;
-    this.copies = new Copies(cluster, history);
+    this.health = health;
+    this.replication = new ReplicationCheck(cluster, history);
     this.history = history;
     this.lease = lease;
   }
@@ -71,7 +71,7 @@ public final class RoundRun {
       problem = before.flatMap(it -> changeSince(it, healed)).or(() -> tooLong(outage));
     }
     return new RoundReport(
-        round.number(), struck(), outage, writable, whole, lastMissing, movedAside, problem);
+        round.number(), injected(), outage, writable, whole, lastMissing, movedAside, problem);
   }
 
   /** How long after healing something was so; if anything has gone wrong, how long it was not. */
@@ -86,9 +86,7 @@ public final class RoundRun {
     return Duration.ofNanos(System.nanoTime() - healed);
   }
 
-  // --- strikes ----------------------------------------------------------------------------------
-
-  private CompletableFuture<Void> inBackground(Strike strike, long begun) {
+  private CompletableFuture<Void> inBackground(ScheduledFault strike, long begun) {
     var done = new CompletableFuture<Void>();
     Thread.ofPlatform()
         .daemon()
@@ -105,22 +103,22 @@ public final class RoundRun {
     return done;
   }
 
-  private void strike(Strike strike) {
+  private void strike(ScheduledFault strike) {
     var at = System.nanoTime();
     var outcome = injector.inject(strike);
-    if (outcome instanceof Struck.Done done) {
+    if (outcome instanceof FaultOutcome.Done done) {
       Await.pause(strike.hold());
       done.heal().run();
     }
-    synchronized (struck) {
-      struck.add(new StrikeReport(strike, outcome, at, System.nanoTime()));
+    synchronized (injected) {
+      injected.add(new FaultReport(strike, outcome, at, System.nanoTime()));
     }
   }
 
   /** Those that are over. */
-  private List<StrikeReport> struck() {
-    synchronized (struck) {
-      return List.copyOf(struck);
+  private List<FaultReport> injected() {
+    synchronized (injected) {
+      return List.copyOf(injected);
     }
   }
 
@@ -142,8 +140,6 @@ public final class RoundRun {
     }
   }
 
-  // --- the way back -----------------------------------------------------------------------------
-
   /**
    * What systemd would do, and an operator: agents that have ended are started again.
    *
@@ -155,7 +151,7 @@ public final class RoundRun {
         node.agentStatus()
             .ifPresent(status -> {
               var end = new AgentEnd(node.name(), status);
-              if (end.isByItself(struck())) {
+              if (end.isByItself(injected())) {
                 throw new AssertionError(end);
               }
               node.start();
@@ -192,7 +188,7 @@ public final class RoundRun {
             Bounds.WHOLE,
             () -> {
               startWhatEnded();
-              return wholeness.missing().or(copies::missing);
+              return health.missing().or(replication::missing);
             });
     movedAside = injector.tidy();
     return took;
@@ -227,9 +223,9 @@ public final class RoundRun {
 
   /** While a majority is well it must not be long until somebody can write, healed or not. */
   private Optional<String> tooLong(Duration outage) {
-    var done = struck().stream().filter(StrikeReport::isDone).toList();
+    var done = injected().stream().filter(FaultReport::isDone).toList();
     if (done.size() != 1
-        || !wholeness.canMissOne()
+        || !health.canMissOne()
         || !done.getFirst().strike().kind().leavesMajority()) {
       return Optional.empty();
     }
@@ -242,12 +238,12 @@ public final class RoundRun {
   }
 
   /** Waits until a new cluster is whole. */
-  public static void form(TestCluster cluster, Wholeness wholeness) {
+  public static void form(TestCluster cluster, ClusterHealth health) {
     cluster.startAll();
     Await.until(
         "the whole new cluster",
         Bounds.now(Bounds.FORMATION),
-        () -> wholeness.missing().isEmpty(),
+        () -> health.missing().isEmpty(),
         cluster::state);
   }
 }

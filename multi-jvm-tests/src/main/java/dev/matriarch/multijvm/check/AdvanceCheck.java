@@ -54,7 +54,7 @@ final class AdvanceCheck {
                 "the counter went back on %s:%s"
                     .formatted(
                         it.getKey().node(),
-                        evidence.telling().of(List.of(it.getKey(), it.getValue())))))
+                        evidence.text().of(List.of(it.getKey(), it.getValue())))))
         .toList();
   }
 

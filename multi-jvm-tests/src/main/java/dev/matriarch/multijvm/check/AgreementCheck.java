@@ -1,7 +1,7 @@
 package dev.matriarch.multijvm.check;
 
 import dev.matriarch.multijvm.check.evidence.Evidence;
-import dev.matriarch.multijvm.check.evidence.Telling;
+import dev.matriarch.multijvm.check.evidence.OperationText;
 import dev.matriarch.multijvm.history.FinalState;
 import java.util.ArrayList;
 import java.util.List;
@@ -68,7 +68,7 @@ final class AgreementCheck {
     var alone = new TreeSet<>(own);
     alone.removeAll(others);
     if (!alone.isEmpty()) {
-      differences.add("only %s has rows %s".formatted(state.node(), Telling.few(alone)));
+      differences.add("only %s has rows %s".formatted(state.node(), OperationText.few(alone)));
     }
   }
 }

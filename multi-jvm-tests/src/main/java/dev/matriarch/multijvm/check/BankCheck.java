@@ -1,7 +1,7 @@
 package dev.matriarch.multijvm.check;
 
 import dev.matriarch.multijvm.check.evidence.Evidence;
-import dev.matriarch.multijvm.history.Beginning;
+import dev.matriarch.multijvm.history.InitialData;
 import dev.matriarch.multijvm.history.Outcome;
 import dev.matriarch.multijvm.history.Value;
 import java.util.ArrayList;
@@ -19,7 +19,7 @@ final class BankCheck {
     for (var operation : evidence.operations()) {
       if (operation.outcome() instanceof Outcome.Ok(Value.Accounts(var balances, _))
           && !isSound(balances)) {
-        violations.add(violation(balances, evidence.telling().of(operation)));
+        violations.add(violation(balances, evidence.text().of(operation)));
       }
     }
     for (var end : evidence.ends()) {
@@ -33,8 +33,8 @@ final class BankCheck {
   }
 
   private static boolean isSound(List<Long> balances) {
-    return balances.size() == Beginning.ACCOUNTS
-        && sum(balances) == Beginning.MONEY
+    return balances.size() == InitialData.ACCOUNTS
+        && sum(balances) == InitialData.MONEY
         && balances.stream().allMatch(it -> it >= 0);
   }
 
@@ -46,6 +46,7 @@ final class BankCheck {
     return new Violation(
         Rule.BALANCES_CONSTANT,
         "%d in %d accounts, there were %d in %d: %s"
-            .formatted(sum(balances), balances.size(), Beginning.MONEY, Beginning.ACCOUNTS, what));
+            .formatted(
+                sum(balances), balances.size(), InitialData.MONEY, InitialData.ACCOUNTS, what));
   }
 }

@@ -106,12 +106,12 @@ final class CounterCheck {
                 new Violation(
                     Rule.ACKNOWLEDGED_IS_KEPT,
                     "the counter on %s is %d at the end, after%n  %s"
-                        .formatted(end.node(), end.counter(), evidence.telling().of(it)))));
+                        .formatted(end.node(), end.counter(), evidence.text().of(it)))));
   }
 
   private void report(String what, Operation first, Operation second) {
     violations.add(
         new Violation(
-            Rule.COUNTER_COUNTS, what + ":" + evidence.telling().of(List.of(first, second))));
+            Rule.COUNTER_COUNTS, what + ":" + evidence.text().of(List.of(first, second))));
   }
 }

@@ -1,7 +1,7 @@
 package dev.matriarch.multijvm.check;
 
 import dev.matriarch.multijvm.check.evidence.Evidence;
-import dev.matriarch.multijvm.check.evidence.Telling;
+import dev.matriarch.multijvm.check.evidence.OperationText;
 import dev.matriarch.multijvm.history.Kind;
 import dev.matriarch.multijvm.history.Operation;
 import dev.matriarch.multijvm.history.Outcome;
@@ -42,10 +42,10 @@ final class OldPrimaryCheck {
                 "%s answered for %s as primary of timeline %d, %s are allowed, when a newer one had begun:%s"
                     .formatted(
                         it.first().node(),
-                        Telling.millis(it.nanos()),
+                        OperationText.millis(it.nanos()),
                         it.first().timeline(),
-                        Telling.millis(limit.toNanos()),
-                        evidence.telling().of(List.of(it.first(), it.last())))))
+                        OperationText.millis(limit.toNanos()),
+                        evidence.text().of(List.of(it.first(), it.last())))))
         .toList();
   }
 

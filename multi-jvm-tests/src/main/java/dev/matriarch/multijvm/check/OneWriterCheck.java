@@ -1,7 +1,7 @@
 package dev.matriarch.multijvm.check;
 
 import dev.matriarch.multijvm.check.evidence.Evidence;
-import dev.matriarch.multijvm.check.evidence.Telling;
+import dev.matriarch.multijvm.check.evidence.OperationText;
 import dev.matriarch.multijvm.history.Operation;
 import dev.matriarch.testkit.WritePeriod;
 import java.util.ArrayList;
@@ -20,7 +20,7 @@ final class OneWriterCheck {
     for (var older : periods) {
       for (var newer : periods) {
         if (older.timeline() < newer.timeline()) {
-          inOrder(older, newer, evidence.telling(), violations);
+          inOrder(older, newer, evidence.text(), violations);
         } else if (older.timeline() == newer.timeline()
             && older.node().compareTo(newer.node()) < 0) {
           violations.add(
@@ -31,7 +31,7 @@ final class OneWriterCheck {
                           older.node(),
                           newer.node(),
                           older.timeline(),
-                          evidence.telling().of(List.of(older.first(), newer.first())))));
+                          evidence.text().of(List.of(older.first(), newer.first())))));
         }
       }
     }
@@ -41,7 +41,7 @@ final class OneWriterCheck {
   private static void inOrder(
       WritePeriod<Operation> older,
       WritePeriod<Operation> newer,
-      Telling telling,
+      OperationText text,
       List<Violation> violations) {
     var begin = newer.first();
     var end = older.last();
@@ -55,10 +55,10 @@ final class OneWriterCheck {
                       older.node(),
                       late,
                       older.timeline(),
-                      Telling.millis(end.invoked() - begin.completed()),
+                      OperationText.millis(end.invoked() - begin.completed()),
                       newer.node(),
                       newer.timeline(),
-                      telling.of(List.of(begin, end)))));
+                      text.of(List.of(begin, end)))));
     }
   }
 }

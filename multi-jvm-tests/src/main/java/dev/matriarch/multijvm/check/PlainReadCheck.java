@@ -75,13 +75,13 @@ final class PlainReadCheck {
     }
     switch (operation.kind()) {
       case Kind.RegisterRead(var register, var confirmed) -> {
-        lookAtSource(register, held, evidence.telling().of(operation));
+        lookAtSource(register, held, evidence.text().of(operation));
         if (!confirmed) {
           lookAtAge(operation, register, held);
         }
       }
       case Kind.RegisterCas(var register, _, _) ->
-          lookAtSource(register, held, evidence.telling().of(operation));
+          lookAtSource(register, held, evidence.text().of(operation));
       case Kind.RegisterWrite _,
           Kind.Insert _,
           Kind.Increment _,
@@ -112,7 +112,7 @@ final class PlainReadCheck {
       violations.add(
           new Violation(
               Rule.FAILED_IS_ABSENT,
-              "%s%nwhich is of%n  %s".formatted(what, evidence.telling().of(writer))));
+              "%s%nwhich is of%n  %s".formatted(what, evidence.text().of(writer))));
     }
   }
 
@@ -132,6 +132,6 @@ final class PlainReadCheck {
                 new Violation(
                     Rule.REGISTERS_LINEARIZABLE,
                     "%s%nalthough before%n  %s"
-                        .formatted(evidence.telling().of(read), evidence.telling().of(it)))));
+                        .formatted(evidence.text().of(read), evidence.text().of(it)))));
   }
 }

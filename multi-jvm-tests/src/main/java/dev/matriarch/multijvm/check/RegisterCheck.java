@@ -127,8 +127,6 @@ final class RegisterCheck {
     return accesses.stream().filter(it -> !it.isKnown()).count();
   }
 
-  // --- accesses ---------------------------------------------------------------------------------
-
   /** As they are known at a moment: answers that came later are not known yet. */
   private static List<Access> accesses(List<Operation> operations, long moment) {
     return operations.stream()
@@ -171,8 +169,6 @@ final class RegisterCheck {
     };
   }
 
-  // --- the proof --------------------------------------------------------------------------------
-
   /**
    * The earliest answer with which there is no order any more: an order of all accesses has one of
    * all earlier ones in it, so it can be searched by halves.
@@ -206,7 +202,7 @@ final class RegisterCheck {
     return "register %d: no order explains the answer%s%nafter%s"
         .formatted(
             register,
-            "\n  " + evidence.telling().of(culprit),
+            "\n  " + evidence.text().of(culprit),
             told(operations, culprit.completed(), Optional.of(culprit)));
   }
 
@@ -218,6 +214,6 @@ final class RegisterCheck {
             .filter(it -> !(it.outcome() instanceof Outcome.Failed))
             .sorted(Comparator.comparingLong(Operation::invoked))
             .toList();
-    return evidence.telling().of(before.subList(Math.max(0, before.size() - TOLD), before.size()));
+    return evidence.text().of(before.subList(Math.max(0, before.size() - TOLD), before.size()));
   }
 }

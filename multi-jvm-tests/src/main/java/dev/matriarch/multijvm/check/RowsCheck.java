@@ -1,7 +1,7 @@
 package dev.matriarch.multijvm.check;
 
 import dev.matriarch.multijvm.check.evidence.Evidence;
-import dev.matriarch.multijvm.check.evidence.Telling;
+import dev.matriarch.multijvm.check.evidence.OperationText;
 import dev.matriarch.multijvm.history.FinalState;
 import dev.matriarch.multijvm.history.Kind;
 import dev.matriarch.multijvm.history.Operation;
@@ -69,7 +69,7 @@ final class RowsCheck {
           new Violation(
               Rule.NOTHING_INVENTED,
               "rows on %s that nobody has inserted: %s"
-                  .formatted(end.node(), Telling.few(invented))));
+                  .formatted(end.node(), OperationText.few(invented))));
     }
   }
 
@@ -105,8 +105,7 @@ final class RowsCheck {
     if (!operations.isEmpty()) {
       violations.add(
           new Violation(
-              rule,
-              "%d %s:%s".formatted(operations.size(), what, evidence.telling().of(operations))));
+              rule, "%d %s:%s".formatted(operations.size(), what, evidence.text().of(operations))));
     }
   }
 }

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -100,8 +101,6 @@ public final class JvmNode {
   public String toString() {
     return name;
   }
-
-  // --- processes --------------------------------------------------------------------------------
 
   /** What the agent and all that it starts finds in its environment, from its next start on. */
   public void setEnvironment(String variable, String value) {
@@ -284,8 +283,6 @@ public final class JvmNode {
     return Files.exists(dataDir()) && OsProcess.of(dataDir()).length > 0;
   }
 
-  // --- SQL --------------------------------------------------------------------------------------
-
   /** As superuser, with short time-outs; keeps the server's log free of refused writes. */
   public Connection connect() throws SQLException {
     return place.connect(place.namespace());
@@ -325,7 +322,14 @@ public final class JvmNode {
     }
   }
 
-  // --- logs -------------------------------------------------------------------------------------
+  /** The first value of a query; empty if there is none or the server fails. */
+  public Optional<String> tryQuery(String sql) {
+    try {
+      return query(sql).stream().filter(Objects::nonNull).findFirst();
+    } catch (IllegalStateException down) {
+      return Optional.empty();
+    }
+  }
 
   /** All that the agent has printed. */
   public List<String> log() {

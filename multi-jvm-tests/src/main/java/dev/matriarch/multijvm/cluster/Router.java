@@ -3,10 +3,7 @@ package dev.matriarch.multijvm.cluster;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.ChildProcess;
 import dev.matriarch.multijvm.os.Launch;
-import dev.matriarch.multijvm.os.Sockets;
 import dev.matriarch.multijvm.os.UncheckedFiles;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -113,13 +110,9 @@ public final class Router implements AutoCloseable {
 
   /** Its page of statistics as comma-separated values; empty while it is not there. */
   private String statistics() {
-    try (var socket = new Sockets(namespace).createSocket("127.0.0.1", STATISTICS)) {
-      socket.setSoTimeout(Math.toIntExact(PATIENCE.toMillis()));
-      socket.getOutputStream().write("GET /;csv HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.UTF_8));
-      return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    } catch (IOException notThere) {
-      return "";
-    }
+    return new Rest(new Place("127.0.0.1", 0, STATISTICS, 0, Optional.of(namespace)))
+        .get("/;csv")
+        .body();
   }
 
   /** Where the primary is reached. */

@@ -230,8 +230,6 @@ public final class TestCluster implements AutoCloseable {
     return logs;
   }
 
-  // --- nodes ------------------------------------------------------------------------------------
-
   public List<JvmNode> nodes() {
     return List.copyOf(nodes);
   }
@@ -281,8 +279,6 @@ public final class TestCluster implements AutoCloseable {
   public JvmNode leader() {
     return primary(nodes).orElseThrow(() -> new AssertionError("no primary\n" + state()));
   }
-
-  // --- waiting ----------------------------------------------------------------------------------
 
   public Duration await(String what, Duration patience, BooleanSupplier condition) {
     return Await.until(what, patience, condition, this::state);
@@ -412,8 +408,6 @@ public final class TestCluster implements AutoCloseable {
     var logs = nodes.stream().map(it -> it.logTail(40)).collect(Collectors.joining("\n"));
     return views + System.lineSeparator() + logs;
   }
-
-  // --- the end ----------------------------------------------------------------------------------
 
   @Override
   public void close() {

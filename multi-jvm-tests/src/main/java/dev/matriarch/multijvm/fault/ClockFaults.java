@@ -47,14 +47,14 @@ final class ClockFaults {
     return places.stream()
         .filter(Files::exists)
         .findFirst()
-        .orElseThrow(
-            () -> new Lacking("no libfaketime", "apt-get install faketime", FaultKind::needsClock));
+        .orElseThrow(() ->
+            new MissingTool("no libfaketime", "apt-get install faketime", FaultKind::needsClock));
   }
 
   /**
    * Puts all that nodes start from now on under clocks that can jump.
    *
-   * @throws Lacking without libfaketime
+   * @throws MissingTool without libfaketime
    */
   static ClockFaults of(TestCluster cluster) {
     var faults = new ClockFaults();
@@ -102,7 +102,7 @@ final class ClockFaults {
         .forEach(node::setEnvironment);
   }
 
-  Struck jump(Fault.Jump jump, JvmNode node, long chance) {
+  FaultOutcome jump(Fault.Jump jump, JvmNode node, long chance) {
     var file = Objects.requireNonNull(clocks.get(node.name()));
     var size = SIZES.get(Math.floorMod(chance, SIZES.size()));
     var offset =
@@ -111,7 +111,7 @@ final class ClockFaults {
           case BACK -> size.negated();
         };
     set(file, offset);
-    return new Struck.Done(
+    return new FaultOutcome.Done(
         Optional.of(node.name()),
         "%s by %s".formatted(node, offset),
         offset,

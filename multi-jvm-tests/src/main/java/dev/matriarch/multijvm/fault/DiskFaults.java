@@ -22,7 +22,7 @@ final class DiskFaults {
   /**
    * Puts disks under the nodes, which have not been started yet, and takes them away at the end.
    *
-   * @throws Lacking if this machine has none
+   * @throws MissingTool if this machine has none
    */
   static DiskFaults under(TestCluster cluster) {
     var faults = new DiskFaults();
@@ -32,13 +32,13 @@ final class DiskFaults {
     try {
       cluster.dataNodes().forEach(it -> faults.disks.put(it.name(), SmallDisk.under(it)));
     } catch (IllegalStateException e) {
-      throw lacking(e);
+      throw missing(e);
     }
     return faults;
   }
 
-  static Lacking lacking(IllegalStateException why) {
-    return new Lacking(
+  static MissingTool missing(IllegalStateException why) {
+    return new MissingTool(
         "no disk for each node (%s)".formatted(why.getMessage()),
         "give this machine loop devices and room for them",
         FaultKind::needsDisk);
@@ -49,9 +49,9 @@ final class DiskFaults {
     return new DiskFaults();
   }
 
-  Struck strike(Fault.Disk fault, Host host) {
+  FaultOutcome strike(Fault.Disk fault, Host host) {
     var disk = Objects.requireNonNull(disks.get(host.node().name()));
-    return Struck.lasting(host, strike(fault.trouble(), disk, host));
+    return FaultOutcome.lasting(host, strike(fault.trouble(), disk, host));
   }
 
   private static Runnable strike(Fault.Trouble trouble, SmallDisk disk, Host host) {

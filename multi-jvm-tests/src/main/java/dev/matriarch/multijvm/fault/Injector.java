@@ -4,7 +4,7 @@ import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.fault.schedule.Fault;
 import dev.matriarch.multijvm.fault.schedule.FaultKind;
-import dev.matriarch.multijvm.fault.schedule.Strike;
+import dev.matriarch.multijvm.fault.schedule.ScheduledFault;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
 public final class Injector {
   private final List<Host> hosts;
   private final Supplier<Optional<JvmNode>> primary;
-  private final Wiring wiring;
+  private final LinkStates linkStates;
   private final LinkFaults links;
   private final DiskFaults disks;
   private final ClockFaults clocks;
@@ -33,8 +33,8 @@ public final class Injector {
             .mapToObj(it -> new Host(cluster.node(it), it, cluster.network()))
             .toList();
     this.primary = primary;
-    this.wiring = new Wiring(cluster.network());
-    this.links = new LinkFaults(wiring, hosts.size());
+    this.linkStates = new LinkStates(cluster.network());
+    this.links = new LinkFaults(linkStates, hosts.size());
     this.disks = disks;
     this.clocks = clocks;
     this.longWork = new LongWork(hosts);
@@ -67,18 +67,18 @@ public final class Injector {
   }
 
   /** Injects a scheduled fault; its target depends on the current primary. */
-  public Struck inject(Strike strike) {
+  public FaultOutcome inject(ScheduledFault strike) {
     primary.get().ifPresent(it -> lastPrimary = it);
     var leader = lastPrimary;
     return inject(strike.kind(), host(strike, leader), leader, strike.chance());
   }
 
   /** Injects a fault into one node, which also receives what is meant for the leader. */
-  public Struck inject(FaultKind kind, JvmNode node) {
+  public FaultOutcome inject(FaultKind kind, JvmNode node) {
     return inject(kind, host(node), node, 0);
   }
 
-  private Struck inject(FaultKind kind, Host host, JvmNode leader, long chance) {
+  private FaultOutcome inject(FaultKind kind, Host host, JvmNode leader, long chance) {
     return switch (kind.fault()) {
       case Fault.Signal signal -> Signals.send(signal, host, chance);
       case Fault.PowerLoss _ -> powerLoss(host);
@@ -93,7 +93,7 @@ public final class Injector {
     };
   }
 
-  private Host host(Strike strike, JvmNode leader) {
+  private Host host(ScheduledFault strike, JvmNode leader) {
     var others =
         hosts.stream()
             .filter(it -> !it.node().equals(leader))
@@ -110,20 +110,21 @@ public final class Injector {
   }
 
   /** Packet filters take too long to set up for an interruption of a second. */
-  private Struck interrupt(Fault.Shape shape, Host host) {
+  private FaultOutcome interrupt(Fault.Shape shape, Host host) {
     var network = host.network();
     return shape == Fault.Shape.SHATTERED
-        ? Struck.general("all links", network.interrupt(hosts.stream().map(Host::number).toList()))
-        : Struck.lasting(host, network.interrupt(List.of(host.number())));
+        ? FaultOutcome.general(
+            "all links", network.interrupt(hosts.stream().map(Host::number).toList()))
+        : FaultOutcome.lasting(host, network.interrupt(List.of(host.number())));
   }
 
-  private Struck powerLossIn(Fault.Work work, Host host, Host leader) {
+  private FaultOutcome powerLossIn(Fault.Work work, Host host, Host leader) {
     var begun = longWork.begin(work, host, leader);
     var source = begun.source();
-    wiring.unplug(source.number());
+    linkStates.unplug(source.number());
     source.kill();
     begun.next().run();
-    return Struck.lasting(
+    return FaultOutcome.lasting(
         source,
         "%s, in the %s of %s"
             .formatted(source.node(), work.name().toLowerCase(Locale.ROOT), host.node()),
@@ -134,15 +135,15 @@ public final class Injector {
         });
   }
 
-  private Struck powerLoss(Host host) {
-    wiring.unplug(host.number());
+  private FaultOutcome powerLoss(Host host) {
+    linkStates.unplug(host.number());
     host.kill();
-    return Struck.lasting(host, () -> switchOn(host));
+    return FaultOutcome.lasting(host, () -> switchOn(host));
   }
 
   private void switchOn(Host host) {
     host.kill();
-    wiring.powerOn(host.number());
+    linkStates.powerOn(host.number());
     Signals.start(host.node());
   }
 

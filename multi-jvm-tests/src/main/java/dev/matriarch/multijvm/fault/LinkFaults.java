@@ -13,48 +13,48 @@ import java.util.stream.IntStream;
 final class LinkFaults {
   private static final Duration LONGEST_FLAP = Duration.ofMillis(1500);
 
-  private final Wiring wiring;
+  private final LinkStates links;
   private final int nodes;
 
-  LinkFaults(Wiring wiring, int nodes) {
-    this.wiring = wiring;
+  LinkFaults(LinkStates links, int nodes) {
+    this.links = links;
     this.nodes = nodes;
   }
 
-  Struck breakLinks(Fault.Shape shape, Host host, long chance) {
+  FaultOutcome breakLinks(Fault.Shape shape, Host host, long chance) {
     var number = host.number();
     return switch (shape) {
       case CABLE -> {
-        wiring.unplug(number);
-        yield Struck.lasting(host, () -> wiring.plug(number));
+        links.unplug(number);
+        yield FaultOutcome.lasting(host, () -> links.plug(number));
       }
       case FLAPPING -> flapping(host, chance);
       case LOSSY -> {
         var ways = lost(Fault.Shape.ISOLATED, number, nodes);
-        ways.forEach(wiring::losePart);
-        yield Struck.lasting(host, () -> ways.forEach(wiring::loseNothing));
+        ways.forEach(links::losePart);
+        yield FaultOutcome.lasting(host, () -> ways.forEach(links::loseNothing));
       }
       case MUTE, DEAF, ISOLATED, BRIDGE, RING, SHATTERED -> {
         var ways = lost(shape, number, nodes);
-        ways.forEach(wiring::cut);
-        Runnable heal = () -> ways.forEach(wiring::open);
+        ways.forEach(links::cut);
+        Runnable heal = () -> ways.forEach(links::open);
         yield shape == Fault.Shape.RING || shape == Fault.Shape.SHATTERED
-            ? Struck.general("all links", heal)
-            : Struck.lasting(host, heal);
+            ? FaultOutcome.general("all links", heal)
+            : FaultOutcome.lasting(host, heal);
       }
     };
   }
 
-  private Struck flapping(Host host, long chance) {
+  private FaultOutcome flapping(Host host, long chance) {
     var random = new Random(chance);
     var flaps =
         Pulses.start(
             "flaps-" + host.node(),
-            () -> wiring.unplug(host.number()),
-            () -> wiring.plug(host.number()),
+            () -> links.unplug(host.number()),
+            () -> links.plug(host.number()),
             () -> random.nextLong(LONGEST_FLAP.toMillis()),
             () -> random.nextLong(LONGEST_FLAP.toMillis()));
-    return Struck.lasting(host, flaps::close);
+    return FaultOutcome.lasting(host, flaps::close);
   }
 
   /** The ways on which nothing arrives, in the order in which to cut them: the node's own first. */

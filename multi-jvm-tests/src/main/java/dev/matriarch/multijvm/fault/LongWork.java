@@ -9,6 +9,7 @@ import dev.matriarch.multijvm.os.Processors;
 import dev.matriarch.testkit.ClusterView;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 
@@ -79,7 +80,7 @@ final class LongWork {
     Signals.start(host.node());
     await(
         "%s to get the data of %s".formatted(host.node(), source.node()),
-        () -> !source.node().query(underWay).isEmpty());
+        () -> source.node().tryQuery(underWay).isPresent());
     return new Begun(
         source,
         () -> host.network().widen(host.number()),
@@ -100,7 +101,7 @@ final class LongWork {
         "%s to stream from another member than %s, which has lost its power"
             .formatted(host.node(), source.node()),
         goesOnWithin(),
-        () -> left.stream().anyMatch(it -> isSo(() -> !it.node().query(streams).isEmpty())));
+        () -> left.stream().anyMatch(it -> it.node().tryQuery(streams).isPresent()));
   }
 
   /** What nobody else has, and no client was told of. */
@@ -144,13 +145,10 @@ final class LongWork {
       leader.node().execute("UPDATE much SET x = x + 1");
     }
     var end = leader.node().query("SELECT pg_current_wal_flush_lsn()").getFirst();
+    var lagging = "SELECT count(*) FROM pg_stat_replication WHERE flush_lsn < '%s'".formatted(end);
     await(
         "standbys that have it all",
-        () ->
-            leader
-                .node()
-                .query("SELECT pid FROM pg_stat_replication WHERE flush_lsn < '%s'".formatted(end))
-                .isEmpty());
+        () -> leader.node().tryQuery(lagging).equals(Optional.of("0")));
     return new Begun(
         leader,
         () -> standbys.forEach(it -> OsProcess.signal("CONT", it.servers("startup"))),
@@ -175,7 +173,7 @@ final class LongWork {
               .map(ClusterView.Member::name)
               .filter(names::contains)
               .forEach(leaders::add);
-          return standbys.stream().anyMatch(it -> isSo(() -> isPrimary(it)));
+          return standbys.stream().anyMatch(LongWork::isPrimary);
         });
     if (leaders.size() > 1) {
       throw new AssertionError("the lead went round while WAL was replayed: " + leaders);
@@ -183,7 +181,7 @@ final class LongWork {
   }
 
   private static boolean isPrimary(JvmNode node) {
-    return node.query("SELECT pg_is_in_recovery()").equals(List.of("f"));
+    return node.tryQuery("SELECT pg_is_in_recovery()").equals(Optional.of("f"));
   }
 
   private static Duration goesOnWithin() {
@@ -201,15 +199,6 @@ final class LongWork {
   }
 
   private static void await(String what, BooleanSupplier condition) {
-    Await.until(what, TestCluster.PATIENCE, () -> isSo(condition));
-  }
-
-  /** A server that does not answer has not said yes. */
-  private static boolean isSo(BooleanSupplier condition) {
-    try {
-      return condition.getAsBoolean();
-    } catch (IllegalStateException noAnswer) {
-      return false;
-    }
+    Await.until(what, TestCluster.PATIENCE, condition);
   }
 }

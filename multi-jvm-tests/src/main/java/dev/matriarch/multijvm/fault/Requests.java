@@ -21,7 +21,7 @@ final class Requests {
    *
    * @param leader who leads, as far as is known
    */
-  static Struck ask(Fault.Order order, Host host, JvmNode leader, long chance) {
+  static FaultOutcome ask(Fault.Order order, Host host, JvmNode leader, long chance) {
     var node = host.node();
     var answer =
         switch (order) {
@@ -36,9 +36,9 @@ final class Requests {
           case PAUSE -> pause(leader, "true");
         };
     if (answer.status() == NOT_THERE) {
-      return new Struck.NotSupported("this build answers " + text(answer));
+      return new FaultOutcome.NotSupported("this build answers " + text(answer));
     }
-    return new Struck.Done(
+    return new FaultOutcome.Done(
         Optional.of(node.name()),
         "%s: %s".formatted(node, text(answer)),
         Duration.ZERO,

@@ -9,24 +9,25 @@ import java.util.List;
 final class Signals {
   private Signals() {}
 
-  static Struck send(Fault.Signal fault, Host host, long chance) {
+  static FaultOutcome send(Fault.Signal fault, Host host, long chance) {
     if (fault.victim() == Fault.Victim.HOST) {
       return toAll(fault.name(), host);
     }
     var victim = host.find(fault.victim(), chance);
     if (victim.isEmpty()) {
-      return new Struck.Moot("no such process on " + host.node());
+      return new FaultOutcome.NoTarget("no such process on " + host.node());
     }
     var pid = victim.get();
     var what = "%s, process %d".formatted(host.node(), pid);
     OsProcess.signal(fault.name().name(), pid);
     return switch (fault.name()) {
-      case STOP -> Struck.lasting(host, what, () -> wake(pid));
+      case STOP -> FaultOutcome.lasting(host, what, () -> wake(pid));
       case KILL, TERM, INT ->
           switch (fault.victim()) {
-            case AGENT -> Struck.lasting(host, what, () -> start(host.node()));
-            case POSTMASTER -> Struck.lasting(host, what, () -> hurry(pid));
-            case GUARDIAN, BACKEND, WAL_RECEIVER, WAL_SENDER, HOST -> Struck.passing(host, what);
+            case AGENT -> FaultOutcome.lasting(host, what, () -> start(host.node()));
+            case POSTMASTER -> FaultOutcome.lasting(host, what, () -> hurry(pid));
+            case GUARDIAN, BACKEND, WAL_RECEIVER, WAL_SENDER, HOST ->
+                FaultOutcome.passing(host, what);
           };
     };
   }
@@ -53,31 +54,31 @@ final class Signals {
     }
   }
 
-  private static Struck toAll(Fault.Name name, Host host) {
+  private static FaultOutcome toAll(Fault.Name name, Host host) {
     return switch (name) {
       case STOP -> {
         host.freeze();
-        yield Struck.lasting(host, host::thaw);
+        yield FaultOutcome.lasting(host, host::thaw);
       }
       case KILL -> {
         host.kill();
-        yield Struck.lasting(host, () -> start(host.node()));
+        yield FaultOutcome.lasting(host, () -> start(host.node()));
       }
       case TERM -> {
         OsProcess.signal("TERM", host.processes());
-        yield Struck.lasting(host, () -> start(host.node()));
+        yield FaultOutcome.lasting(host, () -> start(host.node()));
       }
       case INT -> throw new IllegalArgumentException("nobody interrupts a host");
     };
   }
 
-  static Struck everywhere(Fault.Everyone everyone, List<Host> hosts) {
+  static FaultOutcome everywhere(Fault.Everyone everyone, List<Host> hosts) {
     switch (everyone) {
       case KILLED -> hosts.parallelStream().forEach(Host::kill);
       case STOPPED -> hosts.forEach(it -> toAgent("TERM", it));
       case AGENTS_KILLED -> hosts.forEach(it -> toAgent("KILL", it));
     }
-    return Struck.general("all nodes", () -> hosts.forEach(it -> start(it.node())));
+    return FaultOutcome.general("all nodes", () -> hosts.forEach(it -> start(it.node())));
   }
 
   private static void toAgent(String signal, Host host) {

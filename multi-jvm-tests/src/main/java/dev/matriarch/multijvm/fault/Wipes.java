@@ -10,7 +10,7 @@ import java.util.ArrayList;
 final class Wipes {
   private Wipes() {}
 
-  static Struck wipe(Fault.Wipe fault, Host host) {
+  static FaultOutcome wipe(Fault.Wipe fault, Host host) {
     var node = host.node();
     host.kill();
     var gone = new ArrayList<String>();
@@ -24,7 +24,7 @@ final class Wipes {
           node.stateDir(), it -> !Files.isDirectory(it) && !it.toString().endsWith(".log"));
       gone.add("votes");
     }
-    return Struck.lasting(
+    return FaultOutcome.lasting(
         host, "%s of %s".formatted(String.join(" and ", gone), node), () -> Signals.start(node));
   }
 

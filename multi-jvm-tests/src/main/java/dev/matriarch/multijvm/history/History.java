@@ -69,8 +69,6 @@ public final class History {
     return operations.stream().sorted(Comparator.comparingLong(Operation::completed)).toList();
   }
 
-  // --- files ------------------------------------------------------------------------------------
-
   /** What {@code history.jsonl} holds, one line each. */
   public List<Object> lines() {
     var lines = new ArrayList<Object>(List.of(origin, copied()));

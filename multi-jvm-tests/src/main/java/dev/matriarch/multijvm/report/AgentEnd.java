@@ -19,7 +19,7 @@ public record AgentEnd(String node, int status) {
    * Whether nothing explains it that was done to its node: an agent lives through all but signals.
    * One that was struck may also have failed to start on a host that was being switched off again.
    */
-  public boolean isByItself(List<StrikeReport> strikes) {
+  public boolean isByItself(List<FaultReport> strikes) {
     return status != IN_ORDER
         && (CRASHES.contains(status) || strikes.stream().noneMatch(it -> it.endsAgentOf(node)));
   }

@@ -11,7 +11,7 @@ import java.util.List;
  * @param begun of {@link System#nanoTime}
  */
 public record Episode(
-    History history, List<StrikeReport> strikes, List<FinalState> ends, long begun) {
+    History history, List<FaultReport> strikes, List<FinalState> ends, long begun) {
   public Episode {
     strikes = List.copyOf(strikes);
     ends = List.copyOf(ends);

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.fault.schedule.Fault;
-import dev.matriarch.multijvm.fault.schedule.Strike;
+import dev.matriarch.multijvm.fault.schedule.ScheduledFault;
 import dev.matriarch.multijvm.history.History;
 import dev.matriarch.multijvm.os.Launch;
 import dev.matriarch.multijvm.os.OsProcess;
@@ -60,7 +60,7 @@ public final class Report {
   }
 
   /** What happened, while its cluster is still there. */
-  public void episode(Episode episode, TestCluster cluster, Roles roles, String title)
+  public void episode(Episode episode, TestCluster cluster, AgentRoles roles, String title)
       throws IOException {
     var until = System.nanoTime();
     jsonLines("history.jsonl", episode.history().lines());
@@ -127,10 +127,9 @@ public final class Report {
             .toList());
   }
 
-  // --- picture ----------------------------------------------------------------------------------
-
   /** Roles, faults and acknowledgements. */
-  public void timeline(Episode episode, TestCluster cluster, Roles roles, String title, int number)
+  public void timeline(
+      Episode episode, TestCluster cluster, AgentRoles roles, String title, int number)
       throws IOException {
     text(
         "timeline-%d.svg".formatted(number),
@@ -138,7 +137,7 @@ public final class Report {
   }
 
   private static String timeline(
-      Episode episode, TestCluster cluster, Roles roles, String title, long until) {
+      Episode episode, TestCluster cluster, AgentRoles roles, String title, long until) {
     var lanes = new ArrayList<Lane>();
     for (var node : cluster.nodes()) {
       lanes.add(
@@ -154,14 +153,14 @@ public final class Report {
     return new Timeline(title, episode.begun(), until, spans(general), lanes).svg();
   }
 
-  private static List<Span> spans(Stream<StrikeReport> strikes) {
+  private static List<Span> spans(Stream<FaultReport> strikes) {
     return strikes
-        .filter(StrikeReport::isDone)
+        .filter(FaultReport::isDone)
         .map(it -> new Span(look(it.strike()), it.begun(), it.ended(), it.strike().kind().option()))
         .toList();
   }
 
-  private static Look look(Strike strike) {
+  private static Look look(ScheduledFault strike) {
     return strike.kind().fault() instanceof Fault.Request ? Look.COMMAND : Look.FAULT;
   }
 }

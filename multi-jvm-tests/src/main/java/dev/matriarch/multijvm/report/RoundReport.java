@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
  */
 public record RoundReport(
     int number,
-    List<StrikeReport> strikes,
+    List<FaultReport> strikes,
     Duration outage,
     Duration writable,
     Duration whole,
@@ -35,7 +35,7 @@ public record RoundReport(
         .formatted(
             number,
             problem.isPresent() ? ", NOT well" : "",
-            strikes.stream().map(StrikeReport::text).collect(Collectors.joining("; ")),
+            strikes.stream().map(FaultReport::text).collect(Collectors.joining("; ")),
             seconds(outage),
             seconds(writable),
             seconds(whole),
@@ -45,7 +45,7 @@ public record RoundReport(
 
   /** By which the recovery times are told apart; empty if nothing happened. */
   String kind() {
-    var done = strikes.stream().filter(StrikeReport::isDone).toList();
+    var done = strikes.stream().filter(FaultReport::isDone).toList();
     return switch (done.size()) {
       case 0 -> "";
       case 1 -> {

@@ -1,7 +1,7 @@
 package dev.matriarch.multijvm.upgrade;
 
 import dev.matriarch.multijvm.chaos.Bounds;
-import dev.matriarch.multijvm.chaos.Wholeness;
+import dev.matriarch.multijvm.chaos.ClusterHealth;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.history.History;
@@ -78,15 +78,15 @@ final class Rolling {
   private static final int AFTERWARDS = 200;
 
   private final TestCluster cluster;
-  private final Wholeness wholeness;
+  private final ClusterHealth health;
   private final History history;
   private final Consumer<String> say;
   private final List<Stage> stages = new ArrayList<>();
   private final List<String> problems = new ArrayList<>();
 
-  Rolling(TestCluster cluster, Wholeness wholeness, History history, Consumer<String> say) {
+  Rolling(TestCluster cluster, ClusterHealth health, History history, Consumer<String> say) {
     this.cluster = cluster;
-    this.wholeness = wholeness;
+    this.health = health;
     this.history = history;
     this.say = say;
   }
@@ -187,8 +187,8 @@ final class Rolling {
     Await.until(
         "the whole cluster after " + what,
         Bounds.now(Bounds.WHOLE),
-        () -> wholeness.missing().isEmpty(),
-        () -> wholeness.missing().orElse("it is whole by now") + "\n" + cluster.state());
+        () -> health.missing().isEmpty(),
+        () -> health.missing().orElse("it is whole by now") + "\n" + cluster.state());
     var whole = System.nanoTime();
     Await.until(
         "writes after " + what,

@@ -1,10 +1,10 @@
 package dev.matriarch.multijvm.upgrade;
 
 import dev.matriarch.multijvm.chaos.Bounds;
+import dev.matriarch.multijvm.chaos.ClusterHealth;
 import dev.matriarch.multijvm.chaos.Leftovers;
 import dev.matriarch.multijvm.chaos.Members;
 import dev.matriarch.multijvm.chaos.RoundRun;
-import dev.matriarch.multijvm.chaos.Wholeness;
 import dev.matriarch.multijvm.check.Checks;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.Mode;
@@ -12,9 +12,9 @@ import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.history.FinalState;
 import dev.matriarch.multijvm.history.History;
 import dev.matriarch.multijvm.os.OsProcess;
+import dev.matriarch.multijvm.report.AgentRoles;
 import dev.matriarch.multijvm.report.Episode;
 import dev.matriarch.multijvm.report.Report;
-import dev.matriarch.multijvm.report.Roles;
 import dev.matriarch.multijvm.workload.Workloads;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -80,16 +80,16 @@ public final class UpgradeRun {
     try (var cluster =
             TestCluster.atSwitch(
                 "upgrade-seed-" + plan.seed(), members.all(), settings, members.witnesses());
-        var roles = new Roles(cluster)) {
-      var wholeness = new Wholeness(cluster, plan.mode());
-      var rolling = new Rolling(cluster, wholeness, history, say);
+        var roles = new AgentRoles(cluster)) {
+      var health = new ClusterHealth(cluster, plan.mode());
+      var rolling = new Rolling(cluster, health, history, say);
       try {
         cluster.nodes().forEach(it -> plan.from().ifPresent(it::setProgram));
         // The hosts share CPUs here: a new agent with priority would starve an older leader.
         cluster
             .nodes()
             .forEach(it -> plan.from().ifPresent(_ -> it.setEnvironment("MATRIARCH_NICE", "0")));
-        RoundRun.form(cluster, wholeness);
+        RoundRun.form(cluster, health);
         work(cluster, rolling);
         problems.addAll(rolling.problems());
         Checks.run(history, ends, plan.mode()).forEach(it -> problems.add(it.toString()));
@@ -126,7 +126,7 @@ public final class UpgradeRun {
         .toList();
   }
 
-  private void explain(TestCluster cluster, Roles roles) throws IOException {
+  private void explain(TestCluster cluster, AgentRoles roles) throws IOException {
     if (!problems.isEmpty()) {
       report.text("problems.txt", String.join(System.lineSeparator(), problems));
     }

@@ -1,6 +1,6 @@
 package dev.matriarch.multijvm.workload;
 
-import dev.matriarch.multijvm.history.Beginning;
+import dev.matriarch.multijvm.history.InitialData;
 import dev.matriarch.multijvm.history.Kind;
 import dev.matriarch.multijvm.history.Outcome;
 import dev.matriarch.multijvm.history.Value;
@@ -31,8 +31,8 @@ final class Bank implements Work {
     if (random.nextInt(LOOK_EVERY) == 0) {
       return balances();
     }
-    var from = random.nextInt(Beginning.ACCOUNTS);
-    var to = (from + 1 + random.nextInt(Beginning.ACCOUNTS - 1)) % Beginning.ACCOUNTS;
+    var from = random.nextInt(InitialData.ACCOUNTS);
+    var to = (from + 1 + random.nextInt(InitialData.ACCOUNTS - 1)) % InitialData.ACCOUNTS;
     var transfer = new Kind.Transfer(from, to, 1 + random.nextInt(20));
     return new Request(transfer, connection -> transfer(connection, transfer));
   }

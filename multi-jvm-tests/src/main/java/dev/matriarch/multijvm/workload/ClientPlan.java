@@ -16,7 +16,7 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Who does what in a run. Together they commit little more than a hundred times a second: the
+ * The clients of a run. Together they commit little more than a hundred times a second: the
  * servers, the agents and the clients share one machine.
  */
 final class ClientPlan {
@@ -61,14 +61,14 @@ final class ClientPlan {
     for (var number = 1; number <= 2; number++) {
       follow("bank-" + number, BANK_PAUSE, new Bank(random()));
     }
-    follow("counter", COUNTER_PAUSE, new Counting());
+    follow("counter", COUNTER_PAUSE, new Increments());
     for (var node : cluster.dataNodes()) {
       stay("probe-" + node, node, outside, PROBE_PAUSE, new Rows(keys));
-      stay("reader-" + node, node, outside, READER_PAUSE, new Looking(pool, random()));
+      stay("reader-" + node, node, outside, READER_PAUSE, new NodeReads(pool, random()));
       // Clients on the node's own host reach it even when the host is cut off.
       var inside = node.place().namespace();
       stay("inside-" + node, node, inside, PROBE_PAUSE, new Rows(keys));
-      stay("inside-reader-" + node, node, inside, READER_PAUSE, new Looking(pool, random()));
+      stay("inside-reader-" + node, node, inside, READER_PAUSE, new NodeReads(pool, random()));
     }
     add("routed-writer", List.of(proxy(router.primary())), true, WRITER_PAUSE, new Rows(keys));
     add(
@@ -76,7 +76,7 @@ final class ClientPlan {
         List.of(proxy(router.replicas())),
         false,
         READER_PAUSE,
-        new Looking(pool, random()));
+        new NodeReads(pool, random()));
     return clients;
   }
 

@@ -3,8 +3,8 @@ package dev.matriarch.multijvm.workload;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.NodeFile;
 import dev.matriarch.multijvm.cluster.Place;
-import dev.matriarch.multijvm.history.Beginning;
 import dev.matriarch.multijvm.history.FinalState;
+import dev.matriarch.multijvm.history.InitialData;
 import dev.matriarch.multijvm.os.Await;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -89,8 +89,8 @@ record Tables(String schema) {
             .formatted(
                 NodeFile.PASSWORD,
                 REGISTERS - 1,
-                Beginning.ACCOUNTS - 1,
-                Beginning.BALANCE,
+                InitialData.ACCOUNTS - 1,
+                InitialData.BALANCE,
                 tables.schema()));
     return tables;
   }
@@ -108,8 +108,6 @@ record Tables(String schema) {
     connection.setNetworkTimeout(Runnable::run, Math.toIntExact(patience.toMillis()));
     return connection;
   }
-
-  // --- the end ----------------------------------------------------------------------------------
 
   /** Waits until no commit of a client is under way any more. */
   static void awaitCalm(JvmNode leader, Duration patience) {
@@ -142,13 +140,7 @@ record Tables(String schema) {
 
   /** Empty if it does not answer. */
   private static Optional<Long> number(JvmNode node, String question) {
-    try (var connection = node.connect();
-        var statement = connection.createStatement();
-        var rows = statement.executeQuery(question)) {
-      return rows.next() ? Optional.of(rows.getLong(1)) : Optional.empty();
-    } catch (SQLException down) {
-      return Optional.empty();
-    }
+    return node.tryQuery(question).map(Long::valueOf);
   }
 
   /** All of one snapshot. */

@@ -3,9 +3,9 @@ package dev.matriarch.multijvm.check;
 import dev.matriarch.multijvm.check.evidence.Evidence;
 import dev.matriarch.multijvm.check.evidence.Promises;
 import dev.matriarch.multijvm.cluster.Mode;
-import dev.matriarch.multijvm.history.Beginning;
 import dev.matriarch.multijvm.history.FinalState;
 import dev.matriarch.multijvm.history.History;
+import dev.matriarch.multijvm.history.InitialData;
 import dev.matriarch.multijvm.history.Kind;
 import dev.matriarch.multijvm.history.Operation;
 import dev.matriarch.multijvm.history.Outcome;
@@ -90,7 +90,7 @@ final class Script {
   // --- the end ----------------------------------------------------------------------------------
 
   static List<Long> money() {
-    return Collections.nCopies(Beginning.ACCOUNTS, Beginning.BALANCE);
+    return Collections.nCopies(InitialData.ACCOUNTS, InitialData.BALANCE);
   }
 
   Script end(FinalState state) {

@@ -2,9 +2,9 @@ package dev.matriarch.multijvm.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.multijvm.fault.Struck;
+import dev.matriarch.multijvm.fault.FaultOutcome;
 import dev.matriarch.multijvm.fault.schedule.FaultKind;
-import dev.matriarch.multijvm.fault.schedule.Strike;
+import dev.matriarch.multijvm.fault.schedule.ScheduledFault;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -16,13 +16,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 class AgentEndTest {
   private static final int KILLED = 137;
 
-  private static List<StrikeReport> struck(FaultKind kind, Struck struck) {
-    var strike = new Strike(kind, Strike.Whom.STANDBY, Duration.ZERO, Duration.ofSeconds(1), 0);
-    return List.of(new StrikeReport(strike, struck, 0, 1));
+  private static List<FaultReport> struck(FaultKind kind, FaultOutcome struck) {
+    var strike =
+        new ScheduledFault(
+            kind, ScheduledFault.Whom.STANDBY, Duration.ZERO, Duration.ofSeconds(1), 0);
+    return List.of(new FaultReport(strike, struck, 0, 1));
   }
 
-  private static List<StrikeReport> struck(FaultKind kind, Optional<String> node) {
-    return struck(kind, new Struck.Done(node, "", Duration.ZERO, false, () -> {}));
+  private static List<FaultReport> struck(FaultKind kind, Optional<String> node) {
+    return struck(kind, new FaultOutcome.Done(node, "", Duration.ZERO, false, () -> {}));
   }
 
   @ParameterizedTest
@@ -58,7 +60,7 @@ class AgentEndTest {
 
   @Test
   void aStrikeThatWasNotDoneExplainsNothing() {
-    var strikes = struck(FaultKind.AGENT_KILLED, new Struck.Moot("no such process"));
+    var strikes = struck(FaultKind.AGENT_KILLED, new FaultOutcome.NoTarget("no such process"));
     assertThat(new AgentEnd("node1", 1).isByItself(strikes)).isTrue();
   }
 

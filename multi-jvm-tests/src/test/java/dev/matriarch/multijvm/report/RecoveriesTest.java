@@ -2,9 +2,9 @@ package dev.matriarch.multijvm.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.multijvm.fault.Struck;
+import dev.matriarch.multijvm.fault.FaultOutcome;
 import dev.matriarch.multijvm.fault.schedule.FaultKind;
-import dev.matriarch.multijvm.fault.schedule.Strike;
+import dev.matriarch.multijvm.fault.schedule.ScheduledFault;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -12,10 +12,15 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class RecoveriesTest {
-  private static StrikeReport strike(FaultKind kind) {
-    var strike = new Strike(kind, Strike.Whom.PRIMARY, Duration.ZERO, Duration.ofSeconds(1), 0);
-    return new StrikeReport(
-        strike, new Struck.Done(Optional.of("node1"), "", Duration.ZERO, false, () -> {}), 0, 1);
+  private static FaultReport strike(FaultKind kind) {
+    var strike =
+        new ScheduledFault(
+            kind, ScheduledFault.Whom.PRIMARY, Duration.ZERO, Duration.ofSeconds(1), 0);
+    return new FaultReport(
+        strike,
+        new FaultOutcome.Done(Optional.of("node1"), "", Duration.ZERO, false, () -> {}),
+        0,
+        1);
   }
 
   private static RoundReport round(int number, double outage, FaultKind... kinds) {
@@ -58,11 +63,19 @@ class RecoveriesTest {
 
   @Test
   void aFaultThatWasNotDoneHasNoTimes() {
-    var moot =
-        new StrikeReport(strike(FaultKind.RESTART).strike(), new Struck.NotSupported("no"), 0, 1);
+    var skipped =
+        new FaultReport(
+            strike(FaultKind.RESTART).strike(), new FaultOutcome.NotSupported("no"), 0, 1);
     var round =
         new RoundReport(
-            1, List.of(moot), Duration.ZERO, Duration.ZERO, Duration.ZERO, "", 0, Optional.empty());
+            1,
+            List.of(skipped),
+            Duration.ZERO,
+            Duration.ZERO,
+            Duration.ZERO,
+            "",
+            0,
+            Optional.empty());
     assertThat(Recoveries.of(List.of(round)).kinds()).isEmpty();
   }
 

@@ -2,9 +2,9 @@ package dev.matriarch.multijvm.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.multijvm.fault.Struck;
+import dev.matriarch.multijvm.fault.FaultOutcome;
 import dev.matriarch.multijvm.fault.schedule.FaultKind;
-import dev.matriarch.multijvm.fault.schedule.Strike;
+import dev.matriarch.multijvm.fault.schedule.ScheduledFault;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -13,12 +13,17 @@ import org.junit.jupiter.api.Test;
 class RoundReportTest {
   private static RoundReport report(Optional<String> problem) {
     var strike =
-        new Strike(
-            FaultKind.LINK_DOWN, Strike.Whom.PRIMARY, Duration.ZERO, Duration.ofSeconds(3), 0);
-    var struck = new Struck.Done(Optional.of("node1"), "node1", Duration.ZERO, false, () -> {});
+        new ScheduledFault(
+            FaultKind.LINK_DOWN,
+            ScheduledFault.Whom.PRIMARY,
+            Duration.ZERO,
+            Duration.ofSeconds(3),
+            0);
+    var struck =
+        new FaultOutcome.Done(Optional.of("node1"), "node1", Duration.ZERO, false, () -> {});
     return new RoundReport(
         7,
-        List.of(new StrikeReport(strike, struck, 0, 1)),
+        List.of(new FaultReport(strike, struck, 0, 1)),
         Duration.ofSeconds(2),
         Duration.ofSeconds(1),
         Duration.ofSeconds(90),

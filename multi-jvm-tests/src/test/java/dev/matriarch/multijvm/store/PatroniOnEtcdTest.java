@@ -85,7 +85,9 @@ class PatroniOnEtcdTest {
             .toList();
     members.forEach(PatroniMember::start);
     var passages =
-        etcd.places().stream().map(it -> closing(new Passage(it, network.clients()))).toList();
+        etcd.places().stream()
+            .map(it -> closing(new NetworkTunnel(it, network.clients())))
+            .toList();
     var store =
         closing(
             new EtcdStore(

@@ -79,15 +79,7 @@ final class BusyCluster implements AutoCloseable {
     var primaries = hosts.nodes().stream().filter(it -> it.rest().isPrimary()).toList();
     return primaries.size() == 1
         && (!patroni.isEmpty() || hosts.isWhole(hosts.nodes()))
-        && hasReadyStandbys(primaries.getFirst());
-  }
-
-  private static boolean hasReadyStandbys(JvmNode primary) {
-    try {
-      return primary.query(STANDBYS_ARE_READY).equals(List.of("t"));
-    } catch (IllegalStateException notAcceptingConnections) {
-      return false;
-    }
+        && primaries.getFirst().tryQuery(STANDBYS_ARE_READY).equals(Optional.of("t"));
   }
 
   private String state() {

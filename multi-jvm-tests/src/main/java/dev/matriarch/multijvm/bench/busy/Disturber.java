@@ -3,8 +3,8 @@ package dev.matriarch.multijvm.bench.busy;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.Pgbench;
 import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.fault.FaultOutcome;
 import dev.matriarch.multijvm.fault.Injector;
-import dev.matriarch.multijvm.fault.Struck;
 import dev.matriarch.multijvm.fault.schedule.FaultKind;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.ChildProcess;
@@ -70,8 +70,6 @@ final class Disturber implements AutoCloseable {
       case DISK_SATURATED -> saturatedDisk();
     }
   }
-
-  // --- load on the database ---------------------------------------------------------------------
 
   /** Loads into a schema of its own, so that an interrupted load leaves the other tables intact. */
   private void bulkLoad() throws SQLException {
@@ -156,10 +154,8 @@ final class Disturber implements AutoCloseable {
     }
   }
 
-  // --- the host ---------------------------------------------------------------------------------
-
   private void interrupt(FaultKind kind, Duration away) {
-    if (Injector.of(hosts).inject(kind, primary) instanceof Struck.Done done) {
+    if (Injector.of(hosts).inject(kind, primary) instanceof FaultOutcome.Done done) {
       Await.pause(away);
       done.heal().run();
     }

@@ -45,8 +45,6 @@ public final class Results {
         .formatted(all[all.length / 2], all[0], all[all.length - 1]);
   }
 
-  // --- judgement --------------------------------------------------------------------------------
-
   private List<Outcome.Measured> measured(Scenario scenario) {
     return runs.stream()
         .filter(it -> it.scenario() == scenario)
@@ -72,8 +70,6 @@ public final class Results {
         && (summary.filter(it -> it.count() == measured(scenario).size()).isEmpty()
             || goal.get().isMissedBy(summary.get()));
   }
-
-  // --- table ------------------------------------------------------------------------------------
 
   public String table() {
     var rows = new ArrayList<List<String>>();

@@ -25,7 +25,7 @@ public record Evidence(
     List<FinalState> ends,
     SortedSet<Integer> timelines,
     Promises promises,
-    Telling telling) {
+    OperationText text) {
   public static Evidence of(History history, List<FinalState> ends, Promises promises) {
     var operations = history.snapshot();
     var timelines = new TreeSet<Integer>();
@@ -35,7 +35,12 @@ public record Evidence(
         .forEach(timelines::add);
     ends.stream().map(FinalState::timeline).forEach(timelines::add);
     return new Evidence(
-        operations, history.copied(), List.copyOf(ends), timelines, promises, Telling.of(history));
+        operations,
+        history.copied(),
+        List.copyOf(ends),
+        timelines,
+        promises,
+        OperationText.of(history));
   }
 
   public List<WritePeriod<Operation>> periods() {

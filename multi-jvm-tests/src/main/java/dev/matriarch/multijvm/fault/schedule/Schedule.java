@@ -29,7 +29,7 @@ public final class Schedule {
    * @param number from 1
    * @param strikes in the order of their beginning
    */
-  public record Round(int number, List<Strike> strikes) {
+  public record Round(int number, List<ScheduledFault> strikes) {
     public Round {
       strikes = List.copyOf(strikes);
     }
@@ -38,7 +38,8 @@ public final class Schedule {
     public String toString() {
       return "round %d: %s"
           .formatted(
-              number, strikes.stream().map(Strike::toString).collect(Collectors.joining("; ")));
+              number,
+              strikes.stream().map(ScheduledFault::toString).collect(Collectors.joining("; ")));
     }
   }
 
@@ -74,7 +75,7 @@ public final class Schedule {
         strikes.add(strike(companions.get(random.nextInt(companions.size())), begin, random));
       }
     }
-    strikes.sort(Comparator.comparing(Strike::begin));
+    strikes.sort(Comparator.comparing(ScheduledFault::begin));
     return new Round(number, strikes);
   }
 
@@ -88,17 +89,18 @@ public final class Schedule {
     return pack.get((number - 1) % kinds.size());
   }
 
-  private static Strike strike(FaultKind kind, Duration begin, Random random) {
+  private static ScheduledFault strike(FaultKind kind, Duration begin, Random random) {
     var whom =
         switch (kind.aim()) {
-          case ANY -> random.nextBoolean() ? Strike.Whom.PRIMARY : Strike.Whom.STANDBY;
-          case PRIMARY -> Strike.Whom.PRIMARY;
-          case STANDBY -> Strike.Whom.STANDBY;
-          case ALL -> Strike.Whom.ALL;
+          case ANY ->
+              random.nextBoolean() ? ScheduledFault.Whom.PRIMARY : ScheduledFault.Whom.STANDBY;
+          case PRIMARY -> ScheduledFault.Whom.PRIMARY;
+          case STANDBY -> ScheduledFault.Whom.STANDBY;
+          case ALL -> ScheduledFault.Whom.ALL;
         };
     var range = kind.longest().minus(kind.shortest()).toMillis();
     var hold = kind.shortest().plusMillis(random.nextLong(range + 1));
-    return new Strike(kind, whom, begin, hold, random.nextLong());
+    return new ScheduledFault(kind, whom, begin, hold, random.nextLong());
   }
 
   /** Neighbouring seeds of {@link Random} begin alike, so they are spread first. */

@@ -70,8 +70,6 @@ final class Drawing {
             .sum();
   }
 
-  // --- time and colours -------------------------------------------------------------------------
-
   private void grid(double bottom) {
     for (var second : scale.ticks()) {
       var x = scale.xOfSecond(second);
@@ -113,8 +111,6 @@ final class Drawing {
   private static String number(double value) {
     return Svg.number(value);
   }
-
-  // --- lanes ------------------------------------------------------------------------------------
 
   private void lane(Lane lane) {
     svg.text(LEFT - 8, y + 13, Anchor.END, DARK + " font-size=\"11\"", lane.name());
@@ -187,8 +183,6 @@ final class Drawing {
   private double binNanos() {
     return (timeline.until() - timeline.from()) * BIN / (RIGHT - LEFT);
   }
-
-  // --- bars -------------------------------------------------------------------------------------
 
   private void faults(List<Bars.Bar> bars) {
     for (var bar : bars) {

@@ -94,22 +94,22 @@ class ScheduleTest {
 
   @Test
   void everyStrikeKeepsToTheRangeAndTheAimOfItsKind() {
-    var strikes = new ArrayList<Strike>();
+    var strikes = new ArrayList<ScheduledFault>();
     rounds(new Schedule(13, ALL, 3), 500).forEach(it -> strikes.addAll(it.strikes()));
     assertThat(strikes)
         .allSatisfy(it -> {
           assertThat(it.hold()).isBetween(it.kind().shortest(), it.kind().longest());
           assertThat(it.whom()).isIn(allowed(it.kind().aim()));
         });
-    assertThat(strikes).extracting(Strike::whom).contains(Strike.Whom.values());
+    assertThat(strikes).extracting(ScheduledFault::whom).contains(ScheduledFault.Whom.values());
   }
 
-  private static List<Strike.Whom> allowed(FaultKind.Aim aim) {
+  private static List<ScheduledFault.Whom> allowed(FaultKind.Aim aim) {
     return switch (aim) {
-      case ANY -> List.of(Strike.Whom.PRIMARY, Strike.Whom.STANDBY);
-      case PRIMARY -> List.of(Strike.Whom.PRIMARY);
-      case STANDBY -> List.of(Strike.Whom.STANDBY);
-      case ALL -> List.of(Strike.Whom.ALL);
+      case ANY -> List.of(ScheduledFault.Whom.PRIMARY, ScheduledFault.Whom.STANDBY);
+      case PRIMARY -> List.of(ScheduledFault.Whom.PRIMARY);
+      case STANDBY -> List.of(ScheduledFault.Whom.STANDBY);
+      case ALL -> List.of(ScheduledFault.Whom.ALL);
     };
   }
 

@@ -12,13 +12,13 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /** Operations in words, with the times of the picture and of the logs. */
-public record Telling(History.Origin origin) {
+public record OperationText(History.Origin origin) {
   private static final int FEW = 12;
   private static final DateTimeFormatter CLOCK =
       DateTimeFormatter.ofPattern("HH:mm:ss.SSS", Locale.ROOT).withZone(ZoneId.systemDefault());
 
-  static Telling of(History history) {
-    return new Telling(history.origin());
+  static OperationText of(History history) {
+    return new OperationText(history.origin());
   }
 
   String seconds(long moment) {

@@ -6,7 +6,7 @@ import dev.matriarch.multijvm.history.Value;
 import java.util.Random;
 
 /** Reads at one node: the counter, the accounts, and on a primary also registers. */
-final class Looking implements Work {
+final class NodeReads implements Work {
   /**
    * The checkpointer lives from one recovery to the next: when a backend is killed the postmaster
    * stays, and starts all others anew.
@@ -27,7 +27,7 @@ final class Looking implements Work {
   private boolean primary;
   private int turn;
 
-  Looking(Registers.Pool pool, Random random) {
+  NodeReads(Registers.Pool pool, Random random) {
     this.pool = pool;
     this.random = random;
   }

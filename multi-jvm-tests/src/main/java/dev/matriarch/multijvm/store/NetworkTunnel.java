@@ -11,10 +11,10 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /** Lets a client in this process reach a host of a network in which this process is not. */
-public final class Passage implements AutoCloseable {
+public final class NetworkTunnel implements AutoCloseable {
   private final Place to;
   private final Sockets inside;
-  private final ServerSocket door;
+  private final ServerSocket listener;
   private final List<Socket> open = new CopyOnWriteArrayList<>();
 
   /**
@@ -23,11 +23,11 @@ public final class Passage implements AutoCloseable {
    * @param to whose REST port it leads to
    * @param from the network namespace that it goes through
    */
-  public Passage(Place to, String from) {
+  public NetworkTunnel(Place to, String from) {
     this.to = to;
     inside = new Sockets(from);
     try {
-      door = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+      listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -36,13 +36,13 @@ public final class Passage implements AutoCloseable {
 
   /** Of 127.0.0.1. */
   public int port() {
-    return door.getLocalPort();
+    return listener.getLocalPort();
   }
 
   private void accept() {
-    while (!door.isClosed()) {
+    while (!listener.isClosed()) {
       try {
-        var near = door.accept();
+        var near = listener.accept();
         open.add(near);
         var far = inside.createSocket(to.host(), to.restPort());
         open.add(far);
@@ -66,7 +66,7 @@ public final class Passage implements AutoCloseable {
   @Override
   public void close() {
     try {
-      door.close();
+      listener.close();
       for (var socket : open) {
         socket.close();
       }

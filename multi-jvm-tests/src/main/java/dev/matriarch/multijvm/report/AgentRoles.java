@@ -13,13 +13,13 @@ import java.util.List;
 import java.util.Optional;
 
 /** Asks every agent all the time what its node is, for the picture and to find the primary. */
-public final class Roles implements AutoCloseable {
+public final class AgentRoles implements AutoCloseable {
   private static final Duration PAUSE = Duration.ofMillis(200);
 
   private final List<JvmNode> nodes;
   private final RoleWatch<Look> watch;
 
-  public Roles(TestCluster cluster) {
+  public AgentRoles(TestCluster cluster) {
     nodes = cluster.nodes();
     watch = new RoleWatch<>(nodes, node -> () -> look(node), _ -> PAUSE);
   }

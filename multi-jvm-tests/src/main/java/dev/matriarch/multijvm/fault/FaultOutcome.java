@@ -3,8 +3,8 @@ package dev.matriarch.multijvm.fault;
 import java.time.Duration;
 import java.util.Optional;
 
-/** What became of a strike. */
-public sealed interface Struck {
+/** The result of injecting a fault. */
+public sealed interface FaultOutcome {
   /** What happened, for the report. */
   String what();
 
@@ -17,31 +17,31 @@ public sealed interface Struck {
    * @param heal undoes it; may be called when the node has been struck otherwise meanwhile
    */
   record Done(Optional<String> node, String what, Duration clockOff, boolean refused, Runnable heal)
-      implements Struck {}
+      implements FaultOutcome {}
 
-  /** There was nothing to strike: the process does not run, for example. */
-  record Moot(String what) implements Struck {}
+  /** The fault had no target: the process does not run, for example. */
+  record NoTarget(String what) implements FaultOutcome {}
 
   /** The agents of this build cannot do it yet. */
-  record NotSupported(String what) implements Struck {}
+  record NotSupported(String what) implements FaultOutcome {}
 
   /** What a node suffers until it is healed. */
-  static Struck lasting(Host host, Runnable heal) {
+  static FaultOutcome lasting(Host host, Runnable heal) {
     return lasting(host, host.node().name(), heal);
   }
 
   /** As the other, with more to tell. */
-  static Struck lasting(Host host, String what, Runnable heal) {
+  static FaultOutcome lasting(Host host, String what, Runnable heal) {
     return new Done(Optional.of(host.node().name()), what, Duration.ZERO, false, heal);
   }
 
   /** What needs no healing. */
-  static Struck passing(Host host, String what) {
+  static FaultOutcome passing(Host host, String what) {
     return lasting(host, what, () -> {});
   }
 
   /** What befalls all nodes. */
-  static Struck general(String what, Runnable heal) {
+  static FaultOutcome general(String what, Runnable heal) {
     return new Done(Optional.empty(), what, Duration.ZERO, false, heal);
   }
 }

@@ -8,14 +8,14 @@ import java.util.Map;
  * The cables and the ways between nodes, as several faults break them at a time: each is whole
  * again when all that have broken it have mended it.
  */
-final class Wiring {
+final class LinkStates {
 
   private final Network network;
   private final Map<Integer, Integer> pulled = new HashMap<>();
   private final Map<Way, Integer> cut = new HashMap<>();
   private final Map<Way, Integer> lossy = new HashMap<>();
 
-  Wiring(Network network) {
+  LinkStates(Network network) {
     this.network = network;
   }
 

@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 /**
  * A machine lacks what some kinds of faults need: a run without them would prove less than asked.
  */
-final class Lacking extends IllegalStateException {
+final class MissingTool extends IllegalStateException {
   private static final long serialVersionUID = 1;
 
   /**
@@ -17,7 +17,7 @@ final class Lacking extends IllegalStateException {
    * @param remedy of an operator
    * @param needing the kinds that cannot be done
    */
-  Lacking(String what, String remedy, Predicate<FaultKind> needing) {
+  MissingTool(String what, String remedy, Predicate<FaultKind> needing) {
     super(
         "%s: %s, or leave %s out of --faults"
             .formatted(

@@ -3,16 +3,15 @@ package dev.matriarch.multijvm.chaos;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.cluster.TestCluster;
-import java.sql.SQLException;
 import java.util.LinkedHashMap;
 import java.util.Optional;
 
-/** Whether all is as it was before anything happened. */
-public final class Wholeness {
+/** Checks whether a cluster has fully recovered. */
+public final class ClusterHealth {
   private final TestCluster cluster;
   private final Mode mode;
 
-  public Wholeness(TestCluster cluster, Mode mode) {
+  public ClusterHealth(TestCluster cluster, Mode mode) {
     this.cluster = cluster;
     this.mode = mode;
   }
@@ -48,17 +47,9 @@ public final class Wholeness {
   /** Members that stream may refuse their clients all the same. */
   private Optional<String> missingConnection() {
     return cluster.dataNodes().stream()
-        .filter(it -> !takesConnections(it))
+        .filter(it -> it.tryQuery("SELECT 1").isEmpty())
         .findFirst()
         .map("%s takes connections"::formatted);
-  }
-
-  private static boolean takesConnections(JvmNode node) {
-    try (var connection = node.connect()) {
-      return connection.isValid(1);
-    } catch (SQLException refused) {
-      return false;
-    }
   }
 
   private Optional<String> missingVote() {

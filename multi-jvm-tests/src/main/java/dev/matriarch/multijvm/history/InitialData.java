@@ -1,7 +1,7 @@
 package dev.matriarch.multijvm.history;
 
 /** What the tables hold at first; registers and the counter are 0. */
-public final class Beginning {
+public final class InitialData {
   public static final int ACCOUNTS = 8;
 
   /** Of each account. */
@@ -10,5 +10,5 @@ public final class Beginning {
   /** Of all accounts together. */
   public static final long MONEY = ACCOUNTS * BALANCE;
 
-  private Beginning() {}
+  private InitialData() {}
 }

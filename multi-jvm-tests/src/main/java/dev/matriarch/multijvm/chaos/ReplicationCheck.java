@@ -3,19 +3,13 @@ package dev.matriarch.multijvm.chaos;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.history.History;
-import java.sql.SQLException;
 import java.util.Optional;
 
 /** Whether all standbys have on disk what the leader has written: no fail-over can lose that. */
-final class Copies {
+final class ReplicationCheck {
+  /** The name of the WAL file, which begins with the timeline, and the position. */
   private static final String WRITTEN =
-      "SELECT pg_current_wal_flush_lsn(), pg_walfile_name(pg_current_wal_flush_lsn())";
-
-  private static final String RECEIVED =
-      """
-      SELECT count(*) FROM pg_stat_wal_receiver
-      WHERE received_tli = ? AND flushed_lsn >= ?::pg_lsn\
-      """;
+      "SELECT pg_walfile_name(pg_current_wal_flush_lsn()) || ' ' || pg_current_wal_flush_lsn()";
 
   /** The end of the leader's WAL, which is no less than what it has acknowledged. */
   private record Written(int timeline, String position) {}
@@ -23,7 +17,7 @@ final class Copies {
   private final TestCluster cluster;
   private final History history;
 
-  Copies(TestCluster cluster, History history) {
+  ReplicationCheck(TestCluster cluster, History history) {
     this.cluster = cluster;
     this.history = history;
   }
@@ -32,7 +26,7 @@ final class Copies {
   Optional<String> missing() {
     var moment = System.nanoTime();
     var leader = cluster.primary(cluster.dataNodes());
-    var written = leader.flatMap(Copies::written);
+    var written = leader.flatMap(ReplicationCheck::written);
     if (written.isEmpty()) {
       return Optional.of("a leader says what it has written");
     }
@@ -48,27 +42,17 @@ final class Copies {
   }
 
   private static Optional<Written> written(JvmNode leader) {
-    try (var connection = leader.connect();
-        var statement = connection.createStatement();
-        var answer = statement.executeQuery(WRITTEN)) {
-      answer.next();
-      var timeline = Integer.parseInt(answer.getString(2).substring(0, 8), 16);
-      return Optional.of(new Written(timeline, answer.getString(1)));
-    } catch (SQLException noPrimary) {
-      return Optional.empty();
-    }
+    return leader
+        .tryQuery(WRITTEN)
+        .map(it ->
+            new Written(
+                Integer.parseInt(it.substring(0, 8), 16), it.substring(it.indexOf(' ') + 1)));
   }
 
   private static boolean hasReceived(JvmNode standby, Written written) {
-    try (var connection = standby.connect();
-        var question = connection.prepareStatement(RECEIVED)) {
-      question.setInt(1, written.timeline());
-      question.setString(2, written.position());
-      try (var answer = question.executeQuery()) {
-        return answer.next() && answer.getInt(1) == 1;
-      }
-    } catch (SQLException down) {
-      return false;
-    }
+    var query =
+        "SELECT pid FROM pg_stat_wal_receiver WHERE received_tli = %d AND flushed_lsn >= '%s'"
+            .formatted(written.timeline(), written.position());
+    return standby.tryQuery(query).isPresent();
   }
 }

@@ -11,7 +11,8 @@ import java.util.Locale;
  * @param hold how long it lasts
  * @param chance decides what is left open: which standby, which of several processes
  */
-public record Strike(FaultKind kind, Whom whom, Duration begin, Duration hold, long chance) {
+public record ScheduledFault(
+    FaultKind kind, Whom whom, Duration begin, Duration hold, long chance) {
   /** Whom a strike meets. */
   public enum Whom {
     PRIMARY,

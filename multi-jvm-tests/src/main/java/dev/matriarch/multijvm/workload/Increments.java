@@ -4,7 +4,7 @@ import dev.matriarch.multijvm.history.Kind;
 import dev.matriarch.multijvm.history.Value;
 
 /** Counts. */
-record Counting() implements Work {
+record Increments() implements Work {
   private static final String INCREMENT =
       "UPDATE chaos_counter SET count = count + 1 RETURNING count, %s".formatted(Tables.TIMELINE);
 

@@ -40,175 +40,154 @@ public final class BusyBench {
       Map<String, String> set) {}
 
   private final Plan plan;
+  private final Product product;
+  private final BusyCluster cluster;
+  private final BusyResults results;
   private final JsonLines lines;
-  private final BusyResults results = new BusyResults();
+  private final WriteLog log;
   private final Set<Long> lost = new HashSet<>();
 
-  private BusyBench(Plan plan, JsonLines lines) {
+  private BusyBench(
+      Plan plan, Product product, BusyCluster cluster, BusyResults results, JsonLines lines) {
     this.plan = plan;
+    this.product = product;
+    this.cluster = cluster;
+    this.results = results;
     this.lines = lines;
+    log = WriteLog.create(cluster.awaitHealthyPrimary().target());
   }
 
   public static BusyResults run(Plan plan, JsonLines lines) {
-    var bench = new BusyBench(plan, lines);
-    plan.runs().forEach(bench::measure);
-    return bench.results;
+    var results = new BusyResults();
+    plan.runs()
+        .forEach((product, runs) -> {
+          var settings =
+              plan.size().cluster().with(product == Product.MATRIARCH ? plan.set() : Map.of());
+          System.err.printf("busy, %s: creating the cluster and its tables%n", product.option());
+          try (var cluster = new BusyCluster(product, settings)) {
+            switch (product) {
+              case MATRIARCH -> cluster.hosts().startAll();
+              case PATRONI -> cluster.startPatroni(settings);
+            }
+            Pgbench.createTables(
+                cluster.hosts(), cluster.awaitHealthyPrimary(), plan.size().scale());
+            new BusyBench(plan, product, cluster, results, lines).measure(runs);
+          } catch (SQLException | RuntimeException | AssertionError e) {
+            fail(results, product.option(), e);
+          }
+        });
+    return results;
   }
 
-  private void measure(Product product, int runs) {
-    var settings = plan.size().cluster().with(product == Product.MATRIARCH ? plan.set() : Map.of());
-    System.err.printf("busy, %s: creating the cluster and its tables%n", product.option());
-    try (var cluster = new BusyCluster(product, settings)) {
-      switch (product) {
-        case MATRIARCH -> cluster.hosts().startAll();
-        case PATRONI -> cluster.startPatroni(settings);
-      }
-      measure(product, runs, cluster);
-    } catch (SQLException | RuntimeException | AssertionError e) {
-      fail(product.option(), e);
-    }
-  }
-
-  private void measure(Product product, int runs, BusyCluster cluster) throws SQLException {
-    Pgbench.createTables(cluster.hosts(), cluster.awaitHealthyPrimary(), plan.size().scale());
-    var primary = cluster.awaitHealthyPrimary();
-    var log = WriteLog.create(primary.target());
-    lost.clear();
-    try (var router = Router.start(cluster.hosts())) {
-      for (var number = 1; number <= runs; number++) {
-        for (var disturbance : plan.disturbances()) {
-          primary = new Run(product, disturbance, number, cluster, router, log).from(primary);
-        }
-      }
-    }
-  }
-
-  private void fail(String what, Throwable cause) {
+  private static void fail(BusyResults results, String what, Throwable cause) {
     System.err.printf("busy, %s: %s%n", what, cause);
     results.addFailure("%s: failed: %s".formatted(what, Results.firstLine("" + cause)));
   }
 
-  /** One disturbance, once. */
-  private final class Run {
-    private final Product product;
-    private final Disturbance disturbance;
-    private final int number;
-    private final BusyCluster cluster;
-    private final Router router;
-    private final WriteLog log;
-
-    Run(
-        Product product,
-        Disturbance disturbance,
-        int number,
-        BusyCluster cluster,
-        Router router,
-        WriteLog log) {
-      this.product = product;
-      this.disturbance = disturbance;
-      this.number = number;
-      this.cluster = cluster;
-      this.router = router;
-      this.log = log;
-    }
-
-    /** Returns the primary afterwards. The next run starts from it, so no failover goes unseen. */
-    JvmNode from(JvmNode primary) throws SQLException {
-      var hosts = cluster.hosts();
-      hosts.await("HAProxy to route to the primary", TestCluster.PATIENCE, router::isSettled);
-      var clients = Optional.of(hosts.network().clients());
-      var begun = System.nanoTime();
-      try (var direct = session("direct", primary.place().connect(clients));
-          var proxied = session("proxied", router.primary().connect(clients))) {
-        var error = disturb(primary);
-        Await.pause(disturbance.aftermath());
-        cluster.awaitHealthyPrimary();
-        var directKept = commits(direct);
-        var proxiedKept = commits(proxied);
-        var after = directKept ? primary : cluster.awaitHealthyPrimary();
-        if (error.isPresent() && directKept) {
-          // Only the end of the server's sessions excuses a load that failed.
-          fail(name(), error.get());
-        } else {
-          report(
-              new Observation(
-                  product,
-                  disturbance,
-                  !after.equals(primary),
-                  directKept,
-                  proxiedKept,
-                  newlyLost(after),
-                  longestCommit(direct, begun)));
+  private void measure(int runs) throws SQLException {
+    var primary = cluster.awaitHealthyPrimary();
+    try (var router = Router.start(cluster.hosts())) {
+      for (var number = 1; number <= runs; number++) {
+        for (var disturbance : plan.disturbances()) {
+          primary = measure(disturbance, number, primary, router);
         }
-        return after;
       }
     }
+  }
 
-    private Optional<Throwable> disturb(JvmNode primary) {
-      try (var disturber = new Disturber(cluster, primary, plan.size(), plan.time())) {
-        disturber.apply(disturbance);
-        return Optional.empty();
-      } catch (SQLException | RuntimeException | AssertionError e) {
-        return Optional.of(e);
+  /** Returns the primary afterwards. The next run starts from it, so no failover goes unseen. */
+  private JvmNode measure(Disturbance disturbance, int number, JvmNode primary, Router router)
+      throws SQLException {
+    var hosts = cluster.hosts();
+    hosts.await("HAProxy to route to the primary", TestCluster.PATIENCE, router::isSettled);
+    var clients = Optional.of(hosts.network().clients());
+    var begun = System.nanoTime();
+    try (var direct = session("direct", primary.place().connect(clients));
+        var proxied = session("proxied", router.primary().connect(clients))) {
+      var error = disturb(disturbance, primary);
+      Await.pause(disturbance.aftermath());
+      cluster.awaitHealthyPrimary();
+      var directKept = commits(direct);
+      var proxiedKept = commits(proxied);
+      var after = directKept ? primary : cluster.awaitHealthyPrimary();
+      if (error.isPresent() && directKept) {
+        // Only the end of the server's sessions excuses a load that failed.
+        var name = "%s, %s, run %d".formatted(product.option(), disturbance.option(), number);
+        fail(results, name, error.get());
+      } else {
+        report(
+            number,
+            new Observation(
+                product,
+                disturbance,
+                !after.equals(primary),
+                directKept,
+                proxiedKept,
+                newlyLost(after),
+                longestCommit(direct, begun)));
       }
+      return after;
     }
+  }
 
-    /** A session that waits for each commit however long it takes, and never reconnects. */
-    private RowWriter session(String name, Connection connection) {
-      var pace = new RowWriter.Plan(name, Duration.ZERO, ROW_PAUSE, Duration.ZERO);
-      return RowWriter.once(new Target.Link(name, connection), pace, log);
+  private Optional<Throwable> disturb(Disturbance disturbance, JvmNode primary) {
+    try (var disturber = new Disturber(cluster, primary, plan.size(), plan.time())) {
+      disturber.apply(disturbance);
+      return Optional.empty();
+    } catch (SQLException | RuntimeException | AssertionError e) {
+      return Optional.of(e);
     }
+  }
 
-    /** Whether the session commits another row. One that hangs for a minute is lost as well. */
-    private boolean commits(RowWriter session) {
-      var asked = System.nanoTime();
-      BooleanSupplier committed =
-          () ->
-              log.firstSince(asked, it -> it.writer().equals(session.name()) && it.begun() > asked)
-                  .isPresent();
-      try {
-        Await.until(
-            "a commit",
-            TestCluster.PATIENCE,
-            () -> committed.getAsBoolean() || !session.isRunning());
-      } catch (AssertionError hangs) {
-        return false;
-      }
-      return committed.getAsBoolean();
-    }
+  /** A session that waits for each commit however long it takes, and never reconnects. */
+  private RowWriter session(String name, Connection connection) {
+    var pace = new RowWriter.Plan(name, Duration.ZERO, ROW_PAUSE, Duration.ZERO);
+    return RowWriter.once(new Target.Link(name, connection), pace, log);
+  }
 
-    private Duration longestCommit(RowWriter session, long since) {
-      return log.acknowledgements().all().stream()
-          .filter(it -> it.writer().equals(session.name()) && it.begun() > since)
-          .map(it -> Duration.ofNanos(it.acknowledged() - it.begun()))
-          .max(Duration::compareTo)
-          .orElse(Duration.ZERO);
+  /** Whether the session commits another row. One that hangs for a minute is lost as well. */
+  private boolean commits(RowWriter session) {
+    var asked = System.nanoTime();
+    BooleanSupplier committed =
+        () ->
+            log.firstSince(asked, it -> it.writer().equals(session.name()) && it.begun() > asked)
+                .isPresent();
+    try {
+      Await.until(
+          "a commit", TestCluster.PATIENCE, () -> committed.getAsBoolean() || !session.isRunning());
+    } catch (AssertionError hangs) {
+      return false;
     }
+    return committed.getAsBoolean();
+  }
 
-    private int newlyLost(JvmNode primary) {
-      var before = lost.size();
-      lost.addAll(log.lostOn(primary.target()).keys());
-      return lost.size() - before;
-    }
+  private Duration longestCommit(RowWriter session, long since) {
+    return log.acknowledgements().all().stream()
+        .filter(it -> it.writer().equals(session.name()) && it.begun() > since)
+        .map(it -> Duration.ofNanos(it.acknowledged() - it.begun()))
+        .max(Duration::compareTo)
+        .orElse(Duration.ZERO);
+  }
 
-    private String name() {
-      return "%s, %s, run %d".formatted(product.option(), disturbance.option(), number);
-    }
+  private int newlyLost(JvmNode primary) {
+    var before = lost.size();
+    lost.addAll(log.lostOn(primary.target()).keys());
+    return lost.size() - before;
+  }
 
-    private void report(Observation seen) {
-      results.add(seen);
-      var line = new LinkedHashMap<String, Object>();
-      line.put("kind", "run");
-      line.put("scenario", "busy");
-      line.put("system", product.option());
-      line.put("disturbance", disturbance.option());
-      line.put("run", number);
-      line.put("failover", seen.failover());
-      line.put("session_kept", seen.directKept());
-      line.put("haproxy_session_kept", seen.proxiedKept());
-      line.put("lost", seen.lostRows());
-      line.put("longest_commit_ms", seen.longestCommit().toMillis());
-      lines.print(line);
-    }
+  private void report(int number, Observation seen) {
+    results.add(seen);
+    var line = new LinkedHashMap<String, Object>();
+    line.put("kind", "run");
+    line.put("scenario", "busy");
+    line.put("system", product.option());
+    line.put("disturbance", seen.disturbance().option());
+    line.put("run", number);
+    line.put("failover", seen.failover());
+    line.put("session_kept", seen.directKept());
+    line.put("haproxy_session_kept", seen.proxiedKept());
+    line.put("lost", seen.lostRows());
+    line.put("longest_commit_ms", seen.longestCommit().toMillis());
+    lines.print(line);
   }
 }

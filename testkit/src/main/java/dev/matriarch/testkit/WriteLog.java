@@ -17,12 +17,6 @@ import java.util.function.Predicate;
 
 /** The acknowledged rows of one table. Each attempt has a unique key. Thread-safe. */
 public final class WriteLog {
-  private static final String INSERT =
-      """
-      INSERT INTO %s (id) VALUES (?)
-      RETURNING pg_current_wal_insert_lsn() - '0/0'::pg_lsn,
-        pg_walfile_name(pg_current_wal_insert_lsn())
-      """;
 
   /** Concurrent writers record their rows out of order by less than this. */
   private static final long DISORDER_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -72,7 +66,14 @@ public final class WriteLog {
   }
 
   PreparedStatement prepareInsert(Target.Link link) throws SQLException {
-    return link.connection().prepareStatement(INSERT.formatted(table));
+    var insert =
+        """
+        INSERT INTO %s (id) VALUES (?)
+        RETURNING pg_current_wal_insert_lsn() - '0/0'::pg_lsn,
+          pg_walfile_name(pg_current_wal_insert_lsn())
+        """
+            .formatted(table);
+    return link.connection().prepareStatement(insert);
   }
 
   /** Writes one row. After a failure it is unknown whether the row is stored. */

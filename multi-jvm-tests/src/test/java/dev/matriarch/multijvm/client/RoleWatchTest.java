@@ -1,5 +1,7 @@
 package dev.matriarch.multijvm.client;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import org.junit.jupiter.api.Test;
 
 class RoleWatchTest {

@@ -248,9 +248,16 @@ final class Benchmark extends Program {
         .flatMap(name ->
             name.equals(ALL)
                 ? Stream.of(Scenario.values()).filter(Scenario::isFault)
-                : Stream.of(choose("--scenario", name, List.of(Scenario.values()))))
+                : Stream.of(scenario(name)))
         .distinct()
         .toList();
+  }
+
+  private Scenario scenario(String name) {
+    return Stream.of(Scenario.values())
+        .filter(it -> it.option().equals(name))
+        .findFirst()
+        .orElseThrow(() -> unknown("--scenario", name, new Scenarios()));
   }
 
   private Duration seconds(String key, Duration unset) {

@@ -68,9 +68,7 @@ public abstract class Program implements Callable<Integer> {
   public final <T extends Choice> T choose(String option, String name, List<T> all) {
     var names = all.stream().map(Choice::option).toList();
     if (!names.contains(name)) {
-      throw wrong(
-          "%s: '%s' does not exist. Choose from: %s."
-              .formatted(option, name, String.join(", ", names)));
+      throw unknown(option, name, names);
     }
     return all.get(names.indexOf(name));
   }
@@ -80,6 +78,12 @@ public abstract class Program implements Callable<Integer> {
       String option, List<String> names, List<T> all) {
     var chosen = names.stream().map(it -> choose(option, it, all)).toList();
     return all.stream().filter(it -> names.isEmpty() || chosen.contains(it)).toList();
+  }
+
+  protected final ParameterException unknown(String option, String name, Iterable<String> known) {
+    return wrong(
+        "%s: '%s' does not exist. Choose from: %s."
+            .formatted(option, name, String.join(", ", known)));
   }
 
   /** What to throw if the program is used wrongly. */

@@ -1,15 +1,11 @@
 package dev.matriarch.multijvm.bench;
 
 import dev.matriarch.multijvm.bench.result.Bench;
-import dev.matriarch.multijvm.bench.result.Figure;
-import dev.matriarch.multijvm.bench.result.Outcome;
-import dev.matriarch.multijvm.bench.result.Scenario;
-import dev.matriarch.multijvm.client.WriteLog;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.os.Launch;
 import dev.matriarch.multijvm.os.OsProcess;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -32,46 +28,30 @@ import java.util.stream.Stream;
 final class ByHand {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-  private final Scenario scenario;
   private final TestCluster cluster;
   private final Bench bench;
   private final Map<String, Double> phases = new LinkedHashMap<>();
 
-  ByHand(Scenario scenario, TestCluster cluster, Bench bench) {
-    this.scenario = scenario;
+  ByHand(TestCluster cluster, Bench bench) {
     this.cluster = cluster;
     this.bench = bench;
   }
 
-  Outcome run() {
-    var round = new Round(scenario, cluster, bench);
-    var primary = Round.ready(cluster, bench.mode());
-    try (var workload = Workload.start(cluster, primary, Workload.Pace.of(bench.writers()));
-        var roles = RoleWatch.start(cluster.nodes(), cluster.network().clients())) {
-      round.warmUp(workload, primary);
-      var postmaster = primary.guarded().orElseThrow().postmaster();
-      cluster.nodes().forEach(JvmNode::killAgent);
-      var successor =
-          scenario == Scenario.SWITCHOVER_BY_HAND ? cluster.others(primary).getFirst() : primary;
-      var strike =
-          successor.equals(primary)
-              ? restart(primary, postmaster)
-              : handOver(primary, postmaster, successor);
-      var lastSession = workload.log().lastSession();
-      var moment = Fault.Moment.now();
-      strike.run();
-      round.awaitRecovery(workload, roles, primary, lastSession, moment);
-      var ended = System.nanoTime();
-      workload.end();
-      roles.end();
-      var figures = round.outage(workload.log(), primary, lastSession, moment, ended);
-      var rows = new Acknowledgements(workload.log().rows());
-      figures.put(Figure.LOST, (double) rows.missing(WriteLog.storedOn(successor)).size());
-      return new Outcome.Measured(primary.name(), successor.name(), figures, phases);
-    }
+  /**
+   * Kills the agents and returns the steps to measure: a switchover, or a crash and restart if the
+   * successor is the primary itself.
+   */
+  Runnable prepare(JvmNode primary, JvmNode successor) {
+    var postmaster = primary.guarded().orElseThrow().postmaster();
+    cluster.nodes().forEach(JvmNode::killAgent);
+    return successor.equals(primary)
+        ? restart(primary, postmaster)
+        : handOver(primary, postmaster, successor);
   }
 
-  // --- switchover -------------------------------------------------------------------------------
+  Map<String, Double> phases() {
+    return phases;
+  }
 
   private Runnable handOver(JvmNode primary, long postmaster, JvmNode successor) {
     cluster.nodes().forEach(it -> it.signalGuardian("KILL"));
@@ -133,8 +113,6 @@ final class ByHand {
     node.execute("SELECT pg_reload_conf()");
   }
 
-  // --- crash ------------------------------------------------------------------------------------
-
   /**
    * By its own command line. Where commits wait for a standby, these look for the server as often
    * as they do for agents. The guardian, which goes with its postmaster, has to take in its end:
@@ -143,26 +121,18 @@ final class ByHand {
   private Runnable restart(JvmNode node, long postmaster) {
     haveCommitsWait(node);
     cluster.others(node).forEach(it -> set(it, "wal_retrieve_retry_interval", "100ms"));
-    var command = new ArrayList<String>();
-    node.place().namespace().ifPresent(it -> command.addAll(List.of("ip", "netns", "exec", it)));
-    command.addAll(
-        List.of("setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", "--"));
+    var command =
+        new ArrayList<>(
+            List.of("setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", "--"));
     command.addAll(List.of(read(postmaster, "cmdline").replaceFirst("\0$", "").split("\0", -1)));
-    var builder =
-        new ProcessBuilder(command)
-            .redirectErrorStream(true)
-            .redirectOutput(cluster.logs().resolve("postgresql.log").toFile());
+    var launch = new Launch(command).inside(node.place().namespace());
     return () -> {
       var all = LongStream.concat(LongStream.of(postmaster), children(postmaster)).toArray();
       OsProcess.signal("KILL", all);
       while (Files.exists(process(postmaster)) || LongStream.of(all).anyMatch(OsProcess::lives)) {
         LockSupport.parkNanos(POLL_NANOS);
       }
-      try {
-        builder.start();
-      } catch (IOException e) {
-        throw new UncheckedIOException("cannot run " + command, e);
-      }
+      launch.start(cluster.logs().resolve("postgresql.log"));
     };
   }
 
@@ -172,11 +142,7 @@ final class ByHand {
   }
 
   private static String read(long pid, String file) {
-    try {
-      return Files.readString(process(pid).resolve(file));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return UncheckedFiles.read(process(pid).resolve(file));
   }
 
   private static Path process(long pid) {

@@ -11,9 +11,7 @@ import dev.matriarch.multijvm.cluster.ClusterSettings;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.Processors;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
+import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
@@ -52,8 +50,7 @@ final class Session implements AutoCloseable {
     }
     var crashes = scenario == Scenario.POSTGRES_CRASH;
     if (cluster.isPresent() && (crashes || scenario.failsOverOnSilence())) {
-      var left = (crashes ? crashForgotten : silenceForgotten) - System.nanoTime();
-      Await.holdsFor(Duration.ofNanos(left), () -> true, () -> "");
+      Await.pauseUntil(crashes ? crashForgotten : silenceForgotten);
     }
     var busy = bench.quiet().flatMap(Session::awaitQuiet);
     var begun = Instant.now();
@@ -83,18 +80,25 @@ final class Session implements AutoCloseable {
     try {
       var current = current();
       if (scenario == Scenario.PGBENCH_SOAK) {
-        return new Soak(current, bench).run();
-      }
-      if (scenario.isByHand()) {
-        var outcome = new ByHand(scenario, current, bench).run();
-        end(current);
-        return outcome;
+        return Soak.run(current, bench);
       }
       if (scenario == Scenario.IDLE) {
         return Idle.run(current, bench.mode());
       }
-      var round = new Round(scenario, current, bench);
-      var outcome = round.run();
+      var outcome = round(scenario, current);
+      if (scenario.isByHand()) {
+        end(current);
+      }
+      return outcome;
+    } catch (AssertionError | RuntimeException e) {
+      awaitEndIfEnding();
+      return new Outcome.Failed(abandon(e));
+    }
+  }
+
+  private Outcome round(Scenario scenario, TestCluster current) {
+    try (var round = new Round(scenario, current, bench)) {
+      var outcome = scenario.isByHand() ? round.runByHand() : round.run();
       if (scenario == Scenario.POSTGRES_CRASH) {
         crashForgotten = round.recovered() + MEMORY.toNanos();
       } else if (scenario.failsOverOnSilence()) {
@@ -102,9 +106,6 @@ final class Session implements AutoCloseable {
         silenceForgotten = System.nanoTime() + MEMORY.toNanos();
       }
       return outcome;
-    } catch (AssertionError | RuntimeException e) {
-      awaitEndIfEnding();
-      return new Outcome.Failed(abandon(e));
     }
   }
 
@@ -120,7 +121,7 @@ final class Session implements AutoCloseable {
   /** Somebody has ended the program: the cluster is being taken away, which is no failure. */
   private void awaitEndIfEnding() {
     if (ended) {
-      Await.holdsFor(Duration.ofMinutes(2), () -> true, () -> "");
+      Await.pause(Duration.ofMinutes(2));
     }
   }
 
@@ -129,10 +130,8 @@ final class Session implements AutoCloseable {
     cluster.ifPresent(it -> {
       try {
         var file = it.logs().resolve("failure.txt");
-        Files.writeString(file, why + System.lineSeparator() + it.state());
+        UncheckedFiles.write(file, why + System.lineSeparator() + it.state());
         System.err.printf("see %s; ", file);
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
       } finally {
         end(it);
       }

@@ -2,12 +2,8 @@ package dev.matriarch.multijvm.chaos;
 
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
-import dev.matriarch.multijvm.fault.Injector;
 import dev.matriarch.multijvm.os.OsProcess;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -45,11 +41,9 @@ public final class Leftovers {
           Pattern.compile("^\\S*/postgres -D "));
 
   private final TestCluster cluster;
-  private final Injector injector;
 
-  public Leftovers(TestCluster cluster, Injector injector) {
+  public Leftovers(TestCluster cluster) {
     this.cluster = cluster;
-    this.injector = injector;
   }
 
   /** What is left in a whole cluster, a line each. */
@@ -91,7 +85,7 @@ public final class Leftovers {
     var own = Stream.of(root, node.stateDir(), node.stateDir().resolve("control"));
     var data = Stream.of(node.dataDir()).filter(_ -> !node.isWitness());
     return Stream.concat(own, data)
-        .flatMap(it -> content(it).stream())
+        .flatMap(it -> UncheckedFiles.list(it).stream())
         .map(it -> root.relativize(it).toString())
         .filter(Leftovers::isLeft)
         .map(it -> "%s has the file %s".formatted(node, it))
@@ -109,18 +103,10 @@ public final class Leftovers {
         : !KNOWN.matcher(path).matches();
   }
 
-  private static List<Path> content(Path folder) {
-    try (var files = Files.list(folder)) {
-      return files.toList();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
   /** One agent, and one guardian with its writers and one PostgreSQL where there are data. */
   private List<String> processes(JvmNode node) {
     var titles =
-        Arrays.stream(injector.processes(node))
+        Arrays.stream(cluster.processes(node))
             .mapToObj(OsProcess::title)
             .map(String::strip)
             .toList();
@@ -148,7 +134,7 @@ public final class Leftovers {
           }
         });
     for (var node : cluster.nodes()) {
-      for (var pid : injector.processes(node)) {
+      for (var pid : cluster.processes(node)) {
         found.add("%s has the process %d, %s".formatted(node, pid, OsProcess.title(pid)));
       }
     }

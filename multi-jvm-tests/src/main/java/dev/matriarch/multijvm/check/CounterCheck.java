@@ -34,8 +34,7 @@ final class CounterCheck {
       check.lookAtOrder(counted);
     } else {
       for (var timeline : evidence.timelines()) {
-        check.lookAtOrder(
-            counted.stream().filter(it -> Evidence.timeline(it) == timeline).toList());
+        check.lookAtOrder(counted.stream().filter(it -> it.timeline() == timeline).toList());
       }
     }
     var possible =
@@ -99,7 +98,7 @@ final class CounterCheck {
                   .formatted(end.node(), end.counter(), possible)));
     }
     counted.stream()
-        .filter(it -> evidence.keepsAll() || Evidence.timeline(it) >= end.timeline())
+        .filter(it -> evidence.keepsAll() || it.timeline() >= end.timeline())
         .max(Comparator.comparingLong(CounterCheck::count))
         .filter(it -> count(it) > end.counter())
         .ifPresent(it ->
@@ -107,12 +106,12 @@ final class CounterCheck {
                 new Violation(
                     Rule.ACKNOWLEDGED_IS_KEPT,
                     "the counter on %s is %d at the end, after%n  %s"
-                        .formatted(end.node(), end.counter(), evidence.telling().of(it)))));
+                        .formatted(end.node(), end.counter(), evidence.text().of(it)))));
   }
 
   private void report(String what, Operation first, Operation second) {
     violations.add(
         new Violation(
-            Rule.COUNTER_COUNTS, what + ":" + evidence.telling().of(List.of(first, second))));
+            Rule.COUNTER_COUNTS, what + ":" + evidence.text().of(List.of(first, second))));
   }
 }

@@ -1,8 +1,7 @@
 package dev.matriarch.multijvm.check;
 
 import dev.matriarch.multijvm.check.evidence.Evidence;
-import dev.matriarch.multijvm.check.evidence.Reign;
-import dev.matriarch.multijvm.check.evidence.Telling;
+import dev.matriarch.multijvm.check.evidence.OperationText;
 import dev.matriarch.multijvm.history.Kind;
 import dev.matriarch.multijvm.history.Operation;
 import dev.matriarch.multijvm.history.Outcome;
@@ -43,30 +42,24 @@ final class OldPrimaryCheck {
                 "%s answered for %s as primary of timeline %d, %s are allowed, when a newer one had begun:%s"
                     .formatted(
                         it.first().node(),
-                        Telling.millis(it.nanos()),
-                        Evidence.timeline(it.first()),
-                        Telling.millis(limit.toNanos()),
-                        evidence.telling().of(List.of(it.first(), it.last())))))
+                        OperationText.millis(it.nanos()),
+                        it.first().timeline(),
+                        OperationText.millis(limit.toNanos()),
+                        evidence.text().of(List.of(it.first(), it.last())))))
         .toList();
-  }
-
-  /** The longest time. */
-  static Duration longest(Evidence evidence) {
-    return Duration.ofNanos(
-        streaks(evidence).stream().mapToLong(Streak::nanos).filter(it -> it > 0).max().orElse(0));
   }
 
   private static List<Streak> streaks(Evidence evidence) {
     var begins = new TreeMap<Integer, Long>();
-    for (var reign : Reign.of(evidence)) {
-      begins.merge(reign.timeline(), reign.first().completed(), Math::min);
+    for (var period : evidence.periods()) {
+      begins.merge(period.timeline(), period.first().completed(), Math::min);
     }
     return evidence.operations().stream()
         .filter(OldPrimaryCheck::isOfPrimary)
         .filter(it ->
-            begins.tailMap(Evidence.timeline(it), false).values().stream()
+            begins.tailMap(it.timeline(), false).values().stream()
                 .anyMatch(begin -> begin < it.invoked()))
-        .collect(Collectors.groupingBy(it -> it.node() + "/" + Evidence.timeline(it)))
+        .collect(Collectors.groupingBy(it -> it.node() + "/" + it.timeline()))
         .values()
         .stream()
         .flatMap(it -> split(it).stream())

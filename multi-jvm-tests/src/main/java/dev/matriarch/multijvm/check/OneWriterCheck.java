@@ -1,8 +1,9 @@
 package dev.matriarch.multijvm.check;
 
 import dev.matriarch.multijvm.check.evidence.Evidence;
-import dev.matriarch.multijvm.check.evidence.Reign;
-import dev.matriarch.multijvm.check.evidence.Telling;
+import dev.matriarch.multijvm.check.evidence.OperationText;
+import dev.matriarch.multijvm.history.Operation;
+import dev.matriarch.testkit.WritePeriod;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -15,11 +16,11 @@ final class OneWriterCheck {
 
   static List<Violation> of(Evidence evidence) {
     var violations = new ArrayList<Violation>();
-    var reigns = Reign.of(evidence);
-    for (var older : reigns) {
-      for (var newer : reigns) {
+    var periods = evidence.periods();
+    for (var older : periods) {
+      for (var newer : periods) {
         if (older.timeline() < newer.timeline()) {
-          inOrder(older, newer, evidence.telling(), violations);
+          inOrder(older, newer, evidence.text(), violations);
         } else if (older.timeline() == newer.timeline()
             && older.node().compareTo(newer.node()) < 0) {
           violations.add(
@@ -30,7 +31,7 @@ final class OneWriterCheck {
                           older.node(),
                           newer.node(),
                           older.timeline(),
-                          evidence.telling().of(List.of(older.first(), newer.first())))));
+                          evidence.text().of(List.of(older.first(), newer.first())))));
         }
       }
     }
@@ -38,12 +39,14 @@ final class OneWriterCheck {
   }
 
   private static void inOrder(
-      Reign older, Reign newer, Telling telling, List<Violation> violations) {
+      WritePeriod<Operation> older,
+      WritePeriod<Operation> newer,
+      OperationText text,
+      List<Violation> violations) {
     var begin = newer.first();
     var end = older.last();
     if (begin.completed() < end.invoked()) {
-      var late =
-          older.acknowledged().stream().filter(it -> it.invoked() > begin.completed()).count();
+      var late = older.writes().stream().filter(it -> it.invoked() > begin.completed()).count();
       violations.add(
           new Violation(
               Rule.ONE_WRITER,
@@ -52,10 +55,10 @@ final class OneWriterCheck {
                       older.node(),
                       late,
                       older.timeline(),
-                      Telling.millis(end.invoked() - begin.completed()),
+                      OperationText.millis(end.invoked() - begin.completed()),
                       newer.node(),
                       newer.timeline(),
-                      telling.of(List.of(begin, end)))));
+                      text.of(List.of(begin, end)))));
     }
   }
 }

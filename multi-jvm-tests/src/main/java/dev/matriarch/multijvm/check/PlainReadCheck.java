@@ -75,13 +75,13 @@ final class PlainReadCheck {
     }
     switch (operation.kind()) {
       case Kind.RegisterRead(var register, var confirmed) -> {
-        lookAtSource(register, held, evidence.telling().of(operation));
+        lookAtSource(register, held, evidence.text().of(operation));
         if (!confirmed) {
           lookAtAge(operation, register, held);
         }
       }
       case Kind.RegisterCas(var register, _, _) ->
-          lookAtSource(register, held, evidence.telling().of(operation));
+          lookAtSource(register, held, evidence.text().of(operation));
       case Kind.RegisterWrite _,
           Kind.Insert _,
           Kind.Increment _,
@@ -112,7 +112,7 @@ final class PlainReadCheck {
       violations.add(
           new Violation(
               Rule.FAILED_IS_ABSENT,
-              "%s%nwhich is of%n  %s".formatted(what, evidence.telling().of(writer))));
+              "%s%nwhich is of%n  %s".formatted(what, evidence.text().of(writer))));
     }
   }
 
@@ -125,13 +125,13 @@ final class PlainReadCheck {
     var written = writer == null ? Long.MIN_VALUE : writer.completed();
     acknowledged.getOrDefault(register, List.of()).stream()
         .filter(it -> it.invoked() > written && it.completed() < read.invoked())
-        .filter(it -> Evidence.timeline(it) == Evidence.timeline(read))
+        .filter(it -> it.timeline() == read.timeline())
         .findFirst()
         .ifPresent(it ->
             violations.add(
                 new Violation(
                     Rule.REGISTERS_LINEARIZABLE,
                     "%s%nalthough before%n  %s"
-                        .formatted(evidence.telling().of(read), evidence.telling().of(it)))));
+                        .formatted(evidence.text().of(read), evidence.text().of(it)))));
   }
 }

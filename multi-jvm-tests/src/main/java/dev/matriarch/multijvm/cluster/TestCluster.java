@@ -4,6 +4,9 @@ import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.FreePorts;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.Reaper;
+import dev.matriarch.multijvm.os.UncheckedFiles;
+import dev.matriarch.testkit.ClusterView;
+import dev.matriarch.testkit.Target;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -11,7 +14,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -227,8 +230,6 @@ public final class TestCluster implements AutoCloseable {
     return logs;
   }
 
-  // --- nodes ------------------------------------------------------------------------------------
-
   public List<JvmNode> nodes() {
     return List.copyOf(nodes);
   }
@@ -255,6 +256,16 @@ public final class TestCluster implements AutoCloseable {
     return network.orElseThrow();
   }
 
+  /** The PostgreSQL of a node, for a client on the clients' host. */
+  public Target fromClients(JvmNode node) {
+    return node.targetFrom(Optional.of(network().clients()));
+  }
+
+  /** All processes on the host of a node, whoever started them. */
+  public long[] processes(JvmNode node) {
+    return Arrays.stream(network().processes(number(node))).filter(OsProcess::lives).toArray();
+  }
+
   /** All whose agents do not run. */
   public void startAll() {
     nodes.stream().filter(it -> !it.isAgentAlive()).forEach(JvmNode::start);
@@ -268,8 +279,6 @@ public final class TestCluster implements AutoCloseable {
   public JvmNode leader() {
     return primary(nodes).orElseThrow(() -> new AssertionError("no primary\n" + state()));
   }
-
-  // --- waiting ----------------------------------------------------------------------------------
 
   public Duration await(String what, Duration patience, BooleanSupplier condition) {
     return Await.until(what, patience, condition, this::state);
@@ -315,6 +324,11 @@ public final class TestCluster implements AutoCloseable {
     return living.stream()
         .map(it -> it.rest().metric("matriarch_members_joined").orElse(0.0))
         .allMatch(it -> it == expected);
+  }
+
+  /** Waits until any node is the primary. */
+  public JvmNode awaitPrimary() {
+    return awaitPrimary(nodes, PATIENCE);
   }
 
   /** Waits for a new primary among these nodes. */
@@ -395,8 +409,6 @@ public final class TestCluster implements AutoCloseable {
     return views + System.lineSeparator() + logs;
   }
 
-  // --- the end ----------------------------------------------------------------------------------
-
   @Override
   public void close() {
     Runtime.getRuntime().removeShutdownHook(lastResort);
@@ -422,17 +434,7 @@ public final class TestCluster implements AutoCloseable {
     } finally {
       afterEnd.forEach(Runnable::run);
       network.ifPresent(Network::close);
-      delete(folder);
-    }
-  }
-
-  private static void delete(Path folder) {
-    try (var paths = Files.walk(folder)) {
-      for (var path : paths.sorted(Comparator.reverseOrder()).toList()) {
-        Files.deleteIfExists(path);
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+      UncheckedFiles.delete(folder);
     }
   }
 }

@@ -5,6 +5,7 @@ import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.fault.schedule.Fault;
 import dev.matriarch.multijvm.fault.schedule.FaultKind;
 import dev.matriarch.multijvm.os.OsProcess;
+import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -46,14 +47,14 @@ final class ClockFaults {
     return places.stream()
         .filter(Files::exists)
         .findFirst()
-        .orElseThrow(
-            () -> new Lacking("no libfaketime", "apt-get install faketime", FaultKind::needsClock));
+        .orElseThrow(() ->
+            new MissingTool("no libfaketime", "apt-get install faketime", FaultKind::needsClock));
   }
 
   /**
    * Puts all that nodes start from now on under clocks that can jump.
    *
-   * @throws Lacking without libfaketime
+   * @throws MissingTool without libfaketime
    */
   static ClockFaults of(TestCluster cluster) {
     var faults = new ClockFaults();
@@ -69,15 +70,12 @@ final class ClockFaults {
    * nothing, and its servers, which are another user's, could not start.
    */
   private static void tidy() {
-    try (var files = Files.list(SHARED)) {
-      for (var file : files.toList()) {
-        var owner = LEAVING.matcher(file.getFileName().toString());
-        if (owner.matches() && !OsProcess.lives(Long.parseLong(owner.group(1)))) {
-          Files.deleteIfExists(file);
-        }
+    for (var file : UncheckedFiles.list(SHARED)) {
+      var owner = LEAVING.matcher(file.getFileName().toString());
+      if (owner.matches() && !OsProcess.lives(Long.parseLong(owner.group(1)))) {
+        // Another test run may delete it at the same time.
+        var _ = file.toFile().delete();
       }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
     }
   }
 
@@ -104,7 +102,7 @@ final class ClockFaults {
         .forEach(node::setEnvironment);
   }
 
-  Struck jump(Fault.Jump jump, JvmNode node, long chance) {
+  FaultOutcome jump(Fault.Jump jump, JvmNode node, long chance) {
     var file = Objects.requireNonNull(clocks.get(node.name()));
     var size = SIZES.get(Math.floorMod(chance, SIZES.size()));
     var offset =
@@ -113,10 +111,11 @@ final class ClockFaults {
           case BACK -> size.negated();
         };
     set(file, offset);
-    return new Struck.Done(
+    return new FaultOutcome.Done(
         Optional.of(node.name()),
         "%s by %s".formatted(node, offset),
         offset,
+        false,
         () -> set(file, Duration.ZERO));
   }
 

@@ -4,7 +4,7 @@ import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.fault.schedule.Fault;
 import dev.matriarch.multijvm.fault.schedule.FaultKind;
-import dev.matriarch.multijvm.fault.schedule.Strike;
+import dev.matriarch.multijvm.fault.schedule.ScheduledFault;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
@@ -12,11 +12,11 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
-/** Does to a cluster what a schedule says. Threads of several strikes may use it at a time. */
+/** Injects faults into a cluster at a switch. Several threads may use it at a time. */
 public final class Injector {
   private final List<Host> hosts;
   private final Supplier<Optional<JvmNode>> primary;
-  private final Wiring wiring;
+  private final LinkStates linkStates;
   private final LinkFaults links;
   private final DiskFaults disks;
   private final ClockFaults clocks;
@@ -33,11 +33,11 @@ public final class Injector {
             .mapToObj(it -> new Host(cluster.node(it), it, cluster.network()))
             .toList();
     this.primary = primary;
-    this.wiring = new Wiring(cluster.network());
-    this.links = new LinkFaults(wiring, hosts.size());
+    this.linkStates = new LinkStates(cluster.network());
+    this.links = new LinkFaults(linkStates, hosts.size());
     this.disks = disks;
     this.clocks = clocks;
-    this.longWork = new LongWork(hosts, wiring);
+    this.longWork = new LongWork(hosts);
     this.lastPrimary = cluster.node(1);
   }
 
@@ -61,26 +61,39 @@ public final class Injector {
             : ClockFaults.none());
   }
 
-  /** Does it; returns when it is done, which takes moments for most. */
-  public Struck inject(Strike strike) {
+  /** For faults that the caller aims, and that need neither disks nor clocks. */
+  public static Injector of(TestCluster cluster) {
+    return of(cluster, List.of(), Optional::empty);
+  }
+
+  /** Injects a scheduled fault; its target depends on the current primary. */
+  public FaultOutcome inject(ScheduledFault strike) {
     primary.get().ifPresent(it -> lastPrimary = it);
     var leader = lastPrimary;
-    var host = host(strike, leader);
-    return switch (strike.kind().fault()) {
-      case Fault.Signal signal -> Signals.send(signal, host, strike.chance());
+    return inject(strike.kind(), host(strike, leader), leader, strike.chance());
+  }
+
+  /** Injects a fault into one node, which also receives what is meant for the leader. */
+  public FaultOutcome inject(FaultKind kind, JvmNode node) {
+    return inject(kind, host(node), node, 0);
+  }
+
+  private FaultOutcome inject(FaultKind kind, Host host, JvmNode leader, long chance) {
+    return switch (kind.fault()) {
+      case Fault.Signal signal -> Signals.send(signal, host, chance);
       case Fault.PowerLoss _ -> powerLoss(host);
       case Fault.PowerLossIn(var work) -> powerLossIn(work, host, host(leader));
       case Fault.Everywhere(var everyone) -> Signals.everywhere(everyone, hosts);
-      case Fault.Links(var shape) when strike.kind().isShort() -> interrupt(shape, host);
-      case Fault.Links(var shape) -> links.breakLinks(shape, host, strike.chance());
+      case Fault.Links(var shape) when kind.isShort() -> interrupt(shape, host);
+      case Fault.Links(var shape) -> links.breakLinks(shape, host, chance);
       case Fault.Disk disk -> disks.strike(disk, host);
-      case Fault.Clock(var jump) -> clocks.jump(jump, host.node(), strike.chance());
+      case Fault.Clock(var jump) -> clocks.jump(jump, host.node(), chance);
       case Fault.Wipe wipe -> Wipes.wipe(wipe, host);
-      case Fault.Request(var order) -> Requests.ask(order, host, leader, strike.chance());
+      case Fault.Request(var order) -> Requests.ask(order, host, leader, chance);
     };
   }
 
-  private Host host(Strike strike, JvmNode leader) {
+  private Host host(ScheduledFault strike, JvmNode leader) {
     var others =
         hosts.stream()
             .filter(it -> !it.node().equals(leader))
@@ -97,20 +110,21 @@ public final class Injector {
   }
 
   /** Packet filters take too long to set up for an interruption of a second. */
-  private Struck interrupt(Fault.Shape shape, Host host) {
+  private FaultOutcome interrupt(Fault.Shape shape, Host host) {
     var network = host.network();
     return shape == Fault.Shape.SHATTERED
-        ? Struck.general("all links", network.interrupt(hosts.stream().map(Host::number).toList()))
-        : Struck.lasting(host, network.interrupt(List.of(host.number())));
+        ? FaultOutcome.general(
+            "all links", network.interrupt(hosts.stream().map(Host::number).toList()))
+        : FaultOutcome.lasting(host, network.interrupt(List.of(host.number())));
   }
 
-  private Struck powerLossIn(Fault.Work work, Host host, Host leader) {
+  private FaultOutcome powerLossIn(Fault.Work work, Host host, Host leader) {
     var begun = longWork.begin(work, host, leader);
     var source = begun.source();
-    wiring.unplug(source.number());
+    linkStates.unplug(source.number());
     source.kill();
     begun.next().run();
-    return Struck.lasting(
+    return FaultOutcome.lasting(
         source,
         "%s, in the %s of %s"
             .formatted(source.node(), work.name().toLowerCase(Locale.ROOT), host.node()),
@@ -121,26 +135,20 @@ public final class Injector {
         });
   }
 
-  private Struck powerLoss(Host host) {
-    wiring.unplug(host.number());
+  private FaultOutcome powerLoss(Host host) {
+    linkStates.unplug(host.number());
     host.kill();
-    return Struck.lasting(host, () -> switchOn(host));
+    return FaultOutcome.lasting(host, () -> switchOn(host));
   }
 
   private void switchOn(Host host) {
     host.kill();
-    wiring.plug(host.number());
-    wiring.renew(host.number());
+    linkStates.powerOn(host.number());
     Signals.start(host.node());
   }
 
   /** Deletes the data that agents have moved aside, as an operator would, and counts the copies. */
   public int tidy() {
     return hosts.stream().mapToInt(it -> Wipes.tidy(it.node())).sum();
-  }
-
-  /** All that runs on a node, whoever started it. */
-  public long[] processes(JvmNode node) {
-    return host(node).processes();
   }
 }

@@ -3,70 +3,70 @@ package dev.matriarch.multijvm.fault;
 import dev.matriarch.multijvm.fault.schedule.Fault;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 /** Breaks links in the shapes that networks break in. */
 final class LinkFaults {
   private static final Duration LONGEST_FLAP = Duration.ofMillis(1500);
 
-  /** A direction between two nodes, counted from 1. */
-  record Way(int from, int to) {}
-
-  private final Wiring wiring;
+  private final LinkStates links;
   private final int nodes;
 
-  LinkFaults(Wiring wiring, int nodes) {
-    this.wiring = wiring;
+  LinkFaults(LinkStates links, int nodes) {
+    this.links = links;
     this.nodes = nodes;
   }
 
-  Struck breakLinks(Fault.Shape shape, Host host, long chance) {
+  FaultOutcome breakLinks(Fault.Shape shape, Host host, long chance) {
     var number = host.number();
     return switch (shape) {
       case CABLE -> {
-        wiring.unplug(number);
-        yield Struck.lasting(host, () -> wiring.plug(number));
+        links.unplug(number);
+        yield FaultOutcome.lasting(host, () -> links.plug(number));
       }
       case FLAPPING -> flapping(host, chance);
       case LOSSY -> {
         var ways = lost(Fault.Shape.ISOLATED, number, nodes);
-        ways.forEach(it -> wiring.losePart(it.from(), it.to()));
-        yield Struck.lasting(
-            host, () -> ways.forEach(it -> wiring.loseNothing(it.from(), it.to())));
+        ways.forEach(links::losePart);
+        yield FaultOutcome.lasting(host, () -> ways.forEach(links::loseNothing));
       }
       case MUTE, DEAF, ISOLATED, BRIDGE, RING, SHATTERED -> {
         var ways = lost(shape, number, nodes);
-        ways.forEach(it -> wiring.cut(it.from(), it.to()));
-        Runnable heal = () -> ways.forEach(it -> wiring.open(it.from(), it.to()));
+        ways.forEach(links::cut);
+        Runnable heal = () -> ways.forEach(links::open);
         yield shape == Fault.Shape.RING || shape == Fault.Shape.SHATTERED
-            ? Struck.general("all links", heal)
-            : Struck.lasting(host, heal);
+            ? FaultOutcome.general("all links", heal)
+            : FaultOutcome.lasting(host, heal);
       }
     };
   }
 
-  private Struck flapping(Host host, long chance) {
+  private FaultOutcome flapping(Host host, long chance) {
     var random = new Random(chance);
     var flaps =
         Pulses.start(
             "flaps-" + host.node(),
-            () -> wiring.unplug(host.number()),
-            () -> wiring.plug(host.number()),
+            () -> links.unplug(host.number()),
+            () -> links.plug(host.number()),
             () -> random.nextLong(LONGEST_FLAP.toMillis()),
             () -> random.nextLong(LONGEST_FLAP.toMillis()));
-    return Struck.lasting(host, flaps::close);
+    return FaultOutcome.lasting(host, flaps::close);
   }
 
-  /** The ways on which nothing arrives. */
+  /** The ways on which nothing arrives, in the order in which to cut them: the node's own first. */
   static Set<Way> lost(Fault.Shape shape, int node, int nodes) {
-    var lost = new HashSet<Way>();
-    for (var from = 1; from <= nodes; from++) {
-      for (var to = 1; to <= nodes; to++) {
-        if (from != to && isLost(shape, new Way(from, to), node, nodes)) {
-          lost.add(new Way(from, to));
+    var lost = new LinkedHashSet<Way>();
+    for (var one :
+        IntStream.concat(IntStream.of(node), IntStream.rangeClosed(1, nodes)).toArray()) {
+      for (var other = 1; other <= nodes; other++) {
+        for (var way : List.of(new Way(one, other), new Way(other, one))) {
+          if (one != other && isLost(shape, way, node, nodes)) {
+            lost.add(way);
+          }
         }
       }
     }

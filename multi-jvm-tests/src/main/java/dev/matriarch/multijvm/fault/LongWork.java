@@ -1,14 +1,15 @@
 package dev.matriarch.multijvm.fault;
 
-import dev.matriarch.multijvm.cluster.ClusterView;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.fault.schedule.Fault;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.Processors;
+import dev.matriarch.testkit.ClusterView;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 
@@ -48,11 +49,9 @@ final class LongWork {
   record Begun(Host source, Runnable next, Runnable goesOn, Runnable end) {}
 
   private final List<Host> hosts;
-  private final Wiring wiring;
 
-  LongWork(List<Host> hosts, Wiring wiring) {
+  LongWork(List<Host> hosts) {
     this.hosts = hosts;
-    this.wiring = wiring;
   }
 
   /**
@@ -77,13 +76,16 @@ final class LongWork {
 
   /** Over a line on which it takes a while. */
   private Begun rebuild(Host host, Host source, String underWay) {
-    wiring.narrow(host.number());
+    host.network().narrow(host.number());
     Signals.start(host.node());
     await(
         "%s to get the data of %s".formatted(host.node(), source.node()),
-        () -> !source.node().query(underWay).isEmpty());
+        () -> source.node().tryQuery(underWay).isPresent());
     return new Begun(
-        source, () -> wiring.widen(host.number()), () -> awaitAnother(host, source), () -> {});
+        source,
+        () -> host.network().widen(host.number()),
+        () -> awaitAnother(host, source),
+        () -> {});
   }
 
   /** Where there is nobody else to get the data from, the member has to wait for the source. */
@@ -99,7 +101,7 @@ final class LongWork {
         "%s to stream from another member than %s, which has lost its power"
             .formatted(host.node(), source.node()),
         goesOnWithin(),
-        () -> left.stream().anyMatch(it -> isSo(() -> !it.node().query(streams).isEmpty())));
+        () -> left.stream().anyMatch(it -> it.node().tryQuery(streams).isPresent()));
   }
 
   /** What nobody else has, and no client was told of. */
@@ -143,13 +145,10 @@ final class LongWork {
       leader.node().execute("UPDATE much SET x = x + 1");
     }
     var end = leader.node().query("SELECT pg_current_wal_flush_lsn()").getFirst();
+    var lagging = "SELECT count(*) FROM pg_stat_replication WHERE flush_lsn < '%s'".formatted(end);
     await(
         "standbys that have it all",
-        () ->
-            leader
-                .node()
-                .query("SELECT pid FROM pg_stat_replication WHERE flush_lsn < '%s'".formatted(end))
-                .isEmpty());
+        () -> leader.node().tryQuery(lagging).equals(Optional.of("0")));
     return new Begun(
         leader,
         () -> standbys.forEach(it -> OsProcess.signal("CONT", it.servers("startup"))),
@@ -174,7 +173,7 @@ final class LongWork {
               .map(ClusterView.Member::name)
               .filter(names::contains)
               .forEach(leaders::add);
-          return standbys.stream().anyMatch(it -> isSo(() -> isPrimary(it)));
+          return standbys.stream().anyMatch(LongWork::isPrimary);
         });
     if (leaders.size() > 1) {
       throw new AssertionError("the lead went round while WAL was replayed: " + leaders);
@@ -182,7 +181,7 @@ final class LongWork {
   }
 
   private static boolean isPrimary(JvmNode node) {
-    return node.query("SELECT pg_is_in_recovery()").equals(List.of("f"));
+    return node.tryQuery("SELECT pg_is_in_recovery()").equals(Optional.of("f"));
   }
 
   private static Duration goesOnWithin() {
@@ -200,15 +199,6 @@ final class LongWork {
   }
 
   private static void await(String what, BooleanSupplier condition) {
-    Await.until(what, TestCluster.PATIENCE, () -> isSo(condition));
-  }
-
-  /** A server that does not answer has not said yes. */
-  private static boolean isSo(BooleanSupplier condition) {
-    try {
-      return condition.getAsBoolean();
-    } catch (IllegalStateException noAnswer) {
-      return false;
-    }
+    Await.until(what, TestCluster.PATIENCE, condition);
   }
 }

@@ -1,11 +1,12 @@
 package dev.matriarch.multijvm.report;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.fault.schedule.Fault;
-import dev.matriarch.multijvm.fault.schedule.Strike;
-import dev.matriarch.multijvm.history.FinalState;
+import dev.matriarch.multijvm.fault.schedule.ScheduledFault;
 import dev.matriarch.multijvm.history.History;
+import dev.matriarch.multijvm.os.Launch;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.report.picture.Lane;
 import dev.matriarch.multijvm.report.picture.Look;
@@ -41,6 +42,16 @@ public final class Report {
     Files.writeString(folder.resolve(file), text + System.lineSeparator());
   }
 
+  private void jsonLines(String file, List<?> objects) throws IOException {
+    var json = new ObjectMapper();
+    try (var writer = Files.newBufferedWriter(folder.resolve(file))) {
+      for (var object : objects) {
+        writer.write(json.writeValueAsString(object));
+        writer.newLine();
+      }
+    }
+  }
+
   /** Tables and pictures of the recovery times. */
   public void recoveries(String title, List<RoundReport> rounds) throws IOException {
     var recoveries = Recoveries.of(rounds);
@@ -49,11 +60,11 @@ public final class Report {
   }
 
   /** What happened, while its cluster is still there. */
-  public void episode(Episode episode, TestCluster cluster, Roles roles, String title)
+  public void episode(Episode episode, TestCluster cluster, AgentRoles roles, String title)
       throws IOException {
     var until = System.nanoTime();
-    episode.history().write(folder.resolve("history.jsonl"));
-    FinalState.write(folder.resolve("ends.jsonl"), episode.ends());
+    jsonLines("history.jsonl", episode.history().lines());
+    jsonLines("ends.jsonl", episode.ends());
     text("timeline.svg", timeline(episode, cluster, roles, title, until));
     var merged =
         new MergedLog(ZoneId.systemDefault(), episode.history().origin().wall(episode.begun()));
@@ -95,14 +106,11 @@ public final class Report {
     var votes = node.stateDir().resolve("voter.json");
     text.append(
         "voter.json%n%s%n".formatted(Files.exists(votes) ? Files.readString(votes) : "none"));
-    node.place()
-        .namespace()
-        .ifPresent(it -> {
-          for (var question : NETWORK) {
-            var command = Stream.concat(Stream.of("ip", "netns", "exec", it), question.stream());
-            text.append("%s%n%s%n".formatted(question, OsProcess.run(command.toList())));
-          }
-        });
+    for (var question : NETWORK) {
+      text.append(
+          "%s%n%s%n"
+              .formatted(question, new Launch(question).inside(node.place().namespace()).run()));
+    }
     text(node.name() + "-state.txt", text.toString());
     var threads = folder.resolve(node.name() + "-threads.txt").toAbsolutePath().toString();
     var jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
@@ -119,10 +127,9 @@ public final class Report {
             .toList());
   }
 
-  // --- picture ----------------------------------------------------------------------------------
-
   /** Roles, faults and acknowledgements. */
-  public void timeline(Episode episode, TestCluster cluster, Roles roles, String title, int number)
+  public void timeline(
+      Episode episode, TestCluster cluster, AgentRoles roles, String title, int number)
       throws IOException {
     text(
         "timeline-%d.svg".formatted(number),
@@ -130,7 +137,7 @@ public final class Report {
   }
 
   private static String timeline(
-      Episode episode, TestCluster cluster, Roles roles, String title, long until) {
+      Episode episode, TestCluster cluster, AgentRoles roles, String title, long until) {
     var lanes = new ArrayList<Lane>();
     for (var node : cluster.nodes()) {
       lanes.add(
@@ -146,14 +153,14 @@ public final class Report {
     return new Timeline(title, episode.begun(), until, spans(general), lanes).svg();
   }
 
-  private static List<Span> spans(Stream<StrikeReport> strikes) {
+  private static List<Span> spans(Stream<FaultReport> strikes) {
     return strikes
-        .filter(StrikeReport::isDone)
+        .filter(FaultReport::isDone)
         .map(it -> new Span(look(it.strike()), it.begun(), it.ended(), it.strike().kind().option()))
         .toList();
   }
 
-  private static Look look(Strike strike) {
+  private static Look look(ScheduledFault strike) {
     return strike.kind().fault() instanceof Fault.Request ? Look.COMMAND : Look.FAULT;
   }
 }

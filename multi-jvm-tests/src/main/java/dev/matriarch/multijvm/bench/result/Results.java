@@ -1,5 +1,7 @@
 package dev.matriarch.multijvm.bench.result;
 
+import dev.matriarch.multijvm.cluster.Mode;
+import dev.matriarch.multijvm.report.Summary;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -43,8 +45,6 @@ public final class Results {
         .formatted(all[all.length / 2], all[0], all[all.length - 1]);
   }
 
-  // --- judgement --------------------------------------------------------------------------------
-
   private List<Outcome.Measured> measured(Scenario scenario) {
     return runs.stream()
         .filter(it -> it.scenario() == scenario)
@@ -70,8 +70,6 @@ public final class Results {
         && (summary.filter(it -> it.count() == measured(scenario).size()).isEmpty()
             || goal.get().isMissedBy(summary.get()));
   }
-
-  // --- table ------------------------------------------------------------------------------------
 
   public String table() {
     var rows = new ArrayList<List<String>>();

@@ -19,32 +19,28 @@ import static dev.matriarch.multijvm.bench.result.Figure.WHOLE;
 import static dev.matriarch.multijvm.bench.result.Figure.WRITER_OUTAGE;
 import static dev.matriarch.multijvm.bench.result.Figure.WRITE_GAP;
 
+import dev.matriarch.multijvm.fault.schedule.FaultKind;
+import dev.matriarch.multijvm.os.Choice;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** What happens to the cluster. */
-public enum Scenario {
-  DEAD_HOST(Expect.SUCCESSOR, 3, "the primary's host: link down, then SIGKILL of everything"),
-  POSTGRES_CRASH(Expect.PRIMARY, 3, "SIGKILL of the primary's postmaster, its agent lives"),
-  AGENT_AND_POSTGRES_KILLED(
-      Expect.SUCCESSOR, 3, "SIGKILL of agent, guardian and PostgreSQL; the host lives"),
-  AGENT_KILLED(
-      Expect.SUCCESSOR, 16, "SIGKILL of the primary's agent alone, with a writer that stays"),
-  AGENT_FROZEN(Expect.SUCCESSOR, 16, "SIGSTOP of the primary's agent, with a writer that stays"),
-  PARTITION_TWO_WAY(
-      Expect.SUCCESSOR, 16, "the primary and the other nodes do not hear each other; clients do"),
-  PARTITION_ONE_WAY(Expect.SUCCESSOR, 16, "the other nodes do not hear the primary, it hears them"),
-  SWITCHOVER(Expect.SUCCESSOR, 3, "POST /switchover"),
-  SYNC_STANDBY_DEAD(Expect.NOTHING, 10, "a synchronous standby's host: link down, then SIGKILL"),
-  SWITCHOVER_BY_HAND(
-      Expect.SUCCESSOR, 3, "the same steps of PostgreSQL alone: no agents, nothing is checked"),
-  POSTGRES_CRASH_BY_HAND(
-      Expect.PRIMARY, 3, "the same, and started again at once: no agents, nothing is checked"),
-  PGBENCH_SOAK(Expect.NOTHING, 0, "pgbench at full load; nothing must happen"),
-  IDLE(Expect.NOTHING, 0, "no clients, only the health checks of HAProxy");
+/** What happens to the cluster; {@code docs/development/benchmark-method.md} describes each. */
+public enum Scenario implements Choice {
+  DEAD_HOST(Expect.SUCCESSOR, 3),
+  POSTGRES_CRASH(Expect.PRIMARY, 3),
+  AGENT_AND_POSTGRES_KILLED(Expect.SUCCESSOR, 3),
+  AGENT_KILLED(Expect.SUCCESSOR, 16),
+  AGENT_FROZEN(Expect.SUCCESSOR, 16),
+  PARTITION_TWO_WAY(Expect.SUCCESSOR, 16),
+  PARTITION_ONE_WAY(Expect.SUCCESSOR, 16),
+  SWITCHOVER(Expect.SUCCESSOR, 3),
+  SYNC_STANDBY_DEAD(Expect.NOTHING, 10),
+  SWITCHOVER_BY_HAND(Expect.SUCCESSOR, 3),
+  POSTGRES_CRASH_BY_HAND(Expect.PRIMARY, 3),
+  PGBENCH_SOAK(Expect.NOTHING, 0),
+  IDLE(Expect.NOTHING, 0);
 
   /** What must come before the cluster is healed. */
   public enum Expect {
@@ -60,12 +56,10 @@ public enum Scenario {
 
   private final Expect expect;
   private final int watchSeconds;
-  private final String text;
 
-  Scenario(Expect expect, int watchSeconds, String text) {
+  Scenario(Expect expect, int watchSeconds) {
     this.expect = expect;
     this.watchSeconds = watchSeconds;
-    this.text = text;
   }
 
   public Expect expect() {
@@ -77,33 +71,18 @@ public enum Scenario {
     return Duration.ofSeconds(watchSeconds);
   }
 
-  String text() {
-    return text;
-  }
-
-  /** As it is written on the command line. */
-  public String option() {
-    return name().toLowerCase(Locale.ROOT).replace('_', '-');
-  }
-
-  public static Optional<Scenario> of(String option) {
-    return Stream.of(values()).filter(it -> it.option().equals(option)).findFirst();
-  }
-
-  /** Whether PostgreSQL of the old primary goes on, so that somebody must stop its clients. */
-  boolean leavesOldPrimary() {
+  /** The fault to inject; empty if the agents have nothing to respond to. */
+  public Optional<FaultKind> fault() {
     return switch (this) {
-      case AGENT_KILLED, AGENT_FROZEN, PARTITION_TWO_WAY, PARTITION_ONE_WAY -> true;
-      case DEAD_HOST,
-          POSTGRES_CRASH,
-          AGENT_AND_POSTGRES_KILLED,
-          SWITCHOVER,
-          SYNC_STANDBY_DEAD,
-          SWITCHOVER_BY_HAND,
-          POSTGRES_CRASH_BY_HAND,
-          PGBENCH_SOAK,
-          IDLE ->
-          false;
+      case DEAD_HOST, SYNC_STANDBY_DEAD -> Optional.of(FaultKind.POWER_LOSS);
+      case POSTGRES_CRASH -> Optional.of(FaultKind.POSTMASTER_KILLED);
+      case AGENT_AND_POSTGRES_KILLED -> Optional.of(FaultKind.HOST_KILLED);
+      case AGENT_KILLED -> Optional.of(FaultKind.AGENT_KILLED);
+      case AGENT_FROZEN -> Optional.of(FaultKind.AGENT_FROZEN);
+      case PARTITION_TWO_WAY -> Optional.of(FaultKind.ISOLATED);
+      case PARTITION_ONE_WAY -> Optional.of(FaultKind.MUTE);
+      case SWITCHOVER -> Optional.of(FaultKind.SWITCHOVER);
+      case SWITCHOVER_BY_HAND, POSTGRES_CRASH_BY_HAND, PGBENCH_SOAK, IDLE -> Optional.empty();
     };
   }
 
@@ -111,7 +90,7 @@ public enum Scenario {
    * Whether the failover follows a timeout. The members then double their timeouts for a minute.
    */
   public boolean failsOverOnSilence() {
-    return this == DEAD_HOST || leavesOldPrimary();
+    return this == DEAD_HOST || this == AGENT_KILLED || this == AGENT_FROZEN || cutsNetwork();
   }
 
   /**
@@ -124,7 +103,7 @@ public enum Scenario {
 
   /** Whether the agents have to answer something. */
   public boolean isFault() {
-    return this != PGBENCH_SOAK && this != IDLE && !isByHand();
+    return fault().isPresent();
   }
 
   public boolean cutsNetwork() {

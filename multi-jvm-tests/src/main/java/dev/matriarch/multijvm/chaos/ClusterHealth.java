@@ -1,0 +1,76 @@
+package dev.matriarch.multijvm.chaos;
+
+import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.Mode;
+import dev.matriarch.multijvm.cluster.TestCluster;
+import java.util.LinkedHashMap;
+import java.util.Optional;
+
+/** Checks whether a cluster has fully recovered. */
+public final class ClusterHealth {
+  private final TestCluster cluster;
+  private final Mode mode;
+
+  public ClusterHealth(TestCluster cluster, Mode mode) {
+    this.cluster = cluster;
+    this.mode = mode;
+  }
+
+  /** Whether commits go on without any one of those that have data. */
+  boolean canMissOne() {
+    return Members.of(cluster).canMissOne(mode);
+  }
+
+  /** The first thing that is not. */
+  public Optional<String> missing() {
+    var nodes = cluster.nodes();
+    var members = Members.of(cluster);
+    var dead = nodes.stream().filter(it -> !it.isAgentAlive()).findFirst();
+    if (dead.isPresent()) {
+      return Optional.of("the agent of %s has ended".formatted(dead.get()));
+    }
+    if (!cluster.isWhole(nodes)) {
+      return Optional.of("all nodes agree that all stream from one leader");
+    }
+    var inForce =
+        cluster
+            .primary(nodes)
+            .flatMap(TestCluster::view)
+            .filter(it -> mode.standbys(it).size() == members.synchronousStandbys(mode))
+            .isPresent();
+    if (!inForce) {
+      return Optional.of("commits wait for all standbys that they should wait for");
+    }
+    return missingConnection().or(this::missingVote);
+  }
+
+  /** Members that stream may refuse their clients all the same. */
+  private Optional<String> missingConnection() {
+    return cluster.dataNodes().stream()
+        .filter(it -> it.tryQuery("SELECT 1").isEmpty())
+        .findFirst()
+        .map("%s takes connections"::formatted);
+  }
+
+  private Optional<String> missingVote() {
+    var files = new LinkedHashMap<JvmNode, VoterFile>();
+    for (var node : cluster.nodes()) {
+      var file = VoterFile.of(node);
+      if (file.isEmpty()) {
+        return Optional.of("%s has a vote".formatted(node));
+      }
+      if (file.get().fenced()) {
+        return Optional.of("%s is not fenced any more".formatted(node));
+      }
+      files.put(node, file.get());
+    }
+    for (var file : files.values()) {
+      for (var voter : files.entrySet()) {
+        if (!file.counts(voter.getKey().name(), voter.getValue().store())) {
+          return Optional.of("the vote of %s counts".formatted(voter.getKey()));
+        }
+      }
+    }
+    return Optional.empty();
+  }
+}

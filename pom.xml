@@ -18,7 +18,7 @@
 
   <modules>
     <module>protocol</module>
-    <module>walks</module>
+    <module>simulator</module>
     <module>config</module>
     <module>persistence</module>
     <module>actors</module>

@@ -23,6 +23,11 @@
     </dependency>
     <dependency>
       <groupId>dev.matriarch</groupId>
+      <artifactId>matriarch-simulator</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.matriarch</groupId>
       <artifactId>matriarch-config</artifactId>
       <version>${project.version}</version>
     </dependency>

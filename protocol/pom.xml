@@ -13,7 +13,7 @@
 
   <properties>
     <forkCount>2</forkCount>
-    <!-- The simulator runs hot. -->
+    <!-- Some tests enumerate millions of cases. -->
     <tests.compiler>-XX:+TieredCompilation</tests.compiler>
   </properties>
 
@@ -33,19 +33,4 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
-
-  <build>
-    <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <excludes>
-            <!-- The module walks runs them. Who names a test with -Dtest gets it here as well. -->
-            <exclude>dev/matriarch/protocol/sim/**</exclude>
-          </excludes>
-        </configuration>
-      </plugin>
-    </plugins>
-  </build>
 </project>

@@ -1,6 +1,5 @@
 package dev.matriarch.actors;
 
-import dev.matriarch.protocol.lifecycle.state.heard.HeardElection;
 import static dev.matriarch.actors.postgres.os.HostClock.now;
 
 import dev.matriarch.actors.link.LeaderProbe;
@@ -11,13 +10,12 @@ import dev.matriarch.protocol.election.ElectionMachine;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionInput;
 import dev.matriarch.protocol.election.state.ElectionMessage;
-import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.ElectionState;
 import dev.matriarch.protocol.election.state.ElectionStep;
 import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.ElectionView;
-import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.election.state.LocalPostgres;
+import dev.matriarch.protocol.lifecycle.state.heard.HeardElection;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.BootstrapConfig;
@@ -30,7 +28,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;

@@ -73,10 +73,7 @@ final class FailoverKeyRequests {
       finished.accept(revision);
       return;
     }
-    var kind =
-        key.leader().isPresent()
-            ? SwitchoverRequest.Kind.SWITCHOVER
-            : SwitchoverRequest.Kind.FAILOVER;
+
     ActorRef<OperatorAnswer> replyTo =
         context.spawnAnonymous(
             Behaviors.receiveMessage(answer -> {
@@ -84,6 +81,6 @@ final class FailoverKeyRequests {
               finished.accept(revision);
               return Behaviors.stopped();
             }));
-    operator.tell(new Node.Ask(new SwitchoverRequest(kind, key.leader(), key.member()), replyTo));
+    operator.tell(new Node.Ask(key.request(), replyTo));
   }
 }

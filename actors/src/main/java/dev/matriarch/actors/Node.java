@@ -8,8 +8,6 @@ import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.Site;
 import dev.matriarch.actors.postgres.file.AgentDirectory;
 import dev.matriarch.actors.postgres.os.Latest;
-import dev.matriarch.actors.store.LeavingFile;
-import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;

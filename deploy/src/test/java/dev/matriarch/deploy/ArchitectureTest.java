@@ -21,13 +21,15 @@ import org.junit.jupiter.params.provider.FieldSource;
 class ArchitectureTest {
   /** Each module may use those before it. */
   private static final List<String> MODULES =
-      List.of("protocol", "config", "persistence", "actors", "http", "testkit", "deploy");
+      List.of(
+          "protocol", "simulator", "config", "persistence", "actors", "http", "testkit", "deploy");
 
   /** The words that say nothing about what a class is. */
   static final List<String> EMPTY_WORDS =
       List.of("Util", "Utils", "Manager", "Helper", "Helpers", "Impl");
 
   private static final String PROTOCOL = "dev.matriarch.protocol..";
+  private static final String SIMULATOR = "dev.matriarch.simulator..";
   private static final String PEKKO = "org.apache.pekko..";
   private static final String PEKKO_HTTP = "org.apache.pekko.http..";
 
@@ -71,6 +73,17 @@ class ArchitectureTest {
   }
 
   @Test
+  void onlyItsCommandUsesTheSimulator() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackages(SIMULATOR, "dev.matriarch.deploy.simulate")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage(SIMULATOR)
+        .check(OURS);
+  }
+
+  @Test
   void noTwoPackagesUseEachOther() {
     slices().matching("dev.matriarch.(**)").should().beFreeOfCycles().check(OURS);
   }
@@ -91,11 +104,12 @@ class ArchitectureTest {
   void theProtocolKnowsOnlyValues() {
     classes()
         .that()
-        .resideInAPackage(PROTOCOL)
+        .resideInAnyPackage(PROTOCOL, SIMULATOR)
         .should()
         .onlyDependOnClassesThat()
         .resideInAnyPackage(
             PROTOCOL,
+            SIMULATOR,
             "java.lang",
             "java.lang.annotation",
             "java.lang.invoke",
@@ -132,10 +146,9 @@ class ArchitectureTest {
             "java.util.UUID");
     noClasses()
         .that()
-        .resideInAPackage(PROTOCOL)
+        .resideInAnyPackage(PROTOCOL, SIMULATOR)
         .and()
-        .doNotHaveFullyQualifiedName(
-            "dev.matriarch.simulator.basis.Dice") // from the walk's seed
+        .doNotHaveFullyQualifiedName("dev.matriarch.simulator.basis.Dice") // from the walk's seed
         .should()
         .dependOnClassesThat(describe("have effects", it -> effects.contains(it.getName())))
         .orShould()

@@ -1,18 +1,18 @@
 package dev.matriarch.simulator;
 
-import java.util.Arrays;
-import java.util.function.Consumer;
-import dev.matriarch.simulator.election.ElectionWorld;
-import java.util.Locale;
-import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.basis.NotWell;
-import java.util.Optional;
-import dev.matriarch.simulator.stage.Stage;
-import dev.matriarch.simulator.etcd.mutation.StoreRule;
-import dev.matriarch.simulator.etcd.StoreWorld;
 import dev.matriarch.simulator.basis.Violation;
+import dev.matriarch.simulator.election.ElectionWorld;
+import dev.matriarch.simulator.etcd.StoreWorld;
+import dev.matriarch.simulator.etcd.mutation.StoreRule;
 import dev.matriarch.simulator.mark.WalkReport;
+import dev.matriarch.simulator.mutation.Mutation;
+import dev.matriarch.simulator.stage.Stage;
 import dev.matriarch.simulator.world.World;
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Consumer;
 
 /** Runs the cluster of one seed. */
 public final class Walk {
@@ -34,10 +34,14 @@ public final class Walk {
     return run(seed, new ElectionWorld(Stage.drawn(seed, off), off, Optional.of(trace)));
   }
 
-  public static WalkReport withEtcd(long seed, Optional<StoreRule> off, Optional<Consumer<String>> story) {
+  public static WalkReport withEtcd(
+      long seed, Optional<StoreRule> off, Optional<Consumer<String>> story) {
     var world = StoreWorld.drawn(seed, off);
-    story.ifPresent(out -> world.trace.onNote((node, text) ->
-        out.accept(String.format(Locale.ROOT, "%9.3f s  %s  %s", world.time.nowUs() / 1e6, node, text))));
+    story.ifPresent(out ->
+        world.trace.onNote((node, text) ->
+            out.accept(
+                String.format(
+                    Locale.ROOT, "%9.3f s  %s  %s", world.time.nowUs() / 1e6, node, text))));
     return run(seed, world);
   }
 
@@ -46,14 +50,19 @@ public final class Walk {
     try {
       world.run();
     } catch (RuntimeException e) {
-      var kind = switch (e) {
-        case Violation _ -> WalkReport.Kind.VIOLATION;
-        case NotWell _ -> WalkReport.Kind.NOT_WELL;
-        default -> WalkReport.Kind.ERROR;
-      };
-      var what = kind == WalkReport.Kind.ERROR ? e + " at " + Arrays.stream(e.getStackTrace()).limit(3).toList() : String.valueOf(e.getMessage());
+      var kind =
+          switch (e) {
+            case Violation _ -> WalkReport.Kind.VIOLATION;
+            case NotWell _ -> WalkReport.Kind.NOT_WELL;
+            default -> WalkReport.Kind.ERROR;
+          };
+      var what =
+          kind == WalkReport.Kind.ERROR
+              ? e + " at " + Arrays.stream(e.getStackTrace()).limit(3).toList()
+              : String.valueOf(e.getMessage());
       failure = Optional.of(new WalkReport.Failure(kind, what, world.trace.tail()));
     }
-    return new WalkReport(seed, world.hosts().size(), world.time.nowUs() / 1000, world.marks, failure);
+    return new WalkReport(
+        seed, world.hosts().size(), world.time.nowUs() / 1000, world.marks, failure);
   }
 }

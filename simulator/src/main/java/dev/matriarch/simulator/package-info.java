@@ -1,4 +1,6 @@
-/** Runs whole clusters of the agent's own rules in virtual time, through faults drawn from a seed. */
+/**
+ * Runs whole clusters of the agent's own rules in virtual time, through faults drawn from a seed.
+ */
 @NullMarked
 package dev.matriarch.simulator;
 

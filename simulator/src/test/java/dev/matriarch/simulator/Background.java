@@ -8,7 +8,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
  * Leaves the processors to tests of other modules that run beside the simulator's, and have to be
- * in time. The module {@code walks} turns it on.
+ * in time.
  */
 public final class Background implements BeforeAllCallback {
   @Override

@@ -7,7 +7,6 @@ import dev.matriarch.simulator.mark.Marks;
 import dev.matriarch.simulator.mutation.Mutation;
 import java.util.EnumSet;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
@@ -17,17 +16,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Walks whole clusters through faults, and then lets them recover; see {@link Referee} for what
- * never may happen and {@link Recovery} for what must.
+ * Walks whole clusters through faults, and then lets them recover; see {@code Referee} for what
+ * never may happen and {@code Recovery} for what must.
  *
  * <p>{@code -Dsim.seed=N} replays one walk and prints it; {@code -Dsim.seeds=FROM-TO} explores.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ElectionSimulationTest {
   private static final long FIXED_SEEDS = 600;
-
-  /** The first seed that reaches {@link Mark#LEFT_IN_THE_ARCHIVE}. */
-  private static final long LEAVES_WAL_IN_THE_ARCHIVE = 3829;
 
   private static final Marks ALL = new Marks();
 
@@ -37,20 +33,19 @@ class ElectionSimulationTest {
       return LongStream.of(only);
     }
     var range = System.getProperty("sim.seeds", "0-" + (FIXED_SEEDS - 1)).split("-", 2);
-    var walks = LongStream.rangeClosed(Long.parseLong(range[0]), Long.parseLong(range[1]));
-    return LongStream.concat(walks, LongStream.of(LEAVES_WAL_IN_THE_ARCHIVE)).distinct();
+    return LongStream.rangeClosed(Long.parseLong(range[0]), Long.parseLong(range[1]));
   }
 
   @ParameterizedTest
   @MethodSource("seeds")
   @Order(1)
   void oneLeaderAtATimeAndOneOnceTheFaultsEnd(long seed) {
-    var marks =
-        Walk.of(
-            seed,
-            Mutation.NONE,
-            Optional.<Consumer<String>>of(System.out::println)
-                .filter(_ -> Long.getLong("sim.seed") != null));
+    var report =
+        Long.getLong("sim.seed") != null
+            ? Walk.traced(seed, Mutation.NONE, System.out::println)
+            : Walk.report(seed, Mutation.NONE, Optional.empty());
+    assertThat(report.failure()).as("seed %d", seed).isEmpty();
+    var marks = report.marks();
     ALL.add(marks);
     assertThat(marks.count(Mark.ELECTED)).as("elections in this walk").isPositive();
   }

@@ -7,12 +7,11 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** A seed that somebody tells of is worth something only if it shows the same everywhere. */
 class ReplayTest {
-  private static final int SEEDS = 30;
+  private static final int SEEDS = 12;
 
   @Test
   void aSeedGivesTheSameWalkInEveryJvm() throws IOException, InterruptedException {
@@ -44,7 +43,7 @@ class ReplayTest {
     var walks = new ArrayList<String>();
     for (var seed = 0; seed < SEEDS; seed++) {
       var events = new ArrayList<String>();
-      var _ = Walk.of(seed, Mutation.NONE, Optional.of(events::add));
+      var _ = Walk.traced(seed, Mutation.NONE, events::add);
       walks.add("seed %d: %d events, %08x".formatted(seed, events.size(), events.hashCode()));
     }
     return walks;

@@ -26,7 +26,7 @@ class StandingDiagramTest {
   void thePictureShowsEveryWayThatNodesGo() throws IOException {
     var ways = new TreeSet<String>();
     for (var seed = 0; seed < WALKS; seed++) {
-      ways.addAll(Walk.of(seed, Mutation.NONE, Optional.empty()).moves());
+      ways.addAll(Walk.report(seed, Mutation.NONE, Optional.empty()).marks().moves());
     }
     var page = Files.readString(PAGE);
     var from = page.indexOf(BEGIN) + BEGIN.length();

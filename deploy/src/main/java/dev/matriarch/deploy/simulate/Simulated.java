@@ -1,13 +1,13 @@
 package dev.matriarch.deploy.simulate;
 
 import dev.matriarch.simulator.Walk;
+import dev.matriarch.simulator.etcd.mutation.StoreRule;
 import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.mark.Situation;
 import dev.matriarch.simulator.mark.StoreMark;
 import dev.matriarch.simulator.mark.WalkReport;
 import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.mutation.Rulebook;
-import dev.matriarch.simulator.etcd.mutation.StoreRule;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;

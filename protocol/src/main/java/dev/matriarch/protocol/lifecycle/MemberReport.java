@@ -28,7 +28,6 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** What this member reports about itself to the other members and to operators. */
 public final class MemberReport {
@@ -168,7 +167,8 @@ public final class MemberReport {
             .filter(_ -> standby.isStreaming())
             .flatMap(InstanceStatus.WalReceiver::latestEnd);
     var told = node.leader().flatMap(node.members()::endOf);
-return told.filter(it -> streamed.isEmpty() || it.compareTo(streamed.get()) > 0).or(() -> streamed);
+    return told.filter(it -> streamed.isEmpty() || it.compareTo(streamed.get()) > 0)
+        .or(() -> streamed);
   }
 
   /** The state and role to report after a decision. An unobserved server keeps the last ones. */

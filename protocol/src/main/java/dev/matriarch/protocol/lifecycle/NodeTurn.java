@@ -1,6 +1,5 @@
 package dev.matriarch.protocol.lifecycle;
 
-import java.util.Collections;
 import dev.matriarch.protocol.lifecycle.state.ElectionRequests;
 import dev.matriarch.protocol.lifecycle.state.LocalMember;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
@@ -30,6 +29,7 @@ import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
@@ -124,7 +124,8 @@ final class NodeTurn {
   }
 
   NodeStep result() {
-    effects.addAll(last); return new NodeStep(node(), Collections.unmodifiableList(effects));
+    effects.addAll(last);
+    return new NodeStep(node(), Collections.unmodifiableList(effects));
   }
 
   Instance instance() {

@@ -38,8 +38,8 @@ final class PolicyView {
             handover);
     var instance = node.instance(now);
     // The lease is released only after the primary has stopped.
-var mayLeave = node.holdsLease() && !(instance instanceof Instance.Primary);
-var incarnation = node.postgres().incarnation();
+    var mayLeave = node.holdsLease() && !(instance instanceof Instance.Primary);
+    var incarnation = node.postgres().incarnation();
     var registered = node.election().view().incarnation();
     return new HaView(
         node.self(),
@@ -63,7 +63,8 @@ var incarnation = node.postgres().incarnation();
         isUnfounded(node),
         ElectionReport.obstacle(node, now),
         node.postgres().endingSince().map(now::minus),
-        mayLeave ? AgentStopRules.successor(node) : Optional.empty(), mayLeave ? predecessor(node, now) : Optional.empty(),
+        mayLeave ? AgentStopRules.successor(node) : Optional.empty(),
+        mayLeave ? predecessor(node, now) : Optional.empty(),
         node.tasks().next(node.dynamic(), isStuck(node, instance)),
         node.writes().verdict(),
         WritePathRules.patience(

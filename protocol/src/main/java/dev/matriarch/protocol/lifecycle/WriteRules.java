@@ -1,13 +1,12 @@
 package dev.matriarch.protocol.lifecycle;
 
-import java.util.Collections;
-import dev.matriarch.protocol.node.writepath.Downtime;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.commit.Writes;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.node.state.WritePathVerdict;
+import dev.matriarch.protocol.node.writepath.Downtime;
 import dev.matriarch.protocol.node.writepath.RecentStandbys;
 import dev.matriarch.protocol.node.writepath.WritePathRules;
 import dev.matriarch.protocol.postgres.Instance;
@@ -15,8 +14,8 @@ import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.WritePath;
 import dev.matriarch.protocol.status.WritePathStatus;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 
@@ -91,9 +90,11 @@ public final class WriteRules {
     var downtime = node.writes().downtime();
     var busy = node.work().busy();
     var path = path(node, now);
-var isHealthy = path instanceof WritePath.Unknown && downtime.equals(Downtime.NONE);
-if (isHealthy) { return new WritePathVerdict.Fine(); }
-var successor = successor(node, tenure, false);
+    var isHealthy = path instanceof WritePath.Unknown && downtime.equals(Downtime.NONE);
+    if (isHealthy) {
+      return new WritePathVerdict.Fine();
+    }
+    var successor = successor(node, tenure, false);
     var handsOverFaster =
         node.isSynchronous()
             && successor
@@ -113,7 +114,8 @@ var successor = successor(node, tenure, false);
             dynamic.pause(),
             dynamic.onDiskFull(),
             dynamic.diskFullLeadsAtLeast(),
-            path, downtime.room(),
+            path,
+            downtime.room(),
             node.eligibility().crashes(),
             downtime.lasting(instance, busy, now),
             WritePathRules.startTimeout(

@@ -27,8 +27,12 @@ public final class IncarnationName {
    */
   public static boolean canName(NodeId node) {
     var name = node.value();
-for (var i = 0; i < name.length(); i++) { if (name.charAt(i) < ' ' || name.charAt(i) > '~') { return false; } }
-return name.length() <= NODE_MAX;
+    for (var i = 0; i < name.length(); i++) {
+      if (name.charAt(i) < ' ' || name.charAt(i) > '~') {
+        return false;
+      }
+    }
+    return name.length() <= NODE_MAX;
   }
 
   /**

@@ -20,7 +20,7 @@ public abstract class Program {
 
   public abstract void start();
 
-public final boolean isUp() {
+  public final boolean isUp() {
     return up;
   }
 

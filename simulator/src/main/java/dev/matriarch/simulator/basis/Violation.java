@@ -10,5 +10,9 @@ public final class Violation extends RuntimeException {
     super(what);
   }
 
-public static void require(boolean condition, Supplier<String> what) { if (!condition) { throw new Violation(what.get()); } }
+  public static void require(boolean condition, Supplier<String> what) {
+    if (!condition) {
+      throw new Violation(what.get());
+    }
+  }
 }

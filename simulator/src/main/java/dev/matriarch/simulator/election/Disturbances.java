@@ -1,8 +1,8 @@
 package dev.matriarch.simulator.election;
 
-import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.simulator.basis.Dice;
+import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.mark.Mark;
 import java.util.List;
 import java.util.Set;

@@ -1,32 +1,32 @@
 package dev.matriarch.simulator.election;
 
-import dev.matriarch.simulator.basis.Program;
-import java.time.Duration;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionInput;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionState;
 import dev.matriarch.protocol.election.state.ElectionStep;
 import dev.matriarch.protocol.election.state.ElectionView;
-import java.util.function.Function;
-import dev.matriarch.simulator.world.Gossip;
-import java.util.HashSet;
-import dev.matriarch.protocol.lifecycle.state.heard.HeardElection;
-import dev.matriarch.simulator.world.Leadership;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.election.state.LocalPostgres;
-import dev.matriarch.simulator.mark.Mark;
-import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.simulator.mutation.MutantRules;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
-import dev.matriarch.protocol.model.NodeId;
-import java.util.Optional;
-import dev.matriarch.protocol.record.RecordChange;
-import java.util.Set;
-import dev.matriarch.simulator.world.Supervisor;
 import dev.matriarch.protocol.lifecycle.state.commit.SyncProgress;
+import dev.matriarch.protocol.lifecycle.state.heard.HeardElection;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.SyncSet;
+import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.sync.SyncState;
+import dev.matriarch.simulator.basis.Program;
+import dev.matriarch.simulator.mark.Mark;
+import dev.matriarch.simulator.mutation.MutantRules;
+import dev.matriarch.simulator.world.Gossip;
+import dev.matriarch.simulator.world.Leadership;
+import dev.matriarch.simulator.world.Supervisor;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
 
 /** An agent that runs the election machine. It may hang, and crash at any point of a step. */
 final class ElectionAgent extends Program implements Leadership {
@@ -45,7 +45,7 @@ final class ElectionAgent extends Program implements Leadership {
   ElectionState state;
   Optional<CrashPoint> crashAt = Optional.empty();
   private long restartAfterUs;
-private long idleTicks;
+  private long idleTicks;
 
   /** The next write of the voter state fails. */
   boolean diskFails;
@@ -75,8 +75,14 @@ private long idleTicks;
     diskFails = false;
     mute = false;
     state = rules.booted(host.disk, host.now());
-    var gossip = new Gossip(host, status -> world.network.sendToAll(host.id, status), members -> supervisor().heard(members));
-    parts = Optional.of(new Parts(new Supervisor(host, this, world.members()), gossip, new SyncDriver(host)));
+    var gossip =
+        new Gossip(
+            host,
+            status -> world.network.sendToAll(host.id, status),
+            members -> supervisor().heard(members));
+    parts =
+        Optional.of(
+            new Parts(new Supervisor(host, this, world.members()), gossip, new SyncDriver(host)));
     world.trace.step(host.id, () -> "agent starts");
     show(rules.outlook(state, host.now()));
     tick();
@@ -91,21 +97,32 @@ private long idleTicks;
     var sets = new HashSet<SyncSet>();
     parts.ifPresent(it -> {
       sets.addAll(it.driver().changing());
-      it.supervisor().node().sync().proposal().flatMap(SyncProgress.Proposal::set).ifPresent(sets::add);
+      it.supervisor()
+          .node()
+          .sync()
+          .proposal()
+          .flatMap(SyncProgress.Proposal::set)
+          .ifPresent(sets::add);
     });
-    host.postgres.primaryOn().flatMap(_ -> host.postgres.replication.inForce.goal().waitsFor()).ifPresent(sets::add);
+    host.postgres
+        .primaryOn()
+        .flatMap(_ -> host.postgres.replication.inForce.goal().waitsFor())
+        .ifPresent(sets::add);
     return sets;
   }
 
   /** Hands the lease to any member, even one that a switchover would reject. The voter runs on. */
   void stepDown(Optional<NodeId> successor) {
     var old = parts.orElseThrow();
-    old.supervisor().stop(_ -> successor, () -> {
-      var next = new Supervisor(host, this, world.members());
-      parts = Optional.of(new Parts(next, old.gossip(), old.driver()));
-      next.show(shown);
-      next.heard(old.supervisor().node().members().all());
-    });
+    old.supervisor()
+        .stop(
+            _ -> successor,
+            () -> {
+              var next = new Supervisor(host, this, world.members());
+              parts = Optional.of(new Parts(next, old.gossip(), old.driver()));
+              next.show(shown);
+              next.heard(old.supervisor().node().members().all());
+            });
   }
 
   /** It crashes in its next step that has an effect, and restarts after {@code restartUs}. */
@@ -141,7 +158,9 @@ private long idleTicks;
 
   @Override
   public void release(NodeEffect.ReleaseLease it) {
-    handle(now -> new ElectionInput.GiveUp(now, it.successor(), it.upTo(), it.because(), it.occasion(), it.stopTook(), jitter()));
+    handle(now ->
+        new ElectionInput.GiveUp(
+            now, it.successor(), it.upTo(), it.because(), it.occasion(), it.stopTook(), jitter()));
   }
 
   @Override
@@ -207,8 +226,14 @@ private long idleTicks;
       world.observed(host, before, input, step);
       step.effects().forEach(this::perform);
       // An idle tick rarely changes the view, and the supervisor hears of it late anyway.
-var isIdle = input instanceof ElectionInput.Tick && step.effects().isEmpty() && before.standing().equals(state.standing());
-if (!isIdle || ++idleTicks % 3 == 0) { show(rules.outlook(state, input.now())); } }
+      var isIdle =
+          input instanceof ElectionInput.Tick
+              && step.effects().isEmpty()
+              && before.standing().equals(state.standing());
+      if (!isIdle || ++idleTicks % 3 == 0) {
+        show(rules.outlook(state, input.now()));
+      }
+    }
   }
 
   private void show(ElectionView view) {
@@ -225,17 +250,20 @@ if (!isIdle || ++idleTicks % 3 == 0) { show(rules.outlook(state, input.now())); 
       case AMID_EFFECTS -> {
         save(step);
         world.observed(host, before, input, step);
-        step.effects().subList(0, (int) world.dice.between(0, step.effects().size())).forEach(this::perform);
+        step.effects()
+            .subList(0, (int) world.dice.between(0, step.effects().size()))
+            .forEach(this::perform);
       }
     }
     host.restartAgent(restartAfterUs);
   }
 
   private void save(ElectionStep step) {
-    step.save().ifPresent(it -> {
-      host.disk = it;
-      world.referee.stored(host, it);
-    });
+    step.save()
+        .ifPresent(it -> {
+          host.disk = it;
+          world.referee.stored(host, it);
+        });
   }
 
   private void perform(ElectionEffect effect) {

@@ -1,16 +1,16 @@
 package dev.matriarch.simulator.election;
 
-import dev.matriarch.simulator.basis.Program;
-import dev.matriarch.simulator.world.Host;
 import dev.matriarch.protocol.election.state.LeaseView;
-import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.protocol.model.NodeId;
-import java.util.Optional;
-import dev.matriarch.simulator.world.Postgres;
-import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.model.Tags;
-import java.util.TreeMap;
+import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.VoterState;
+import dev.matriarch.simulator.basis.Program;
+import dev.matriarch.simulator.mutation.Mutation;
+import dev.matriarch.simulator.world.Host;
+import dev.matriarch.simulator.world.Postgres;
+import java.util.Optional;
+import java.util.TreeMap;
 
 /** A host whose agent is a voter, with the disk of its voter state. */
 final class ElectionHost extends Host {
@@ -60,7 +60,9 @@ final class ElectionHost extends Host {
   /** Where commits wait for standbys, no rule may rely on a superseded primary stopping. */
   @Override
   protected boolean isStubborn() {
-    return stubborn && cluster.hostile && disk.record().flatMap(it -> it.sync()).filter(it -> it.copies() > 1).isPresent();
+    return stubborn
+        && cluster.hostile
+        && disk.record().flatMap(it -> it.sync()).filter(it -> it.copies() > 1).isPresent();
   }
 
   @Override

@@ -1,36 +1,36 @@
 package dev.matriarch.simulator.election;
 
-import dev.matriarch.simulator.mark.WalkReport;
-import dev.matriarch.protocol.record.BootstrapConfig;
-import dev.matriarch.protocol.record.ClusterRecord;
-import java.util.function.Consumer;
-import dev.matriarch.protocol.settings.DetectionSettings;
-import java.time.Duration;
-import dev.matriarch.protocol.settings.DynamicSettings;
-import dev.matriarch.protocol.election.state.ElectionInput;
 import dev.matriarch.protocol.election.ElectionMachine;
+import dev.matriarch.protocol.election.state.ElectionInput;
 import dev.matriarch.protocol.election.state.ElectionState;
 import dev.matriarch.protocol.election.state.ElectionStep;
 import dev.matriarch.protocol.election.state.ElectionTiming;
-import dev.matriarch.simulator.world.Host;
-import java.util.Map;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.record.BootstrapConfig;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.settings.DetectionSettings;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.sync.SyncPolicy;
+import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.MarkReader;
+import dev.matriarch.simulator.mark.WalkReport;
 import dev.matriarch.simulator.mutation.MutantRules;
 import dev.matriarch.simulator.mutation.Mutation;
-import dev.matriarch.protocol.model.NodeId;
-import java.util.Optional;
-import dev.matriarch.protocol.record.RecordChange;
-import java.util.Set;
 import dev.matriarch.simulator.stage.Setup;
-import java.util.SortedSet;
 import dev.matriarch.simulator.stage.Stage;
-import dev.matriarch.simulator.text.StateText;
 import dev.matriarch.simulator.stage.Surroundings;
-import dev.matriarch.protocol.sync.SyncPolicy;
+import dev.matriarch.simulator.text.StateText;
+import dev.matriarch.simulator.world.Host;
+import dev.matriarch.simulator.world.World;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import dev.matriarch.simulator.basis.Wal;
-import dev.matriarch.simulator.world.World;
+import java.util.function.Consumer;
 
 /** A cluster with the built-in election. */
 public final class ElectionWorld extends World<ElectionHost> {
@@ -81,9 +81,11 @@ public final class ElectionWorld extends World<ElectionHost> {
     pauses.begin();
     new MajorityLoss(this).begin();
     time.runUntil(HOSTILE_US, referee::check);
-    if (!mutation.isNoticedBy(WalkReport.Kind.NOT_WELL)) { return; // a disabled rule shows during the faults
-}
-hostile = false; faults.end();
+    if (!mutation.isNoticedBy(WalkReport.Kind.NOT_WELL)) {
+      return; // a disabled rule shows during the faults
+    }
+    hostile = false;
+    faults.end();
     new Recovery(this).awaited();
   }
 
@@ -115,7 +117,11 @@ hostile = false; faults.end();
     var timing = setup.timing();
     return conditions.settings(
         Duration.ofMillis(setup.ttlMs()),
-        new DetectionSettings(timing.heartbeat(), timing.suspicion(), Optional.of(timing.raceBackoff()), timing.fenceTimeout()),
+        new DetectionSettings(
+            timing.heartbeat(),
+            timing.suspicion(),
+            Optional.of(timing.raceBackoff()),
+            timing.fenceTimeout()),
         mutation == Mutation.MAXIMUM_LAG_IGNORED ? Long.MAX_VALUE - 1 : setup.lagMaxBytes(),
         config.get("policy") instanceof SyncPolicy policy ? policy : wish.first(),
         ClusterRecord.isPause(config));
@@ -123,15 +129,20 @@ hostile = false; faults.end();
 
   MutantRules rulesOf(NodeId id) {
     var t = setup.timing();
-    var timing = new ElectionTiming(
-        t.heartbeat(),
-        t.suspicion(),
-        mutation == Mutation.EVIDENCE_IGNORED ? Duration.ZERO : t.raceBackoff(),
-        t.rankStep(),
-        t.roundTimeout(),
-        mutation == Mutation.LEASE_CUT_SHORT ? ElectionTiming.FAST.fenceTimeout() : t.fenceTimeout(),
-        mutation == Mutation.DRIFT_NOT_SUBTRACTED ? 0 : t.drift());
-    return new MutantRules(new ElectionMachine(id, members, timing, new BootstrapConfig(setup.ttlMs(), founding())), mutation);
+    var timing =
+        new ElectionTiming(
+            t.heartbeat(),
+            t.suspicion(),
+            mutation == Mutation.EVIDENCE_IGNORED ? Duration.ZERO : t.raceBackoff(),
+            t.rankStep(),
+            t.roundTimeout(),
+            mutation == Mutation.LEASE_CUT_SHORT
+                ? ElectionTiming.FAST.fenceTimeout()
+                : t.fenceTimeout(),
+            mutation == Mutation.DRIFT_NOT_SUBTRACTED ? 0 : t.drift());
+    return new MutantRules(
+        new ElectionMachine(id, members, timing, new BootstrapConfig(setup.ttlMs(), founding())),
+        mutation);
   }
 
   @Override
@@ -174,7 +185,9 @@ hostile = false; faults.end();
 
   void observed(ElectionHost host, ElectionState before, ElectionInput input, ElectionStep step) {
     var after = step.state();
-    trace.step(host.id, () -> input + " => " + StateText.of(after) + (step.save().isPresent() ? " saved" : ""));
+    trace.step(
+        host.id,
+        () -> input + " => " + StateText.of(after) + (step.save().isPresent() ? " saved" : ""));
     marks.moved(before.standing(), after.standing());
     markReader.read(host.id, before, input, step);
     referee.observed(host, before, input, step);

@@ -1,12 +1,12 @@
 package dev.matriarch.simulator.election;
 
-import dev.matriarch.simulator.mark.Mark;
-import dev.matriarch.protocol.operator.OperatorAnswer;
-import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.simulator.basis.Dice;
 import dev.matriarch.simulator.basis.Wal;
+import dev.matriarch.simulator.mark.Mark;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -60,7 +60,10 @@ final class Faults {
     fault(0.5, this::failDisk);
     fault(0.5, losses::removeVoter);
     fault(3, this::configure);
-    fault(1.5, this::switchOver); fault(1, this::stopAgent); fault(0.5, this::restartPostgres); fault(0.3, this::hangCommits);
+    fault(1.5, this::switchOver);
+    fault(1, this::stopAgent);
+    fault(0.5, this::restartPostgres);
+    fault(0.3, this::hangCommits);
     total = faults.stream().mapToDouble(Fault::weight).sum();
   }
 
@@ -128,7 +131,9 @@ final class Faults {
         host.restartAgent(1_000);
       }
       host.commitsHang = false;
-host.tag("nofailover", !host.tags().mayLead() && host.id.equals(world.members().first()) && othersMayLead(host));
+      host.tag(
+          "nofailover",
+          !host.tags().mayLead() && host.id.equals(world.members().first()) && othersMayLead(host));
     }
   }
 
@@ -158,7 +163,6 @@ host.tag("nofailover", !host.tags().mayLead() && host.id.equals(world.members().
   private long aWhileUs() {
     return dice.between(1_000, dice.hits(0.5) ? 600_000 : 2 * world.setup.longTtlMs() * 1000);
   }
-
 
   private void pause() {
     var host = leaderOrAnybody();
@@ -207,9 +211,8 @@ host.tag("nofailover", !host.tags().mayLead() && host.id.equals(world.members().
   private void toggleNofailover() {
     var host = anybody();
     host.tag("nofailover", host.tags().mayLead());
-note(host, host.tags().mayLead() ? "may lead again" : "may not lead");
+    note(host, host.tags().mayLead() ? "may lead again" : "may not lead");
   }
-
 
   private void cut(Set<Network.Link> links) {
     cut(links, dice.between(50_000, 5_000_000));
@@ -338,7 +341,6 @@ note(host, host.tags().mayLead() ? "may lead again" : "may not lead");
     }
   }
 
-
   private void configure() {
     var host = leaderOrAnybody();
     var ttl = dice.hits(0.6) ? world.setup.ttlMs() : world.setup.longTtlMs();
@@ -349,34 +351,66 @@ note(host, host.tags().mayLead() ? "may lead again" : "may not lead");
   }
 
   private Optional<NodeId> anotherOrNobody(ElectionHost host) {
-var others = world.members().stream().filter(it -> !it.equals(host.id)).toList();
-return dice.hits(0.7) ? Optional.of(dice.of(others)) : Optional.empty(); }
+    var others = world.members().stream().filter(it -> !it.equals(host.id)).toList();
+    return dice.hits(0.7) ? Optional.of(dice.of(others)) : Optional.empty();
+  }
 
-private void switchOver() {
-var host = leaderOrAnybody();
-var request = new SwitchoverRequest(SwitchoverRequest.Kind.SWITCHOVER, Optional.empty(), anotherOrNobody(host));
-if (host.agent.isUp()) {
-note(host, "an operator asks for a switchover to " + request.candidate());
-host.agent.supervisor().switchOver(request, answer -> { switch (answer.result()) { case DONE -> world.marks.reached(Mark.SWITCHED_OVER); case FAILED -> world.marks.reached(Mark.SWITCHOVER_FAILED); default -> {} } }); } }
+  private void switchOver() {
+    var host = leaderOrAnybody();
+    var request =
+        new SwitchoverRequest(
+            SwitchoverRequest.Kind.SWITCHOVER, Optional.empty(), anotherOrNobody(host));
+    if (host.agent.isUp()) {
+      note(host, "an operator asks for a switchover to " + request.candidate());
+      host.agent
+          .supervisor()
+          .switchOver(
+              request,
+              answer -> {
+                switch (answer.result()) {
+                  case DONE -> world.marks.reached(Mark.SWITCHED_OVER);
+                  case FAILED -> world.marks.reached(Mark.SWITCHOVER_FAILED);
+                  default -> {}
+                }
+              });
+    }
+  }
 
-/** Sometimes with a successor that the agent would not choose: the election must cope. */
-private void stopAgent() {
-var host = leaderOrAnybody();
-var named = anotherOrNobody(host);
-var forUs = dice.between(1_000, 1_000_000);
-if (host.agent.isUp() && !host.agent.supervisor().node().stop().asked()) {
-world.marks.reached(Mark.AGENT_STOPPED);
-if (host.lease().isPresent() && dice.hits(0.7)) { note(host, "hands over to " + named); host.agent.stepDown(named); }
-else { note(host, "an operator restarts the agent and PostgreSQL"); host.agent.supervisor().stop(it -> it, () -> host.restartAgent(forUs)); } } }
+  /** Sometimes with a successor that the agent would not choose: the election must cope. */
+  private void stopAgent() {
+    var host = leaderOrAnybody();
+    var named = anotherOrNobody(host);
+    var forUs = dice.between(1_000, 1_000_000);
+    if (host.agent.isUp() && !host.agent.supervisor().node().stop().asked()) {
+      world.marks.reached(Mark.AGENT_STOPPED);
+      if (host.lease().isPresent() && dice.hits(0.7)) {
+        note(host, "hands over to " + named);
+        host.agent.stepDown(named);
+      } else {
+        note(host, "an operator restarts the agent and PostgreSQL");
+        host.agent.supervisor().stop(it -> it, () -> host.restartAgent(forUs));
+      }
+    }
+  }
 
-private void restartPostgres() {
-var host = leaderOrAnybody();
-if (host.agent.isUp() && !host.witness) { note(host, "an operator restarts PostgreSQL");
-host.agent.supervisor().restartPostgres(answer -> { if (answer.result() == OperatorAnswer.Result.DONE) { world.marks.reached(Mark.RESTARTED_ON_REQUEST); } }); } }
+  private void restartPostgres() {
+    var host = leaderOrAnybody();
+    if (host.agent.isUp() && !host.witness) {
+      note(host, "an operator restarts PostgreSQL");
+      host.agent
+          .supervisor()
+          .restartPostgres(answer -> {
+            if (answer.result() == OperatorAnswer.Result.DONE) {
+              world.marks.reached(Mark.RESTARTED_ON_REQUEST);
+            }
+          });
+    }
+  }
 
-private void hangCommits() {
-var host = leaderOrAnybody();
-note(host, "commits do not return");
-host.commitsHang = true;
-world.time.after(dice.between(500_000, 5_000_000), () -> host.commitsHang = false); }
+  private void hangCommits() {
+    var host = leaderOrAnybody();
+    note(host, "commits do not return");
+    host.commitsHang = true;
+    world.time.after(dice.between(500_000, 5_000_000), () -> host.commitsHang = false);
+  }
 }

@@ -1,10 +1,10 @@
 package dev.matriarch.simulator.election;
 
-import dev.matriarch.simulator.world.Postgres;
 import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.record.ClusterRecord;
-import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.protocol.timeline.TimelineOwnership;
+import dev.matriarch.simulator.mark.Mark;
+import dev.matriarch.simulator.world.Postgres;
 import java.util.List;
 
 /**

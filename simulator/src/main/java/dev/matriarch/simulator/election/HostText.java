@@ -36,7 +36,6 @@ final class HostText {
           case STANDBY -> "standby on timeline " + postgres.timeline();
           case PROMOTING -> "becomes primary on timeline " + postgres.primaryOn().orElse(0);
           case PRIMARY -> "primary on timeline " + postgres.timeline();
-          
         };
     return "PostgreSQL: " + text + (postgres.stopping ? ", stopping" : "");
   }

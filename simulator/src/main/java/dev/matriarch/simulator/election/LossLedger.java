@@ -1,12 +1,12 @@
 package dev.matriarch.simulator.election;
 
-import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.election.state.HandOver;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.Mark;
 import java.util.ArrayList;

@@ -1,12 +1,11 @@
 package dev.matriarch.simulator.election;
 
-import dev.matriarch.simulator.world.Postgres;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.simulator.basis.Dice;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.Mark;
-import dev.matriarch.simulator.stage.Surroundings;
+import dev.matriarch.simulator.world.Postgres;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -41,7 +40,6 @@ final class Losses {
           .ifPresent(it -> backup = it.postgres.wal);
     }
   }
-
 
   /** Only one at a time: what the last one said is no longer under way when the next one goes. */
   private boolean storeMayGo(ElectionHost host) {
@@ -109,7 +107,6 @@ final class Losses {
     }
   }
 
-
   private boolean dataMayGo(ElectionHost host, Mark how) {
     var may =
         host.on
@@ -174,9 +171,7 @@ final class Losses {
                     .wal
                     .filter(wal -> wal.mayEndAt(it.timeline(), it.lsn().bytes() - FORGOTTEN_MAX))
                     .isPresent());
-    var hidden =
-        world.surroundings.archive() != Surroundings.Feeding.NOBODY
-            && told.filter(it -> isAbove(host, it)).isPresent();
+    var hidden = world.surroundings.archive() && told.filter(it -> isAbove(host, it)).isPresent();
     if (told.isPresent()
         && !hidden
         && host.disk.record().isPresent()

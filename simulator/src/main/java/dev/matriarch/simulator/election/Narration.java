@@ -88,7 +88,6 @@ public final class Narration {
     }
   }
 
-
   void stepped(ElectionHost host, ElectionState before, ElectionInput input, ElectionStep step) {
     var after = step.state();
     var who = host.id.value();

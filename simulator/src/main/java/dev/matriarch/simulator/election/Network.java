@@ -1,8 +1,8 @@
 package dev.matriarch.simulator.election;
 
-import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.status.MemberStatus;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -22,15 +22,24 @@ final class Network {
     this.world = world;
   }
 
-  void send(NodeId from, NodeId to, ElectionMessage message) { if (!message.getClass().equals(mute.get(from))) { send(from, to, () -> world.host(to).agent.receive(message)); } }
+  void send(NodeId from, NodeId to, ElectionMessage message) {
+    if (!message.getClass().equals(mute.get(from))) {
+      send(from, to, () -> world.host(to).agent.receive(message));
+    }
+  }
 
-void sendToAll(NodeId from, MemberStatus status) { for (var host : world.hosts()) { if (!host.id.equals(from)) { send(from, host.id, () -> host.agent.receive(status)); } } }
+  void sendToAll(NodeId from, MemberStatus status) {
+    for (var host : world.hosts()) {
+      if (!host.id.equals(from)) {
+        send(from, host.id, () -> host.agent.receive(status));
+      }
+    }
+  }
 
-private void send(NodeId from, NodeId to, Runnable delivery) {
+  private void send(NodeId from, NodeId to, Runnable delivery) {
     var dice = world.dice;
     var setup = world.setup;
-    if (cut.contains(new Link(from, to))
-        || (!calm && dice.hits(setup.lost()))) {
+    if (cut.contains(new Link(from, to)) || (!calm && dice.hits(setup.lost()))) {
       return;
     }
     var copies = !calm && dice.hits(setup.doubled()) ? 2 : 1;
@@ -38,13 +47,16 @@ private void send(NodeId from, NodeId to, Runnable delivery) {
       var late = !calm && dice.hits(setup.late());
       world.time.after(
           slowUs.getOrDefault(from, 0L)
-              + (late ? dice.between(20_000, 3_000_000) : dice.between(500, 6_000)), delivery);
+              + (late ? dice.between(20_000, 3_000_000) : dice.between(500, 6_000)),
+          delivery);
     }
   }
 
   /** Whether a standby on {@code to} can stream from {@code from}. */
   boolean linked(NodeId from, NodeId to) {
-    return world.setup.ownLinks() || cut.isEmpty() || (!cut.contains(new Link(from, to)) && !cut.contains(new Link(to, from)));
+    return world.setup.ownLinks()
+        || cut.isEmpty()
+        || (!cut.contains(new Link(from, to)) && !cut.contains(new Link(to, from)));
   }
 
   void cut(Set<Link> links) {

@@ -1,12 +1,8 @@
 package dev.matriarch.simulator.election;
 
-import dev.matriarch.simulator.world.Postgres;
-import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.record.ClusterRecord;
-import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.simulator.mark.Mark;
-import java.util.Map;
-import java.util.TreeMap;
+import dev.matriarch.simulator.world.Postgres;
 
 /**
  * Operators pause the cluster now and then, and resume it. While it is paused the primary may run
@@ -52,11 +48,9 @@ final class Pauses {
     }
   }
 
-
   boolean isKnownTo(ElectionHost host) {
     return host.disk.record().filter(ClusterRecord::isPaused).isPresent();
   }
-
 
   /**
    * Whether another PostgreSQL may run as primary without a lease: an operator looks, before he

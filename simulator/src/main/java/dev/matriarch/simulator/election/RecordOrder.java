@@ -1,7 +1,7 @@
 package dev.matriarch.simulator.election;
 
-import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.simulator.basis.Violation;
 import java.util.ArrayList;
 import java.util.Collection;
 

@@ -1,15 +1,13 @@
 package dev.matriarch.simulator.election;
 
-import dev.matriarch.simulator.world.Postgres;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.election.state.LeaseView;
-import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.simulator.basis.NotWell;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.basis.Wal;
-import java.util.Map;
+import dev.matriarch.simulator.world.Postgres;
 import java.util.Optional;
 import java.util.function.Supplier;
 

@@ -1,7 +1,5 @@
 package dev.matriarch.simulator.election;
 
-import dev.matriarch.simulator.world.Postgres;
-import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionInput;
 import dev.matriarch.protocol.election.state.ElectionMessage;
@@ -17,10 +15,11 @@ import dev.matriarch.protocol.record.Version;
 import dev.matriarch.protocol.record.VersionedRecord;
 import dev.matriarch.protocol.record.Voter;
 import dev.matriarch.protocol.record.VoterState;
+import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.Mark;
-import dev.matriarch.protocol.timeline.Divergence;
+import dev.matriarch.simulator.world.Postgres;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -31,7 +30,6 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Sees everything, and tells what never may happen. */
@@ -71,7 +69,6 @@ final class Referee {
     mode = new ModeWatch(world);
   }
 
-
   void check() {
     if (!mode.leasesDecide()) {
       return; // what counts then is what is acknowledged
@@ -101,7 +98,6 @@ final class Referee {
       case ElectionRole.Idle _, ElectionRole.PreVoting _, ElectionRole.Waiting _ -> false;
     };
   }
-
 
   void stored(ElectionHost host, VoterState state) {
     state.accepted().ifPresent(it -> stored(state.voter(), it));
@@ -165,7 +161,6 @@ final class Referee {
         () -> ballot + " was won with " + adoptedThere + ", but " + chosenHere + " is chosen");
   }
 
-
   /** Before it is known whether anything of {@code step} is saved: then nobody may be asked. */
   void decides(ElectionState before, ElectionStep step) {
     if (step.state().standing() instanceof ElectionRole.Accepting it
@@ -210,7 +205,7 @@ final class Referee {
       if (!(before.standing() instanceof ElectionRole.Leading)) {
         var record = it.chosen().record();
         var setting = world.wish.configured().settingFor(record.sync());
-host.postgres.elected(record.timeline(), StandbyNames.of(setting, host.id));
+        host.postgres.elected(record.timeline(), StandbyNames.of(setting, host.id));
         marks(host);
         world.commits.elected(host, it.chosen().record());
         founded(host, it.chosen().record());
@@ -320,8 +315,6 @@ host.postgres.elected(record.timeline(), StandbyNames.of(setting, host.id));
         () -> "timeline " + timeline + " is created twice: " + other + " and " + promotion);
   }
 
-
-
   /** What a winner may adopt from now on. */
   private NavigableMap<Version, ClusterRecord> adoptable() {
     return chosen.isEmpty() ? records : records.tailMap(chosen.lastKey(), true);
@@ -416,5 +409,4 @@ host.postgres.elected(record.timeline(), StandbyNames.of(setting, host.id));
   private static String name(ElectionHost host) {
     return host.id.value();
   }
-
 }

@@ -1,29 +1,27 @@
 package dev.matriarch.simulator.election;
 
-import java.util.stream.Collectors;
-import dev.matriarch.protocol.lifecycle.state.NodeInput;
-import dev.matriarch.simulator.world.Postgres;
-import dev.matriarch.simulator.world.Replication;
-import dev.matriarch.protocol.sync.StandbyNames;
-import dev.matriarch.protocol.sync.SyncState;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.LeaseView;
-import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.model.OrderedCopy;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.SyncSet;
+import dev.matriarch.protocol.sync.StandbyNames;
+import dev.matriarch.protocol.sync.SyncGuarantee;
+import dev.matriarch.protocol.sync.SyncState;
 import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.mutation.Mutation;
-import dev.matriarch.protocol.sync.SyncGuarantee;
-import dev.matriarch.protocol.sync.SyncSetting;
+import dev.matriarch.simulator.world.Postgres;
+import dev.matriarch.simulator.world.Replication;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /**
  * Changes the synchronous set of a leader, one step at a time and in the safe order, to targets
@@ -58,7 +56,10 @@ final class SyncDriver {
     this.host = host;
     world = host.cluster;
     replication = host.postgres.replication;
-    if (world.setup.synchronous() && world.wish.policy().isEmpty()) { shown = Optional.of(look()); host.agent.later(0, this::drive); }
+    if (world.setup.synchronous() && world.wish.policy().isEmpty()) {
+      shown = Optional.of(look());
+      host.agent.later(0, this::drive);
+    }
   }
 
   /** What the record may say soon; a winner may have to go by it. */
@@ -70,28 +71,55 @@ final class SyncDriver {
   }
 
   /** What the agent sees of the setting; empty if the node machine changes the set. */
-Optional<SyncState> state() { return shown.map(_ -> look()); }
+  Optional<SyncState> state() {
+    return shown.map(_ -> look());
+  }
 
-/** As never observed, so that the node machine only reports it. */
-private SyncState look() {
-var inForce = replication.inForce;
-if (world.mutation == Mutation.RECORD_BEFORE_POSTGRES && target.isPresent()) { var claimed = namesFor(target); return new SyncState(List.of(claimed), claimed, Optional.of(claimed), false); }
-var values = world.mutation == Mutation.PROVEN_BEFORE_IN_FORCE ? List.of(inForce.names()) : inForce.values();
-var proven = host.postgres.phase == Postgres.Phase.PRIMARY ? replication.proven().map(_ -> inForce.names()) : Optional.<StandbyNames>empty();
-return new SyncState(values, inForce.names(), proven, false); }
+  /** As never observed, so that the node machine only reports it. */
+  private SyncState look() {
+    var inForce = replication.inForce;
+    if (world.mutation == Mutation.RECORD_BEFORE_POSTGRES && target.isPresent()) {
+      var claimed = namesFor(target);
+      return new SyncState(List.of(claimed), claimed, Optional.of(claimed), false);
+    }
+    var values =
+        world.mutation == Mutation.PROVEN_BEFORE_IN_FORCE
+            ? List.of(inForce.names())
+            : inForce.values();
+    var proven =
+        host.postgres.phase == Postgres.Phase.PRIMARY
+            ? replication.proven().map(_ -> inForce.names())
+            : Optional.<StandbyNames>empty();
+    return new SyncState(values, inForce.names(), proven, false);
+  }
 
-private StandbyNames namesFor(Optional<SyncSet> record) { return StandbyNames.of(world.wish.configured().settingFor(record), host.id); }
+  private StandbyNames namesFor(Optional<SyncSet> record) {
+    return StandbyNames.of(world.wish.configured().settingFor(record), host.id);
+  }
 
-private Set<Incarnation> streaming() { return replication.connected().stream().map(Replication::identity).filter(it -> !it.isOfMember()).collect(Collectors.toSet()); }
+  private Set<Incarnation> streaming() {
+    return replication.connected().stream()
+        .map(Replication::identity)
+        .filter(it -> !it.isOfMember())
+        .collect(Collectors.toSet());
+  }
 
-private void drive() {
-var postgres = host.postgres;
-if (postgres.phase == Postgres.Phase.PRIMARY && !postgres.stopping && host.agent.view() instanceof LeaseView.Mine mine && postgres.timeline() == mine.record().timeline()) {
-if (!shown.equals(state())) { shown = state(); host.agent.supervisor().later(0, NodeInput.Changed::new); }
-wander(mine); }
-host.agent.later(world.dice.between(20_000, 80_000), this::drive); }
+  private void drive() {
+    var postgres = host.postgres;
+    if (postgres.phase == Postgres.Phase.PRIMARY
+        && !postgres.stopping
+        && host.agent.view() instanceof LeaseView.Mine mine
+        && postgres.timeline() == mine.record().timeline()) {
+      if (!shown.equals(state())) {
+        shown = state();
+        host.agent.supervisor().later(0, NodeInput.Changed::new);
+      }
+      wander(mine);
+    }
+    host.agent.later(world.dice.between(20_000, 80_000), this::drive);
+  }
 
-private void wander(LeaseView.Mine mine) {
+  private void wander(LeaseView.Mine mine) {
     var record = mine.record();
     if (asked.isEmpty()) {
       askedBy = mine.ballot();
@@ -160,7 +188,6 @@ private void wander(LeaseView.Mine mine) {
     asked = Optional.of(new Asked(id, set));
   }
 
-
   private Optional<Target> next(ClusterRecord record) {
     var me = new Incarnation(host.id, replication.incarnation);
     if (!host.agent.state.voter().incarnation().equals(me)) {
@@ -214,7 +241,8 @@ private void wander(LeaseView.Mine mine) {
   }
 
   /** A node that does not stream is not in the set, but a member stays until all can be there. */
-  private Optional<Target> wanted(ClusterRecord record, Incarnation me, ElectionWorld.WantedSet wanted) {
+  private Optional<Target> wanted(
+      ClusterRecord record, Incarnation me, ElectionWorld.WantedSet wanted) {
     if (wanted.copies() == 0) {
       return record.sync().map(_ -> new Target(Optional.empty()));
     }

@@ -1,14 +1,14 @@
 package dev.matriarch.simulator.election;
 
-import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
-import dev.matriarch.simulator.basis.NotWell;
-import dev.matriarch.simulator.mark.Mark;
+import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncPolicy;
+import dev.matriarch.simulator.basis.NotWell;
+import dev.matriarch.simulator.mark.Mark;
 import java.util.List;
 import java.util.Optional;
 
@@ -86,7 +86,10 @@ final class SyncRecovery {
     var replication = leader.get().postgres.replication;
     var sync = record().sync();
     var inForce =
-        replication.inForce.values().equals(List.of(StandbyNames.of(policy.settingFor(sync), leader.get().id)))
+        replication
+                .inForce
+                .values()
+                .equals(List.of(StandbyNames.of(policy.settingFor(sync), leader.get().id)))
             && (policy.mode() != SyncMode.OFF || sync.isEmpty());
     return inForce && isAsAsked(policy, sync)
         ? Optional.empty()

@@ -1,12 +1,12 @@
 package dev.matriarch.simulator.election;
 
-import java.util.OptionalLong;
 import dev.matriarch.protocol.record.SyncSet;
-import dev.matriarch.simulator.mark.Mark;
-import dev.matriarch.simulator.stage.Surroundings;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncPolicy;
+import dev.matriarch.simulator.mark.Mark;
+import dev.matriarch.simulator.stage.Surroundings;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** What the operator asks of synchronous replication; in some worlds another thing every while. */
 final class SyncWish {
@@ -45,15 +45,25 @@ final class SyncWish {
   /** An operator asks for something else. */
   void asks(SyncPolicy wanted) {
     policy = Optional.of(wanted);
-world.hosts().stream().filter(it -> it.lease().isPresent()).forEach(it -> it.agent.ask(world.change(it, it.lease().orElseThrow().record().ttlMs()))); }
+    world.hosts().stream()
+        .filter(it -> it.lease().isPresent())
+        .forEach(it -> it.agent.ask(world.change(it, it.lease().orElseThrow().record().ttlMs())));
+  }
 
-/** The setting of a new cluster. */
-SyncPolicy first() { return first.orElseGet(this::scripted); }
+  /** The setting of a new cluster. */
+  SyncPolicy first() {
+    return first.orElseGet(this::scripted);
+  }
 
-/** The setting that the next change of the configuration contains. */
-SyncPolicy configured() { return policy.orElseGet(this::scripted); }
+  /** The setting that the next change of the configuration contains. */
+  SyncPolicy configured() {
+    return policy.orElseGet(this::scripted);
+  }
 
-private SyncPolicy scripted() { var mode = world.setup.synchronous() ? SyncMode.QUORUM : SyncMode.OFF; return new SyncPolicy(mode, false, 1, OptionalLong.empty(), SyncPolicy.PATIENCE); }
+  private SyncPolicy scripted() {
+    var mode = world.setup.synchronous() ? SyncMode.QUORUM : SyncMode.OFF;
+    return new SyncPolicy(mode, false, 1, OptionalLong.empty(), SyncPolicy.PATIENCE);
+  }
 
   /** Absent: there is no planner. */
   Optional<SyncPolicy> policy() {

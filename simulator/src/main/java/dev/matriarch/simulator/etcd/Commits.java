@@ -1,13 +1,10 @@
 package dev.matriarch.simulator.etcd;
 
-import dev.matriarch.simulator.world.Postgres;
 import dev.matriarch.protocol.record.ClusterRecord;
-import dev.matriarch.protocol.record.Incarnation;
-import dev.matriarch.protocol.record.SyncSet;
+import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.basis.Wal;
-import dev.matriarch.protocol.sync.SyncMode;
-import dev.matriarch.protocol.sync.SyncSetting;
+import dev.matriarch.simulator.world.Postgres;
 import java.util.Optional;
 
 /** What clients were told to be done. Where commits wait for standbys it must never be lost. */
@@ -62,9 +59,6 @@ final class Commits {
   private static boolean isLess(Wal before, Wal wal, long end) {
     return before.isPrefixOf(wal) && before.end() < end;
   }
-
-
-
 
   /**
    * Somebody has the leader's key, whether it hears of that or not.

@@ -1,12 +1,5 @@
 package dev.matriarch.simulator.etcd;
 
-import java.util.function.Consumer;
-import dev.matriarch.protocol.election.state.LeaseView;
-import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.simulator.etcd.mutation.Mutant;
-import dev.matriarch.protocol.store.state.StoreInput;
-import dev.matriarch.simulator.mark.StoreMark;
-import dev.matriarch.protocol.store.state.StoreState;
 import dev.matriarch.protocol.election.ElectionMachine;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionInput;
@@ -14,33 +7,38 @@ import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionState;
 import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.ElectionView;
+import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.BootstrapConfig;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.VoterState;
-import dev.matriarch.protocol.store.key.StoreWrite;
+import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.store.leaving.Attempt;
 import dev.matriarch.protocol.store.leaving.LeavingEffect;
 import dev.matriarch.protocol.store.leaving.LeavingInput;
 import dev.matriarch.protocol.store.leaving.LeavingMachine;
 import dev.matriarch.protocol.store.leaving.LeavingNote;
 import dev.matriarch.protocol.store.leaving.LeavingState;
-import dev.matriarch.protocol.store.leaving.LeavingStep;
+import dev.matriarch.protocol.store.state.StoreInput;
+import dev.matriarch.protocol.store.state.StoreState;
+import dev.matriarch.simulator.etcd.mutation.Mutant;
+import dev.matriarch.simulator.mark.StoreMark;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 
 /** One agent's way out of the store: the machine for it, and the own election beside the store. */
 final class OwnElection {
-private final StoreHost host;
-private final StoreWorld world;
-private final StoreAgent agent;
-private final Mutant rules;
-private final NodeId self;
+  private final StoreHost host;
+  private final StoreWorld world;
+  private final StoreAgent agent;
+  private final Mutant rules;
+  private final NodeId self;
   private final ElectionTiming timing;
-  
+
   private final LeavingMachine machine;
 
   // On disk.
@@ -52,7 +50,12 @@ private final NodeId self;
   private Optional<ElectionState> standing = Optional.empty();
   private Optional<ElectionView> shown = Optional.empty();
 
-  OwnElection(StoreHost host, StoreAgent agent, Mutant rules) { this.host = host; this.agent = agent; this.rules = rules; world = host.cluster; self = host.id;
+  OwnElection(StoreHost host, StoreAgent agent, Mutant rules) {
+    this.host = host;
+    this.agent = agent;
+    this.rules = rules;
+    world = host.cluster;
+    self = host.id;
     var base = ElectionTiming.FAST;
     timing =
         new ElectionTiming(
@@ -61,7 +64,8 @@ private final NodeId self;
             base.raceBackoff(),
             base.rankStep(),
             base.roundTimeout(),
-            Optional.empty(), world.conditions.drift());
+            Optional.empty(),
+            world.conditions.drift());
     machine = new LeavingMachine(self);
     state = LeavingState.started(note, Duration.ZERO);
   }
@@ -96,14 +100,29 @@ private final NodeId self;
   }
 
   /** What the rest of the agent goes by. */
-LeaseView view() { return shown.map(ElectionView::lease).orElseGet(LeaseView.Loading::new); }
+  LeaseView view() {
+    return shown.map(ElectionView::lease).orElseGet(LeaseView.Loading::new);
+  }
 
-private Duration jitter() { return Duration.ofNanos(world.dice.between(0, 150_000) * 1_000); }
+  private Duration jitter() {
+    return Duration.ofNanos(world.dice.between(0, 150_000) * 1_000);
+  }
 
-void sendToAll(MemberStatus status) { world.hosts().stream().filter(it -> it != host).forEach(other -> send(other, it -> it.gossip().hear(status))); }
+  void sendToAll(MemberStatus status) {
+    world.hosts().stream()
+        .filter(it -> it != host)
+        .forEach(other -> send(other, it -> it.gossip().hear(status)));
+  }
 
-private void send(StoreHost other, Consumer<StoreAgent> delivery) {
-world.time.after(world.dice.between(100, 5_000), () -> { if ((host == other || host.hears(other)) && other.agent instanceof StoreAgent its) { its.later(0, () -> delivery.accept(its)); } }); }
+  private void send(StoreHost other, Consumer<StoreAgent> delivery) {
+    world.time.after(
+        world.dice.between(100, 5_000),
+        () -> {
+          if ((host == other || host.hears(other)) && other.agent instanceof StoreAgent its) {
+            its.later(0, () -> delivery.accept(its));
+          }
+        });
+  }
 
   void tick() {
     elect(new ElectionInput.Tick(host.now(), jitter()));
@@ -111,7 +130,12 @@ world.time.after(world.dice.between(100, 5_000), () -> { if ((host == other || h
 
   void hears(ElectionMessage message) {
     var beside = state.note().flatMap(LeavingNote::beside);
-    if (beside.filter(it -> !it.hears(message)).isPresent()) { world.marks.reached(StoreMark.VOTE_OF_ANOTHER_ATTEMPT); if (!rules.hearsAnotherAttempt()) { return; } }
+    if (beside.filter(it -> !it.hears(message)).isPresent()) {
+      world.marks.reached(StoreMark.VOTE_OF_ANOTHER_ATTEMPT);
+      if (!rules.hearsAnotherAttempt()) {
+        return;
+      }
+    }
     elect(new ElectionInput.Received(host.now(), message, jitter()));
   }
 
@@ -125,7 +149,8 @@ world.time.after(world.dice.between(100, 5_000), () -> { if ((host == other || h
     standing = Optional.of(step.state());
     for (var effect : step.effects()) {
       switch (effect) {
-        case ElectionEffect.Send(var to, var message) -> send(world.host(to), it -> it.own().hears(message));
+        case ElectionEffect.Send(var to, var message) ->
+            send(world.host(to), it -> it.own().hears(message));
         case ElectionEffect.Decided(var id, var verdict) -> agent.decided(id, verdict);
       }
     }
@@ -138,8 +163,12 @@ world.time.after(world.dice.between(100, 5_000), () -> { if ((host == other || h
     state = step.state();
     for (var effect : step.effects()) {
       switch (effect) {
-        case LeavingEffect.Show(var view) -> { shown = Optional.of(view); agent.supervisor().show(view); }
-        case LeavingEffect.Write(var write) -> world.service.write(host, agent, write, _ -> agent.handle(StoreInput.Rang::new));
+        case LeavingEffect.Show(var view) -> {
+          shown = Optional.of(view);
+          agent.supervisor().show(view);
+        }
+        case LeavingEffect.Write(var write) ->
+            world.service.write(host, agent, write, _ -> agent.handle(StoreInput.Rang::new));
         case LeavingEffect.Found(var founding) ->
             election =
                 election.map(
@@ -150,14 +179,14 @@ world.time.after(world.dice.between(100, 5_000), () -> { if ((host == other || h
           note = next;
           voter = Optional.empty();
           host.note(() -> "begins a new life: " + because);
-world.marks.reached(isBeside() ? StoreMark.INVITED_TO_ELECT : StoreMark.STORE_NOT_LEFT);
-host.restartAgent(world.dice.between(100_000, 1_500_000));
+          world.marks.reached(isBeside() ? StoreMark.INVITED_TO_ELECT : StoreMark.STORE_NOT_LEFT);
+          host.restartAgent(world.dice.between(100_000, 1_500_000));
         }
         case LeavingEffect.Leave(var next) -> {
           note = Optional.of(next);
           host.note(() -> "has left the store");
-world.marks.reached(StoreMark.LEFT_THE_STORE);
-agent.state = StoreState.started();
+          world.marks.reached(StoreMark.LEFT_THE_STORE);
+          agent.state = StoreState.started();
         }
         case LeavingEffect.Say _ -> {}
       }

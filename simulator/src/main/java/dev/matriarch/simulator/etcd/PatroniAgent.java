@@ -1,15 +1,9 @@
 package dev.matriarch.simulator.etcd;
 
-import dev.matriarch.simulator.world.Postgres;
-import dev.matriarch.protocol.timeline.RestoreLimit;
-import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.Tags;
-import dev.matriarch.protocol.postgres.Instance;
-import dev.matriarch.simulator.basis.Wal;
-import dev.matriarch.simulator.mark.StoreMark;
 import dev.matriarch.protocol.store.key.FailoverKey;
 import dev.matriarch.protocol.store.key.LeaderKey;
 import dev.matriarch.protocol.store.key.MemberKey;
@@ -19,6 +13,11 @@ import dev.matriarch.protocol.store.key.StoreKey;
 import dev.matriarch.protocol.store.key.StoreKeys;
 import dev.matriarch.protocol.store.key.StoreWrite;
 import dev.matriarch.protocol.store.state.PeerAnswer;
+import dev.matriarch.protocol.sync.StandbyNames;
+import dev.matriarch.protocol.timeline.RestoreLimit;
+import dev.matriarch.simulator.basis.Wal;
+import dev.matriarch.simulator.mark.StoreMark;
+import dev.matriarch.simulator.world.Postgres;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -65,7 +64,8 @@ final class PatroniAgent extends StoreMember {
     return new PeerAnswer(
         postgres.phase == Postgres.Phase.PRIMARY || postgres.phase == Postgres.Phase.PROMOTING,
         postgres.phase == Postgres.Phase.STANDBY && !host.cutOff,
-        position(), Tags.NONE,
+        position(),
+        Tags.NONE,
         false,
         postgres.wal.map(Wal::systemIdentifier));
   }
@@ -92,9 +92,11 @@ final class PatroniAgent extends StoreMember {
     return isUp() && host.postgres.phase == Postgres.Phase.PRIMARY;
   }
 
-  private Optional<Position> position() { return host.postgres.wal.filter(_ -> host.postgres.runs()).map(Wal::position); }
+  private Optional<Position> position() {
+    return host.postgres.wal.filter(_ -> host.postgres.runs()).map(Wal::position);
+  }
 
-private void loop() {
+  private void loop() {
     var sentUs = world.time.nowUs();
     world.service.read(
         host,

@@ -1,15 +1,14 @@
 package dev.matriarch.simulator.etcd;
 
-import dev.matriarch.simulator.world.Postgres;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.model.Tags;
-import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
-import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.Rebuilding;
+import dev.matriarch.simulator.basis.Wal;
+import dev.matriarch.simulator.world.Postgres;
 import java.util.Optional;
 import java.util.Set;
 
@@ -25,12 +24,12 @@ final class PatroniStatus {
     var isPrimary = postgres.phase == Postgres.Phase.PRIMARY;
     var end = postgres.wal.map(Wal::position).map(Position::lsn);
     var received = end.filter(_ -> !isPrimary);
-    var streams =
-        postgres.replication.silence().isPresent();
+    var streams = postgres.replication.silence().isPresent();
     return new MemberStatus(
         host.id,
         "0.1.0",
-        host.id.value(), Optional.of(host.address),
+        host.id.value(),
+        Optional.of(host.address),
         postgres.runs() ? PgState.RUNNING : PgState.STOPPED,
         isPrimary ? PgRole.PRIMARY : PgRole.REPLICA,
         Optional.of(COPY).filter(_ -> postgres.phase == Postgres.Phase.NONE),

@@ -1,42 +1,42 @@
 package dev.matriarch.simulator.etcd;
 
-import dev.matriarch.protocol.record.BootstrapConfig;
-import java.util.stream.Collectors;
-import java.time.Duration;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionInput;
-import dev.matriarch.protocol.store.key.Entry;
-import dev.matriarch.protocol.store.key.FailoverKey;
-import dev.matriarch.protocol.store.state.FailsafeAnswer;
-import java.util.function.Function;
-import dev.matriarch.simulator.world.Gossip;
-import java.util.HashMap;
-import dev.matriarch.simulator.world.Leadership;
 import dev.matriarch.protocol.election.state.LeaseView;
-import dev.matriarch.protocol.store.leaving.LeavingInput;
 import dev.matriarch.protocol.election.state.LocalPostgres;
-import java.util.Map;
-import dev.matriarch.protocol.store.key.MemberKey;
-import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.simulator.etcd.mutation.Mutant;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.operator.OperatorAnswer;
-import java.util.Optional;
-import dev.matriarch.protocol.store.state.PeerAnswer;
+import dev.matriarch.protocol.record.BootstrapConfig;
 import dev.matriarch.protocol.record.RecordChange;
-import dev.matriarch.protocol.store.state.StoreInput;
-import dev.matriarch.protocol.store.key.StoreKeys;
+import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.store.StoreMachine;
-import dev.matriarch.simulator.mark.StoreMark;
+import dev.matriarch.protocol.store.StoreTiming;
+import dev.matriarch.protocol.store.key.Entry;
+import dev.matriarch.protocol.store.key.FailoverKey;
+import dev.matriarch.protocol.store.key.MemberKey;
+import dev.matriarch.protocol.store.key.StoreKeys;
+import dev.matriarch.protocol.store.leaving.LeavingInput;
+import dev.matriarch.protocol.store.state.FailsafeAnswer;
+import dev.matriarch.protocol.store.state.PeerAnswer;
+import dev.matriarch.protocol.store.state.StoreInput;
 import dev.matriarch.protocol.store.state.StoreMemory;
 import dev.matriarch.protocol.store.state.StoreState;
-import dev.matriarch.protocol.store.StoreTiming;
-import java.util.stream.Stream;
+import dev.matriarch.simulator.etcd.mutation.Mutant;
+import dev.matriarch.simulator.mark.StoreMark;
+import dev.matriarch.simulator.world.Gossip;
+import dev.matriarch.simulator.world.Leadership;
 import dev.matriarch.simulator.world.Supervisor;
-import dev.matriarch.protocol.model.Tags;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** An agent that runs the store machine, and the built-in election once the cluster leaves etcd. */
 final class StoreAgent extends StoreMember implements Leadership {
@@ -62,7 +62,8 @@ final class StoreAgent extends StoreMember implements Leadership {
   }
 
   private StoreMachine machine(StoreTiming timing) {
-    return new StoreMachine(host.id, timing, new BootstrapConfig(timing.ttl().toMillis(), world.founding()));
+    return new StoreMachine(
+        host.id, timing, new BootstrapConfig(timing.ttl().toMillis(), world.founding()));
   }
 
   @Override
@@ -71,12 +72,17 @@ final class StoreAgent extends StoreMember implements Leadership {
     state = StoreState.started();
     heard = Map.of();
     wishInHand = 0;
-    var members = world.hosts().stream().map(it -> it.id).collect(Collectors.toCollection(TreeSet::new));
-    var gossip = new Gossip(host, own::sendToAll, all -> {
-      if (own.hasLeft()) {
-        supervisor().heard(all);
-      }
-    });
+    var members =
+        world.hosts().stream().map(it -> it.id).collect(Collectors.toCollection(TreeSet::new));
+    var gossip =
+        new Gossip(
+            host,
+            own::sendToAll,
+            all -> {
+              if (own.hasLeft()) {
+                supervisor().heard(all);
+              }
+            });
     parts = Optional.of(new Parts(new Supervisor(host, this, members), gossip));
     host.note(() -> "the agent starts");
     own.begins();
@@ -163,7 +169,12 @@ final class StoreAgent extends StoreMember implements Leadership {
 
   private long propose(long id, RecordChange change) {
     world.referee.asked(id, change);
-    later(0, () -> ask(now -> new StoreInput.Propose(now, id, change), now -> new ElectionInput.Propose(now, id, change)));
+    later(
+        0,
+        () ->
+            ask(
+                now -> new StoreInput.Propose(now, id, change),
+                now -> new ElectionInput.Propose(now, id, change)));
     return id;
   }
 
@@ -173,7 +184,8 @@ final class StoreAgent extends StoreMember implements Leadership {
     var all = new HashMap<>(config);
     all.put(StoreWorld.nameOf(id), true);
     var ttl = StoreWorld.ttl(all).orElse(machine.timing().ttl()).toMillis();
-    return (own.hasLeft() ? electedLeader() : this).propose(id, new RecordChange.Configure(all, ttl, Optional.of(over)));
+    return (own.hasLeft() ? electedLeader() : this)
+        .propose(id, new RecordChange.Configure(all, ttl, Optional.of(over)));
   }
 
   private StoreAgent electedLeader() {
@@ -192,8 +204,17 @@ final class StoreAgent extends StoreMember implements Leadership {
 
   @Override
   public void release(NodeEffect.ReleaseLease it) {
-    ask(now -> new StoreInput.GiveUp(now, it.successor(), it.upTo()),
-        now -> new ElectionInput.GiveUp(now, it.successor(), it.upTo(), it.because(), it.occasion(), it.stopTook(), Duration.ZERO));
+    ask(
+        now -> new StoreInput.GiveUp(now, it.successor(), it.upTo()),
+        now ->
+            new ElectionInput.GiveUp(
+                now,
+                it.successor(),
+                it.upTo(),
+                it.because(),
+                it.occasion(),
+                it.stopTook(),
+                Duration.ZERO));
   }
 
   @Override
@@ -206,7 +227,8 @@ final class StoreAgent extends StoreMember implements Leadership {
     ask(StoreInput.Force::new, now -> new ElectionInput.Force(now, reason));
   }
 
-  private void ask(Function<Duration, StoreInput> ofStore, Function<Duration, ElectionInput> ofElection) {
+  private void ask(
+      Function<Duration, StoreInput> ofStore, Function<Duration, ElectionInput> ofElection) {
     if (own.hasLeft()) {
       own.elect(ofElection.apply(host.now()));
     } else {
@@ -242,7 +264,10 @@ final class StoreAgent extends StoreMember implements Leadership {
     } else {
       supervisor().show(view);
     }
-    machine.wish(state, input.now()).filter(it -> it.modified() != wishInHand).ifPresent(this::switchOver);
+    machine
+        .wish(state, input.now())
+        .filter(it -> it.modified() != wishInHand)
+        .ifPresent(this::switchOver);
   }
 
   private void read(StoreKeys keys) {
@@ -256,17 +281,21 @@ final class StoreAgent extends StoreMember implements Leadership {
     var ttl = keys.config().value().flatMap(StoreWorld::ttl).orElse(old.ttl());
     if (!ttl.equals(old.ttl())) {
       world.marks.reached(StoreMark.TTL_CHANGED);
-      machine = machine(new StoreTiming(ttl, old.loopWait(), old.drift(), old.mode(), old.raceBackoff()));
+      machine =
+          machine(new StoreTiming(ttl, old.loopWait(), old.drift(), old.mode(), old.raceBackoff()));
     }
   }
 
   private void switchOver(Entry<FailoverKey> wish) {
     wishInHand = wish.modified();
-    supervisor().switchOver(wish.value().orElseThrow().request(), answer -> {
-      if (answer.result() == OperatorAnswer.Result.NOT_POSSIBLE) {
-        world.marks.reached(StoreMark.WISH_REFUSED);
-      }
-      later(0, () -> handle(now -> new StoreInput.WishEnded(now, wish.modified())));
-    });
+    supervisor()
+        .switchOver(
+            wish.value().orElseThrow().request(),
+            answer -> {
+              if (answer.result() == OperatorAnswer.Result.NOT_POSSIBLE) {
+                world.marks.reached(StoreMark.WISH_REFUSED);
+              }
+              later(0, () -> handle(now -> new StoreInput.WishEnded(now, wish.modified())));
+            });
   }
 }

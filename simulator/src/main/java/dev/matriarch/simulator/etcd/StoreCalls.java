@@ -1,18 +1,18 @@
 package dev.matriarch.simulator.etcd;
 
-import java.util.function.BiFunction;
-import java.util.function.Consumer;
-import java.time.Duration;
-import java.util.HashMap;
-import java.util.HashSet;
 import dev.matriarch.protocol.model.NodeId;
-import java.util.Optional;
 import dev.matriarch.protocol.store.state.PeerAnswer;
-import java.util.Set;
 import dev.matriarch.protocol.store.state.StoreCall;
 import dev.matriarch.protocol.store.state.StoreEffect;
 import dev.matriarch.protocol.store.state.StoreInput;
 import dev.matriarch.simulator.mark.StoreMark;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
 
 /** Performs an agent's calls to etcd and to the other members. */
 record StoreCalls(StoreWorld world, StoreHost host, StoreAgent agent) {
@@ -21,38 +21,68 @@ record StoreCalls(StoreWorld world, StoreHost host, StoreAgent agent) {
   void perform(StoreEffect effect) {
     var service = world.service;
     switch (effect) {
-      case StoreEffect.Read() -> service.read(host, agent, answered(StoreCall.READ, StoreInput.HasRead::new));
-      case StoreEffect.Confirm() -> service.read(host, agent, answered(StoreCall.LEASE, StoreInput.Confirmed::new));
-      case StoreEffect.Grant(var ttl) -> service.grant(host, agent, ttl, answered(StoreCall.LEASE, (now, lease) ->
-          lease.isPresent() ? new StoreInput.Granted(now, ttl, lease.get()) : new StoreInput.Written(now, StoreCall.LEASE, StoreService.FULL)));
+      case StoreEffect.Read() ->
+          service.read(host, agent, answered(StoreCall.READ, StoreInput.HasRead::new));
+      case StoreEffect.Confirm() ->
+          service.read(host, agent, answered(StoreCall.LEASE, StoreInput.Confirmed::new));
+      case StoreEffect.Grant(var ttl) ->
+          service.grant(
+              host,
+              agent,
+              ttl,
+              answered(
+                  StoreCall.LEASE,
+                  (now, lease) ->
+                      lease.isPresent()
+                          ? new StoreInput.Granted(now, ttl, lease.get())
+                          : new StoreInput.Written(now, StoreCall.LEASE, StoreService.FULL)));
       case StoreEffect.Renew(var lease) -> {
         var sentAt = host.now();
-        service.keepAlive(host, agent, lease, agent.machine().timing().ttl(), answered(StoreCall.LEASE, (now, it) -> new StoreInput.Renewed(now, sentAt, it)));
+        service.keepAlive(
+            host,
+            agent,
+            lease,
+            agent.machine().timing().ttl(),
+            answered(StoreCall.LEASE, (now, it) -> new StoreInput.Renewed(now, sentAt, it)));
       }
-      case StoreEffect.Write(var call, var write) -> service.write(host, agent, write, outcome -> agent.handle(now -> new StoreInput.Written(now, call, outcome)));
+      case StoreEffect.Write(var call, var write) ->
+          service.write(
+              host,
+              agent,
+              write,
+              outcome -> agent.handle(now -> new StoreInput.Written(now, call, outcome)));
       case StoreEffect.Ask(var apis) -> ask(apis.keySet());
       case StoreEffect.AskToGoOn(var apis) -> askToGoOn(apis.keySet());
       case StoreEffect.Decided(var id, var verdict) -> agent.decided(id, verdict);
     }
   }
 
-  private <T> Consumer<Optional<T>> answered(StoreCall call, BiFunction<Duration, T, StoreInput> input) {
-    return answer -> agent.handle(now -> answer.map(it -> input.apply(now, it)).orElseGet(() -> new StoreInput.Silent(now, call, "no answer")));
+  private <T> Consumer<Optional<T>> answered(
+      StoreCall call, BiFunction<Duration, T, StoreInput> input) {
+    return answer ->
+        agent.handle(now ->
+            answer
+                .map(it -> input.apply(now, it))
+                .orElseGet(() -> new StoreInput.Silent(now, call, "no answer")));
   }
 
   private void ask(Set<NodeId> nodes) {
     var asked = nodes.stream().map(world::host).toList();
     var needs = world.dice.between(1_000, 20_000);
     var lives = agent.stillLives();
-    world.time.after(needs, () -> {
-      var answers = new HashMap<NodeId, PeerAnswer>();
-      asked.stream().filter(this::answers).forEach(it -> answers.put(it.id, it.agent.answer()));
-      // If only the agent is dead, its host rejects the connection at once.
-      var isSilent = asked.stream().anyMatch(it -> !host.hears(it) || it.agent.paused());
-      if (lives.getAsBoolean()) {
-        agent.later(isSilent ? ASK_US : needs, () -> agent.handle(now -> new StoreInput.Answered(now, answers)));
-      }
-    });
+    world.time.after(
+        needs,
+        () -> {
+          var answers = new HashMap<NodeId, PeerAnswer>();
+          asked.stream().filter(this::answers).forEach(it -> answers.put(it.id, it.agent.answer()));
+          // If only the agent is dead, its host rejects the connection at once.
+          var isSilent = asked.stream().anyMatch(it -> !host.hears(it) || it.agent.paused());
+          if (lives.getAsBoolean()) {
+            agent.later(
+                isSilent ? ASK_US : needs,
+                () -> agent.handle(now -> new StoreInput.Answered(now, answers)));
+          }
+        });
   }
 
   private boolean answers(StoreHost other) {
@@ -66,17 +96,21 @@ record StoreCalls(StoreWorld world, StoreHost host, StoreAgent agent) {
     for (var node : nodes) {
       var other = world.host(node);
       var late = world.hostile && world.dice.hits(0.1);
-      world.time.after(late ? world.dice.between(100_000, 4_000_000) : world.dice.between(500, 10_000), () -> {
-        if (!answers(other)) {
-          return;
-        }
-        if (other.agent.agrees()) {
-          agreed.add(node);
-        } else {
-          world.marks.reached(StoreMark.FAILSAFE_REFUSED);
-        }
-      });
+      world.time.after(
+          late ? world.dice.between(100_000, 4_000_000) : world.dice.between(500, 10_000),
+          () -> {
+            if (!answers(other)) {
+              return;
+            }
+            if (other.agent.agrees()) {
+              agreed.add(node);
+            } else {
+              world.marks.reached(StoreMark.FAILSAFE_REFUSED);
+            }
+          });
     }
-    agent.later(world.dice.between(12_000, 2_000_000), () -> agent.handle(now -> new StoreInput.Agreed(now, sentAt, agreed)));
+    agent.later(
+        world.dice.between(12_000, 2_000_000),
+        () -> agent.handle(now -> new StoreInput.Agreed(now, sentAt, agreed)));
   }
 }

@@ -1,16 +1,15 @@
 package dev.matriarch.simulator.etcd;
 
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.simulator.basis.Dice;
-import dev.matriarch.simulator.mark.StoreMark;
-import dev.matriarch.simulator.stage.StoreSetup;
 import dev.matriarch.protocol.store.key.FailoverKey;
 import dev.matriarch.protocol.store.key.StatusKey;
 import dev.matriarch.protocol.store.key.StoreChange;
 import dev.matriarch.protocol.store.key.StoreWrite;
 import dev.matriarch.protocol.store.leaving.LeavingInput;
-import dev.matriarch.protocol.store.state.StoreInput;
 import dev.matriarch.protocol.store.state.StoreMemory;
+import dev.matriarch.simulator.basis.Dice;
+import dev.matriarch.simulator.mark.StoreMark;
+import dev.matriarch.simulator.stage.StoreSetup;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +30,6 @@ final class StoreFaults {
   void begin() {
     for (var host : world.hosts()) {
       world.time.after(dice.between(0, 3 * SECOND_US), host::start);
-      
     }
     next();
     if (world.leaves) {
@@ -109,7 +107,7 @@ final class StoreFaults {
       case 6 -> {
         if (host.on) {
           host.note(() -> "the host dies");
-host.crash(dice.between(SECOND_US, 12 * SECOND_US));
+          host.crash(dice.between(SECOND_US, 12 * SECOND_US));
         }
       }
       case 7, 8 -> world.service.deposes(dice.between(SECOND_US, 12 * SECOND_US));
@@ -145,7 +143,6 @@ host.crash(dice.between(SECOND_US, 12 * SECOND_US));
     host.cutOff = true;
     world.time.after(lasting, () -> host.cutOff = false);
   }
-
 
   /** They write it into the store, as patronictl does. */
   private void wish(NodeId member) {

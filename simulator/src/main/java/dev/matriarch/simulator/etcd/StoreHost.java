@@ -1,8 +1,8 @@
 package dev.matriarch.simulator.etcd;
 
+import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.simulator.basis.Program;
 import dev.matriarch.simulator.world.Host;
-import dev.matriarch.protocol.model.NodeId;
 
 /** A host that talks to etcd, with an agent of Matriarch or of Patroni. */
 final class StoreHost extends Host {

@@ -1,11 +1,11 @@
 package dev.matriarch.simulator.etcd;
 
-import dev.matriarch.protocol.store.key.LeaderKey;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.store.key.LeaderKey;
 import dev.matriarch.protocol.store.state.StoreInput;
-import dev.matriarch.simulator.mark.StoreMark;
 import dev.matriarch.protocol.store.state.StoreRole;
 import dev.matriarch.protocol.store.state.StoreState;
+import dev.matriarch.simulator.mark.StoreMark;
 
 /** Recognizes marks in the steps of the store machine. */
 record StoreMarkReader(StoreWorld world) {

@@ -1,7 +1,7 @@
 package dev.matriarch.simulator.etcd;
 
-import dev.matriarch.simulator.basis.Program;
 import dev.matriarch.protocol.store.state.PeerAnswer;
+import dev.matriarch.simulator.basis.Program;
 
 /** The program that sees to one PostgreSQL. */
 abstract class StoreMember extends Program {
@@ -9,9 +9,10 @@ abstract class StoreMember extends Program {
   protected final StoreWorld world;
 
   protected StoreMember(StoreHost host) {
-    super(host.cluster.time); this.host = host; world = host.cluster;
+    super(host.cluster.time);
+    this.host = host;
+    world = host.cluster;
   }
-
 
   /** Something in the store may have changed. */
   abstract void rang();
@@ -30,5 +31,4 @@ abstract class StoreMember extends Program {
 
   /** Whether it leads, and may have clients write. */
   abstract boolean leads();
-
 }

@@ -84,7 +84,6 @@ public final class StoreModel {
     return revision;
   }
 
-
   public StoreLease grant(Duration ttl, Duration now) {
     leases.put(++lastLease, new Lease(ttl, now.plus(ttl)));
     return new StoreLease(lastLease, ttl, epoch);
@@ -131,7 +130,6 @@ public final class StoreModel {
     epoch++;
     leases.replaceAll((_, it) -> new Lease(it.ttl(), now.plus(it.ttl())));
   }
-
 
   public Outcome write(StoreWrite write) {
     if (!write.conditions().stream().allMatch(this::holds)

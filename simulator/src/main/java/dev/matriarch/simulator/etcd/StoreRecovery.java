@@ -1,13 +1,13 @@
 package dev.matriarch.simulator.etcd;
 
-import dev.matriarch.simulator.world.Postgres;
 import dev.matriarch.protocol.election.state.LeaseView;
-import dev.matriarch.simulator.basis.NotWell;
 import dev.matriarch.protocol.store.key.FailoverKey;
 import dev.matriarch.protocol.store.key.LeaderKey;
 import dev.matriarch.protocol.store.key.StatusKey;
 import dev.matriarch.protocol.store.key.StoreChange;
 import dev.matriarch.protocol.store.key.StoreWrite;
+import dev.matriarch.simulator.basis.NotWell;
+import dev.matriarch.simulator.world.Postgres;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,14 +1,14 @@
 package dev.matriarch.simulator.etcd;
 
-import dev.matriarch.simulator.world.Postgres;
 import dev.matriarch.protocol.election.state.ElectionEffect.Verdict;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.store.key.LeaderKey;
+import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.StoreMark;
-import dev.matriarch.protocol.store.key.LeaderKey;
-import dev.matriarch.protocol.sync.SyncMode;
+import dev.matriarch.simulator.world.Postgres;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;

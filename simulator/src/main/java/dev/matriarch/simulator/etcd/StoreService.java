@@ -1,13 +1,13 @@
 package dev.matriarch.simulator.etcd;
 
-import dev.matriarch.simulator.basis.Program;
-import dev.matriarch.simulator.mark.StoreMark;
 import dev.matriarch.protocol.store.key.FailoverKey;
 import dev.matriarch.protocol.store.key.StoreChange;
 import dev.matriarch.protocol.store.key.StoreKey;
 import dev.matriarch.protocol.store.key.StoreKeys;
 import dev.matriarch.protocol.store.key.StoreLease;
 import dev.matriarch.protocol.store.key.StoreWrite;
+import dev.matriarch.simulator.basis.Program;
+import dev.matriarch.simulator.mark.StoreMark;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -52,7 +52,6 @@ final class StoreService {
     ring();
     world.time.after((long) world.dice.of(20_000, 50_000, 300_000), this::begin);
   }
-
 
   void read(StoreHost from, Program program, Consumer<Optional<StoreKeys>> answer) {
     call(
@@ -192,7 +191,6 @@ final class StoreService {
         : dice.between(10_000, 950_000);
   }
 
-
   /** Whoever watches hears of changes, seconds later at times. */
   private void ring() {
     if (model.revision() == toldRevision) {
@@ -213,7 +211,6 @@ final class StoreService {
       }
     }
   }
-
 
   private boolean isSilent() {
     return world.time.nowUs() < silentUntilUs;

@@ -1,23 +1,23 @@
 package dev.matriarch.simulator.etcd;
 
+import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DetectionSettings;
-import dev.matriarch.simulator.basis.Dice;
-import java.time.Duration;
 import dev.matriarch.protocol.settings.DynamicSettings;
-import dev.matriarch.simulator.world.Host;
-import java.util.Map;
-import dev.matriarch.simulator.mutation.Mutation;
-import dev.matriarch.protocol.model.NodeId;
-import java.util.Optional;
-import java.util.OptionalLong;
 import dev.matriarch.protocol.store.key.StoreKeys;
-import dev.matriarch.simulator.etcd.mutation.StoreRule;
-import dev.matriarch.simulator.stage.StoreSetup;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncPolicy;
+import dev.matriarch.simulator.basis.Dice;
 import dev.matriarch.simulator.basis.Wal;
+import dev.matriarch.simulator.etcd.mutation.StoreRule;
+import dev.matriarch.simulator.mutation.Mutation;
+import dev.matriarch.simulator.stage.StoreSetup;
+import dev.matriarch.simulator.world.Host;
 import dev.matriarch.simulator.world.World;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 
 /** A cluster whose lease is in etcd. */
 public final class StoreWorld extends World<StoreHost> {
@@ -43,7 +43,9 @@ public final class StoreWorld extends World<StoreHost> {
     this.setup = setup;
     failsafe = Math.floorMod(seed, 3) == 0;
     leaves = seed % 3 == 0 && setup.patroni() == 0;
-    fills = setup.patroni() == 0 && off.map(it -> it == StoreRule.WAIT_AFTER_FULL).orElse(seed % 5 == 2);
+    fills =
+        setup.patroni() == 0
+            && off.map(it -> it == StoreRule.WAIT_AFTER_FULL).orElse(seed % 5 == 2);
     for (var number = 0; number < setup.size(); number++) {
       add(new StoreHost(this, new NodeId("n" + number), number < setup.patroni()));
     }
@@ -52,12 +54,14 @@ public final class StoreWorld extends World<StoreHost> {
   public static StoreWorld drawn(long seed, Optional<StoreRule> off) {
     var dice = new Dice(seed);
     var raceBackoff = Duration.ofSeconds(off.isEmpty() && seed % 7 == 3 ? 2 : 0);
-    var mode = switch ((int) Math.floorMod(seed, 4L)) {
-      case 1 -> SyncMode.QUORUM;
-      case 3 -> SyncMode.PRIORITY;
-      default -> SyncMode.OFF;
-    };
-    return new StoreWorld(seed, off, dice, StoreSetup.drawn(dice, off.isPresent(), mode, raceBackoff));
+    var mode =
+        switch ((int) Math.floorMod(seed, 4L)) {
+          case 1 -> SyncMode.QUORUM;
+          case 3 -> SyncMode.PRIORITY;
+          default -> SyncMode.OFF;
+        };
+    return new StoreWorld(
+        seed, off, dice, StoreSetup.drawn(dice, off.isPresent(), mode, raceBackoff));
   }
 
   @Override
@@ -78,8 +82,14 @@ public final class StoreWorld extends World<StoreHost> {
 
   @Override
   protected DynamicSettings settings(Map<String, Object> config) {
-    var policy = new SyncPolicy(setup.timing().mode(), false, 1, OptionalLong.empty(), SyncPolicy.PATIENCE);
-    return conditions.settings(ttl(config).orElse(setup.timing().ttl()), DetectionSettings.DEFAULT, setup.lagMaxBytes(), policy, ClusterRecord.isPause(config));
+    var policy =
+        new SyncPolicy(setup.timing().mode(), false, 1, OptionalLong.empty(), SyncPolicy.PATIENCE);
+    return conditions.settings(
+        ttl(config).orElse(setup.timing().ttl()),
+        DetectionSettings.DEFAULT,
+        setup.lagMaxBytes(),
+        policy,
+        ClusterRecord.isPause(config));
   }
 
   @Override
@@ -97,13 +107,20 @@ public final class StoreWorld extends World<StoreHost> {
     referee.begun(host(primary.id), primary.postgres.wal.orElseThrow());
   }
 
+  @Override
+  protected boolean numbersTimelines() {
+    return setup.patroni() == 0;
+  }
+
   /** The setting by which a change is found again. */
   static String nameOf(long change) {
     return "c" + change;
   }
 
   static Optional<Duration> ttl(Map<String, Object> config) {
-    return config.get("ttl") instanceof Long ttl ? Optional.of(Duration.ofSeconds(ttl)) : Optional.empty();
+    return config.get("ttl") instanceof Long ttl
+        ? Optional.of(Duration.ofSeconds(ttl))
+        : Optional.empty();
   }
 
   static boolean isPaused(StoreKeys keys) {

@@ -1,6 +1,5 @@
 package dev.matriarch.simulator.mutation;
 
-import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.ElectionMachine;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionInput;
@@ -9,6 +8,7 @@ import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.election.state.ElectionState;
 import dev.matriarch.protocol.election.state.ElectionStep;
+import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.Grant;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.record.VersionedRecord;
@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** The election machine, with at most one rule switched off by changing its input or output. */
-public final class MutantRules  {
+public final class MutantRules {
   private static final int NUMBERS = 3;
 
   private final ElectionMachine machine;
@@ -52,14 +52,22 @@ public final class MutantRules  {
   }
 
   public ElectionView outlook(ElectionState state, Duration now) {
-var it = machine.outlook(state, now);
-if (mutation != Mutation.BETTER_WAL_NOT_FETCHED && mutation != Mutation.STANDS_AGAIN_ON_AN_UNCHOSEN_RECORD) { return it; }
-var fetch = it.orders().fetch().filter(_ -> mutation != Mutation.BETTER_WAL_NOT_FETCHED);
-var orders = new ElectionOrders(it.orders().fenceFor(), fetch, it.orders().incarnation());
-return new ElectionView(view(state, now), orders, it.incarnation(), it.present(), it.quiet(), it.heir(), it.lost()); }
+    var it = machine.outlook(state, now);
+    if (mutation != Mutation.BETTER_WAL_NOT_FETCHED
+        && mutation != Mutation.STANDS_AGAIN_ON_AN_UNCHOSEN_RECORD) {
+      return it;
+    }
+    var fetch = it.orders().fetch().filter(_ -> mutation != Mutation.BETTER_WAL_NOT_FETCHED);
+    var orders = new ElectionOrders(it.orders().fenceFor(), fetch, it.orders().incarnation());
+    return new ElectionView(
+        view(state, now), orders, it.incarnation(), it.present(), it.quiet(), it.heir(), it.lost());
+  }
 
-  public ElectionStep step(ElectionState state, ElectionInput input) { if (mutation == Mutation.NONE) { return machine.step(state, input); }
-return switch (input) {
+  public ElectionStep step(ElectionState state, ElectionInput input) {
+    if (mutation == Mutation.NONE) {
+      return machine.step(state, input);
+    }
+    return switch (input) {
       case ElectionInput.Received(_, ElectionMessage.Refused refused, _)
           when mutation == Mutation.DOES_NOT_STAND_AGAIN
               && state.standing() instanceof ElectionRole.Leading

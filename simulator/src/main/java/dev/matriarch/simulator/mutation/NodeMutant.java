@@ -1,12 +1,12 @@
 package dev.matriarch.simulator.mutation;
 
-import dev.matriarch.protocol.record.Ballot;
-import java.util.List;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
-import java.util.Optional;
 import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
+import dev.matriarch.protocol.record.Ballot;
+import java.util.List;
+import java.util.Optional;
 
 /** Rules of the node machine that are switched off by changing what it tells the election. */
 public final class NodeMutant {
@@ -23,12 +23,34 @@ public final class NodeMutant {
     var local = node.reported().local().orElseThrow();
     return List.of(
         new NodeEffect.Report(with(local, Optional.empty(), Optional.empty())),
-        new NodeEffect.ReleaseLease(node.handover().map(SwitchoverOrder::successor), local.position(), Optional.empty(), Optional.empty(), Optional.empty()));
+        new NodeEffect.ReleaseLease(
+            node.handover().map(SwitchoverOrder::successor),
+            local.position(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty()));
   }
 
-  private static LocalPostgres with(LocalPostgres it, Optional<Integer> primaryOn, Optional<Ballot> fencedFor) {
+  private static LocalPostgres with(
+      LocalPostgres it, Optional<Integer> primaryOn, Optional<Ballot> fencedFor) {
     var was = it.replication();
-    var replication = new LocalPostgres.Replication(was.incarnation(), fencedFor, was.streamsFrom(), was.receives(), was.settings(), was.proven());
-    return new LocalPostgres(it.able(), it.hasData(), primaryOn, it.position(), it.systemIdentifier(), it.priority(), it.lagMaxBytes(), replication, it.guardedFor());
+    var replication =
+        new LocalPostgres.Replication(
+            was.incarnation(),
+            fencedFor,
+            was.streamsFrom(),
+            was.receives(),
+            was.settings(),
+            was.proven());
+    return new LocalPostgres(
+        it.able(),
+        it.hasData(),
+        primaryOn,
+        it.position(),
+        it.systemIdentifier(),
+        it.priority(),
+        it.lagMaxBytes(),
+        replication,
+        it.guardedFor());
   }
 }

@@ -1,15 +1,15 @@
 package dev.matriarch.simulator.stage;
 
-import java.util.Collections;
+import dev.matriarch.protocol.postgres.WritePath;
 import dev.matriarch.protocol.settings.DetectionSettings;
-import java.time.Duration;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.sync.SyncPolicy;
 import dev.matriarch.simulator.basis.Guardian;
+import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import dev.matriarch.protocol.sync.SyncPolicy;
-import dev.matriarch.protocol.postgres.WritePath;
 
 /**
  * How the hosts of a world behave, whatever decides on leadership.
@@ -20,7 +20,13 @@ import dev.matriarch.protocol.postgres.WritePath;
  * @param lateLines the probability that an agent hangs before it writes to its guardian
  * @param replayMaxUs the longest replay at a start, during which the end of the WAL is unknown
  */
-public record Conditions(double timeScale, double drift, long stopMaxUs, double lateLines, long replayMaxUs, Surroundings.Feeding archive) {
+public record Conditions(
+    double timeScale,
+    double drift,
+    long stopMaxUs,
+    double lateLines,
+    long replayMaxUs,
+    boolean archive) {
   /** How long before its deadline a guardian begins to stop PostgreSQL, on the host's clock. */
   public Duration margin() {
     var longestUs = (stopMaxUs + Guardian.LOOKS_EVERY_US) * (1 + drift / 2) + 1000;
@@ -28,7 +34,12 @@ public record Conditions(double timeScale, double drift, long stopMaxUs, double 
   }
 
   /** The agent's settings in such a world. */
-  public DynamicSettings settings(Duration ttl, DetectionSettings detection, long lagMaxBytes, SyncPolicy synchronous, boolean pause) {
+  public DynamicSettings settings(
+      Duration ttl,
+      DetectionSettings detection,
+      long lagMaxBytes,
+      SyncPolicy synchronous,
+      boolean pause) {
     return new DynamicSettings(
         ttl,
         Duration.ofMillis((long) (2_000 * timeScale)),

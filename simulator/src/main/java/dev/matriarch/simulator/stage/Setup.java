@@ -2,7 +2,6 @@ package dev.matriarch.simulator.stage;
 
 import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.simulator.basis.Dice;
-import dev.matriarch.simulator.basis.Guardian;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -96,5 +95,4 @@ public record Setup(
         synchronous && !modeChanges ? dice.of(0, 0.3, 1) : 0,
         synchronous && dice.hits(0.5));
   }
-
 }

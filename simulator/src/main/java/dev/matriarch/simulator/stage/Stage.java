@@ -35,7 +35,15 @@ public record Stage(
     return new Stage(dice, setup, surroundings, members, witness);
   }
 
-/** With a lease of a second, the node machine's waits are shortened to match. */
-public Conditions conditions() { var timeScale = setup.ttlMs() <= 1000 ? 0.2 : 1;
-return new Conditions(timeScale, setup.timing().drift(), setup.stopMaxUs(), setup.lateLines(), surroundings.replayMaxUs(), surroundings.archive()); }
+  /** With a lease of a second, the node machine's waits are shortened to match. */
+  public Conditions conditions() {
+    var timeScale = setup.ttlMs() <= 1000 ? 0.2 : 1;
+    return new Conditions(
+        timeScale,
+        setup.timing().drift(),
+        setup.stopMaxUs(),
+        setup.lateLines(),
+        surroundings.replayMaxUs(),
+        surroundings.archive());
+  }
 }

@@ -1,9 +1,8 @@
 package dev.matriarch.simulator.stage;
 
-import dev.matriarch.simulator.basis.Dice;
-import dev.matriarch.simulator.basis.Guardian;
 import dev.matriarch.protocol.store.StoreTiming;
 import dev.matriarch.protocol.sync.SyncMode;
+import dev.matriarch.simulator.basis.Dice;
 import java.time.Duration;
 
 /**
@@ -26,7 +25,6 @@ public record StoreSetup(
     long lagMaxBytes,
     boolean forgets) {
   public static final Duration LONG_TTL = Duration.ofSeconds(12);
-
 
   /**
    * Draws one.
@@ -52,6 +50,7 @@ public record StoreSetup(
         patroni == 0 && dice.hits(0.7));
   }
 
-
-public Conditions conditions() { return new Conditions(0.5, timing.drift(), 200_000, lateLines / 2, 0, Surroundings.Feeding.NOBODY); }
+  public Conditions conditions() {
+    return new Conditions(0.5, timing.drift(), 200_000, lateLines / 2, 0, false);
+  }
 }

@@ -1,23 +1,23 @@
 package dev.matriarch.simulator.stage;
 
-import dev.matriarch.simulator.basis.Dice;
-import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncPolicy;
+import dev.matriarch.simulator.basis.Dice;
+import dev.matriarch.simulator.mutation.Mutation;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * What some worlds have besides. Drawn from dice of its own, so that a world without it goes as it
- * always went.
+ * What some worlds have in addition. It has its own random numbers, so that the rest of a run does
+ * not depend on it.
  *
  * @param policy by which the shipped planner makes the synchronous set; absent: leaders go to
  *     targets that chance picks, which makes harder cases
  * @param replayMaxUs how long PostgreSQL replays at most when it starts; before that nobody knows
  *     where its WAL ends
- * @param archive who gets WAL from an archive
+ * @param archive whether standbys restore WAL from an archive
  * @param handPromotions whether standbys are promoted behind the agents' backs
  * @param lastResorts whether leaders resign, and operators force somebody to lead
  * @param pauses whether operators pause the cluster now and then
@@ -26,22 +26,14 @@ import java.util.OptionalLong;
 public record Surroundings(
     Optional<SyncPolicy> policy,
     long replayMaxUs,
-    Feeding archive,
+    boolean archive,
     boolean handPromotions,
     boolean lastResorts,
     boolean pauses,
     boolean majorityLost) {
-  /** Who gets WAL from the archive. */
-  public enum Feeding {
-    NOBODY,
-    /** Standbys that follow, until they are fenced. */
-    STANDBYS,
-    /** Standbys also while they are fenced, which must do no harm. */
-    FENCED_STANDBYS_TOO
-  }
 
   public static final Surroundings PLAIN =
-      new Surroundings(Optional.empty(), 0, Feeding.NOBODY, false, false, false, false);
+      new Surroundings(Optional.empty(), 0, false, false, false, false, false);
 
   private static final long REPLAY_MAX_US = 800_000;
 
@@ -51,20 +43,19 @@ public record Surroundings(
       var mode = dice.of(List.of(SyncMode.PRIORITY, SyncMode.QUORUM));
       var policy =
           new SyncPolicy(mode, dice.hits(0.3), 1, OptionalLong.empty(), Duration.ofMillis(500));
-      return new Surroundings(Optional.of(policy), 0, Feeding.NOBODY, false, false, false, false);
+      return new Surroundings(Optional.of(policy), 0, false, false, false, false, false);
     }
     if (mutation == Mutation.FULL_REPLAY_NOT_AWAITED) {
-      return new Surroundings(
-          Optional.empty(), REPLAY_MAX_US, Feeding.NOBODY, false, false, false, false);
+      return new Surroundings(Optional.empty(), REPLAY_MAX_US, false, false, false, false, false);
     }
     if (mutation == Mutation.HAND_PROMOTED_DATA_COUNT) {
-      return new Surroundings(Optional.empty(), 0, Feeding.NOBODY, true, false, false, false);
+      return new Surroundings(Optional.empty(), 0, false, true, false, false, false);
     }
     if (mutation == Mutation.PROMISED_IN_A_PAUSE || mutation == Mutation.RESUMED_UNGUARDED) {
-      return new Surroundings(Optional.empty(), 0, Feeding.NOBODY, false, false, true, false);
+      return new Surroundings(Optional.empty(), 0, false, false, false, true, false);
     }
     if (mutation == Mutation.RECOVERED_UNHEARD) {
-      return new Surroundings(Optional.empty(), 0, Feeding.NOBODY, false, false, false, true);
+      return new Surroundings(Optional.empty(), 0, false, false, false, false, true);
     }
     if (mutation != Mutation.NONE) {
       return PLAIN;
@@ -73,9 +64,7 @@ public record Surroundings(
     return new Surroundings(
         planned ? Optional.of(policy(dice)) : Optional.empty(),
         dice.hits(0.4) ? REPLAY_MAX_US : 0,
-        dice.hits(0.4)
-            ? dice.of(List.of(Feeding.STANDBYS, Feeding.FENCED_STANDBYS_TOO))
-            : Feeding.NOBODY,
+        dice.hits(0.4),
         dice.hits(0.25),
         dice.hits(0.2),
         dice.hits(0.25),

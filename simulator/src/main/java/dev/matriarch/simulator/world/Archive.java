@@ -1,10 +1,9 @@
 package dev.matriarch.simulator.world;
 
 import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.timeline.RestoreLimit;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.Mark;
-import dev.matriarch.simulator.stage.Surroundings;
-import dev.matriarch.protocol.timeline.RestoreLimit;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -28,7 +27,7 @@ final class Archive {
   }
 
   private boolean isUsed() {
-    return world.conditions.archive() != Surroundings.Feeding.NOBODY;
+    return world.conditions.archive();
   }
 
   /** The archiver of a primary, as long as this primary runs. */
@@ -85,8 +84,7 @@ final class Archive {
     }
     next(postgres.wal.orElseThrow(), postgres.replication.limit)
         .ifPresent(it -> {
-          var fenced = postgres.replication.upstream.isEmpty();
-          world.marks.reached(fenced ? Mark.FED_BEHIND_ITS_FENCE : Mark.FED_BY_THE_ARCHIVE);
+          world.marks.reached(Mark.FED_BY_THE_ARCHIVE);
           postgres.wal = Optional.of(it);
         });
   }

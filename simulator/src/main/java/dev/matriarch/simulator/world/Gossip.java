@@ -1,39 +1,45 @@
 package dev.matriarch.simulator.world;
 
-import dev.matriarch.simulator.basis.Program;
-import java.util.function.Consumer;
-import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.simulator.basis.Program;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /** The exchange of member statuses among agents with the built-in election. */
 public final class Gossip {
   private static final long EVERY_US = 1_000_000;
 
-private record Entry(MemberStatus status, long atUs) {}
+  private record Entry(MemberStatus status, long atUs) {}
 
   private final Host host;
   private final Program agent;
   private final Consumer<MemberStatus> toAll;
   private final Consumer<SortedMap<NodeId, MemberStatus>> heard;
-  
+
   private final SortedMap<NodeId, Entry> entries = new TreeMap<>();
   private Optional<MemberStatus> own = Optional.empty();
 
-  public Gossip(Host host, Consumer<MemberStatus> toAll, Consumer<SortedMap<NodeId, MemberStatus>> heard) {
+  public Gossip(
+      Host host, Consumer<MemberStatus> toAll, Consumer<SortedMap<NodeId, MemberStatus>> heard) {
     this.host = host;
     this.toAll = toAll;
     this.heard = heard;
     agent = host.agent();
-    
+
     agent.later(EVERY_US, this::repeat);
   }
 
   /** What other members wait for is sent at once, and the rest periodically. */
   public void publish(MemberStatus status) {
-    var isNews = own.filter(it -> !status.isNewsAfter(it) && status.ability().equals(it.ability()) && status.incarnation().equals(it.incarnation())).isEmpty();
+    var isNews =
+        own.filter(it ->
+                !status.isNewsAfter(it)
+                    && status.ability().equals(it.ability())
+                    && status.incarnation().equals(it.incarnation()))
+            .isEmpty();
     own = Optional.of(status);
     if (isNews) {
       toAll.accept(status);

@@ -1,14 +1,14 @@
 package dev.matriarch.simulator.world;
 
-import java.time.Duration;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.Readings;
 import dev.matriarch.protocol.node.GuardianRules;
 import dev.matriarch.protocol.node.state.HaView;
 import dev.matriarch.simulator.mark.Mark;
-import dev.matriarch.simulator.mutation.Mutation;
-import dev.matriarch.protocol.lifecycle.state.NodeState;
-import java.util.Optional;
-import dev.matriarch.protocol.lifecycle.state.Readings;
 import dev.matriarch.simulator.mark.StoreMark;
+import dev.matriarch.simulator.mutation.Mutation;
+import java.time.Duration;
+import java.util.Optional;
 
 /** What a simulated agent has told its guardian, and believes that the guardian will do. */
 final class GuardianLink {
@@ -58,12 +58,16 @@ final class GuardianLink {
     var primary = host.postgres.phase == Postgres.Phase.PRIMARY;
     switch (order) {
       case GuardianRules.Order.StopBefore(var until, _, _) -> {
-        var told = world.mutation == Mutation.GUARDIAN_TOLD_WHAT_REMAINS ? until.plus(host.now().minus(madeAt)) : until;
+        var told =
+            world.mutation == Mutation.GUARDIAN_TOLD_WHAT_REMAINS
+                ? until.plus(host.now().minus(madeAt))
+                : until;
         if (told.compareTo(host.now()) > 0) {
           deadline = Optional.of(until);
           open = false;
-          var isDropped = (world.mutation == Mutation.PROMOTION_WITHOUT_LEAVE && !primary)
-              || (world.mutation == Mutation.RESUMED_UNGUARDED && node.isPaused() && primary);
+          var isDropped =
+              (world.mutation == Mutation.PROMOTION_WITHOUT_LEAVE && !primary)
+                  || (world.mutation == Mutation.RESUMED_UNGUARDED && node.isPaused() && primary);
           if (!isDropped) {
             host.guardian.told(told);
           }
@@ -88,8 +92,11 @@ final class GuardianLink {
 
   Readings.Guardian read() {
     var runs = host.postgres.runs();
-    var state = deadline.<HaView.GuardianDeadline>map(it -> new HaView.GuardianDeadline.In(left(it)))
-        .orElseGet(() -> open ? new HaView.GuardianDeadline.Open() : new HaView.GuardianDeadline.None());
+    var state =
+        deadline
+            .<HaView.GuardianDeadline>map(it -> new HaView.GuardianDeadline.In(left(it)))
+            .orElseGet(() ->
+                open ? new HaView.GuardianDeadline.Open() : new HaView.GuardianDeadline.None());
     return new Readings.Guardian(runs, runs, state, Optional.empty());
   }
 

@@ -1,15 +1,15 @@
 package dev.matriarch.simulator.world;
 
-import dev.matriarch.simulator.basis.Program;
-import java.time.Duration;
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.simulator.basis.Guardian;
 import dev.matriarch.simulator.basis.HostClock;
+import dev.matriarch.simulator.basis.Program;
 import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.mutation.Mutation;
-import dev.matriarch.protocol.model.NodeId;
+import java.time.Duration;
 import java.util.function.Supplier;
-import dev.matriarch.protocol.model.Tags;
 
 /** One machine: a clock, a PostgreSQL server and its guardian. A subclass adds the agent. */
 public abstract class Host {
@@ -38,8 +38,12 @@ public abstract class Host {
     this.witness = witness;
     address = new Endpoint(id.value(), 5432);
     var drift = world.conditions.drift() / 2;
-    clock = new HostClock(1 + world.dice.of(-drift, 0, drift), world.dice.between(0, 1_000_000_000));
-    var margin = world.mutation == Mutation.GUARDIAN_WITHOUT_MARGIN ? Duration.ZERO : world.conditions.margin();
+    clock =
+        new HostClock(1 + world.dice.of(-drift, 0, drift), world.dice.between(0, 1_000_000_000));
+    var margin =
+        world.mutation == Mutation.GUARDIAN_WITHOUT_MARGIN
+            ? Duration.ZERO
+            : world.conditions.margin();
     guardian = new Guardian(world.time, world.dice, margin, new Guarded());
     postgres = new Postgres(this);
   }
@@ -94,10 +98,12 @@ public abstract class Host {
     on = false;
     agent().crash();
     postgres.died();
-    world.time.after(forUs, () -> {
-      clock = clock.rebooted(world.time.nowUs(), world.dice.between(0, 20_000_000));
-      start();
-    });
+    world.time.after(
+        forUs,
+        () -> {
+          clock = clock.rebooted(world.time.nowUs(), world.dice.between(0, 20_000_000));
+          start();
+        });
   }
 
   /** The agent dies, and is started again after {@code afterUs}. */

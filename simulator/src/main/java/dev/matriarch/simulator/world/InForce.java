@@ -1,15 +1,15 @@
 package dev.matriarch.simulator.world;
 
-import dev.matriarch.protocol.sync.ActiveStandbyNames;
 import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.sync.ActiveStandbyNames;
 import dev.matriarch.protocol.sync.IncarnationName;
-import java.util.List;
-import dev.matriarch.simulator.mark.Mark;
-import dev.matriarch.simulator.mutation.Mutation;
-import java.util.Optional;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.sync.SyncSetting;
 import dev.matriarch.simulator.basis.Wal;
+import dev.matriarch.simulator.mark.Mark;
+import dev.matriarch.simulator.mutation.Mutation;
+import java.util.List;
+import java.util.Optional;
 
 /**
  * The {@code synchronous_standby_names} of one server. A change reaches each of its processes at a
@@ -17,8 +17,8 @@ import dev.matriarch.simulator.basis.Wal;
  */
 public final class InForce {
   /**
-   * What commits wait for while values are mixed. A WAL sender uses its own number, and counts every
-   * connection that finds itself named.
+   * What commits wait for while values are mixed. A WAL sender uses its own number, and counts
+   * every connection that finds itself named.
    *
    * @param awaited the smallest number of any value
    * @param inOrder only if there is a single value
@@ -74,26 +74,37 @@ public final class InForce {
     var world = host.world;
     var next = world.mutation == Mutation.VALUES_MIXED ? names : values.next(names);
     use(values.with(names, next));
-    world.time.after(world.delayUs(30_000, 0.2, 800_000), () -> {
-      if (thisChange != change) {
-        return;
-      }
-      use(ActiveStandbyNames.only(names, next));
-      if (values.isOnly(names)) {
-        sinceEnd = host.postgres.wal.map(Wal::end);
-      } else {
-        world.marks.reached(Mark.ANOTHER_VALUE_BETWEEN);
-        step(thisChange);
-      }
-    });
+    world.time.after(
+        world.delayUs(30_000, 0.2, 800_000),
+        () -> {
+          if (thisChange != change) {
+            return;
+          }
+          use(ActiveStandbyNames.only(names, next));
+          if (values.isOnly(names)) {
+            sinceEnd = host.postgres.wal.map(Wal::end);
+          } else {
+            world.marks.reached(Mark.ANOTHER_VALUE_BETWEEN);
+            step(thisChange);
+          }
+        });
   }
 
   private void use(ActiveStandbyNames active) {
     values = active;
     var counting = active.values().stream().filter(it -> !it.sameAs(StandbyNames.HOLD)).toList();
-    var named = counting.stream().flatMap(it -> it.names().stream()).distinct().flatMap(it -> IncarnationName.parse(it).stream()).toList();
-    waiting = counting.stream().map(StandbyNames::count).min(Integer::compare)
-        .map(least -> new Waiting(least, counting.size() == 1 && counting.getFirst().inOrder(), named));
+    var named =
+        counting.stream()
+            .flatMap(it -> it.names().stream())
+            .distinct()
+            .flatMap(it -> IncarnationName.parse(it).stream())
+            .toList();
+    waiting =
+        counting.stream()
+            .map(StandbyNames::count)
+            .min(Integer::compare)
+            .map(least ->
+                new Waiting(least, counting.size() == 1 && counting.getFirst().inOrder(), named));
   }
 
   /** The value that was asked for last. */

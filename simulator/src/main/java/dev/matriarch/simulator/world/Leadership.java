@@ -1,11 +1,11 @@
 package dev.matriarch.simulator.world;
 
 import dev.matriarch.protocol.election.state.LocalPostgres;
-import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
-import java.util.Optional;
 import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.sync.SyncState;
+import java.util.Optional;
 
 /** What the simulated supervisor needs from the built-in election, or from etcd. */
 public interface Leadership {

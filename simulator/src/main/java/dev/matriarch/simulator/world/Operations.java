@@ -1,31 +1,31 @@
 package dev.matriarch.simulator.world;
 
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
-import dev.matriarch.protocol.node.state.Decision;
-import dev.matriarch.protocol.timeline.Divergence;
-import java.time.Duration;
 import dev.matriarch.protocol.election.state.ElectionOrders;
-import dev.matriarch.protocol.sync.IncarnationName;
-import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.election.state.LeaseView;
-import dev.matriarch.simulator.mark.Mark;
-import dev.matriarch.simulator.mutation.Mutation;
+import dev.matriarch.protocol.lifecycle.PrimaryNeeds;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
-import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
-import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
-import java.util.Optional;
+import dev.matriarch.protocol.lifecycle.state.server.StopMode;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.node.state.Decision;
+import dev.matriarch.protocol.node.state.Operation;
+import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.Outcome;
-import dev.matriarch.protocol.lifecycle.PrimaryNeeds;
+import dev.matriarch.protocol.sync.IncarnationName;
+import dev.matriarch.protocol.sync.StandbyNames;
+import dev.matriarch.protocol.timeline.Divergence;
 import dev.matriarch.protocol.timeline.Rejoin;
 import dev.matriarch.protocol.timeline.RestoreLimit;
-import dev.matriarch.protocol.sync.StandbyNames;
-import dev.matriarch.protocol.lifecycle.state.server.StopMode;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.basis.Wal;
+import dev.matriarch.simulator.mark.Mark;
+import dev.matriarch.simulator.mutation.Mutation;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
 /** Carries out the node machine's operations on the simulated PostgreSQL, one at a time. */
 final class Operations {
@@ -39,7 +39,7 @@ final class Operations {
   private final GuardianLink guardian;
   private Operation current = Operation.STOP;
   private long number;
-private boolean ended;
+  private boolean ended;
   private Consumer<Boolean> mayFollow = _ -> {};
 
   /** The end of the last lease that this agent has known. */
@@ -58,37 +58,56 @@ private boolean ended;
     var node = supervisor.node();
     switch (effect) {
       case NodeEffect.Begin(var decision) -> {
-        ended = false; current = node.work().busy().orElseThrow();
+        ended = false;
+        current = node.work().busy().orElseThrow();
         leaseUntil = leaseUntil();
         begin(decision, node);
       }
-      case NodeEffect.BeginStop(var mode) -> { ended = false; current = Operation.STOP;
+      case NodeEffect.BeginStop(var mode) -> {
+        ended = false;
+        current = Operation.STOP;
         stop(mode);
       }
       case NodeEffect.Cancel() -> cancel();
       case NodeEffect.StopNow(var immediate) -> postgres.stop(!immediate);
       case NodeEffect.MayFollow(var allowed) -> mayFollow.accept(allowed);
       // Every simulated server has a guardian, so this one has exited since it was observed.
-case NodeEffect.Adopt _ -> supervisor.later(1_000, NodeInput.AdoptionEnded::new);
+      case NodeEffect.Adopt _ -> supervisor.later(1_000, NodeInput.AdoptionEnded::new);
       case NodeEffect.RunCheckpoint() ->
-          supervisor.later(world.dice.between(1_000, 100_000), now -> new NodeInput.CheckpointEnded(now, postgres.phase == Postgres.Phase.PRIMARY));
+          supervisor.later(
+              world.dice.between(1_000, 100_000),
+              now -> new NodeInput.CheckpointEnded(now, postgres.phase == Postgres.Phase.PRIMARY));
     }
   }
 
   private void begin(Decision decision, NodeState node) {
     switch (decision) {
-      case Decision.Initialise _ -> after(400_000, () -> initialize(PrimaryNeeds.standbyNames(node)));
-      case Decision.StartPrimary(var timeline, _) -> after(20_000, () -> startPrimary(timeline, PrimaryNeeds.atRestart(node).apply(replication.inForce.names())));
-      case Decision.Promote(_, var timeline, _) -> in(world.delayUs(3_000, world.conditions.lateLines(), 1_500_000), () -> promote(timeline, node));
-      case Decision.StartStandby(var upstream, _) -> after(30_000, () -> startStandby(upstream, node));
-      case Decision.Follow(var upstream, _) -> after(10_000, () -> {
-        if (!node.leader().equals(Optional.of(upstream))) {
-          world.marks.reached(Mark.FOLLOWED_THE_SUCCESSOR);
-        }
-        follow(upstream, name(node), node);
-        end(postgres.phase == Postgres.Phase.STANDBY);
-      });
-      case Decision.Fence _ -> in(Math.max(host.fenceMinUs, world.delayUs(20_000, 0.2, 600_000)), this::fence);
+      case Decision.Initialise _ ->
+          after(400_000, () -> initialize(PrimaryNeeds.standbyNames(node)));
+      case Decision.StartPrimary(var timeline, _) ->
+          after(
+              20_000,
+              () ->
+                  startPrimary(
+                      timeline, PrimaryNeeds.atRestart(node).apply(replication.inForce.names())));
+      case Decision.Promote(_, var timeline, _) ->
+          in(
+              world.delayUs(3_000, world.conditions.lateLines(), 1_500_000),
+              () -> promote(timeline, node));
+      case Decision.StartStandby(var upstream, _) ->
+          after(30_000, () -> startStandby(upstream, node));
+      case Decision.Follow(var upstream, _) ->
+          after(
+              10_000,
+              () -> {
+                if (!node.leader().equals(Optional.of(upstream))) {
+                  world.marks.reached(Mark.FOLLOWED_THE_SUCCESSOR);
+                }
+                follow(upstream, name(node), node);
+                end(postgres.phase == Postgres.Phase.STANDBY);
+              });
+      case Decision.Fence _ ->
+          in(Math.max(host.fenceMinUs, world.delayUs(20_000, 0.2, 600_000)), this::fence);
       case Decision.Fetch(var fetch, _) -> fetch(fetch);
       case Decision.RecoverCrash _ -> after(100_000, () -> end(postgres.recoverCrash()));
       case Decision.Judge(var leader, _) -> after(20_000, () -> judge(world.host(leader), node));
@@ -97,12 +116,21 @@ case NodeEffect.Adopt _ -> supervisor.later(1_000, NodeInput.AdoptionEnded::new)
         postgres.wiped();
         copy(world.host(leader), node);
       }
-      case Decision.TakeIncarnation(var id, _) -> after(3_000, () -> {
-        postgres.numbered(id);
-        end(true, new OperationResult.Learned.Numbered(id));
-      });
+      case Decision.TakeIncarnation(var id, _) ->
+          after(
+              3_000,
+              () -> {
+                postgres.numbered(id);
+                end(true, new OperationResult.Learned.Numbered(id));
+              });
       case Decision.Configure _ -> after(10_000, () -> end(true));
-      case Decision.Restore _, Decision.CloneFromBackup _, Decision.Stop _, Decision.Stay _, Decision.Identify _, Decision.GiveUp _, Decision.Resign _ ->
+      case Decision.Restore _,
+          Decision.CloneFromBackup _,
+          Decision.Stop _,
+          Decision.Stay _,
+          Decision.Identify _,
+          Decision.GiveUp _,
+          Decision.Resign _ ->
           throw new IllegalStateException("not simulated: " + decision);
     }
   }
@@ -120,7 +148,9 @@ case NodeEffect.Adopt _ -> supervisor.later(1_000, NodeInput.AdoptionEnded::new)
       }
       postgres.promote(timeline, names);
     }
-    await(() -> postgres.phase != Postgres.Phase.PROMOTING, () -> end(postgres.phase == Postgres.Phase.PRIMARY));
+    await(
+        () -> postgres.phase != Postgres.Phase.PROMOTING,
+        () -> end(postgres.phase == Postgres.Phase.PRIMARY));
   }
 
   private Duration leaseUntil() {
@@ -133,11 +163,17 @@ case NodeEffect.Adopt _ -> supervisor.later(1_000, NodeInput.AdoptionEnded::new)
       end(false);
       return;
     }
-    postgres.promote(timeline, world.mutation == Mutation.PROMOTED_WITHOUT_THE_SETTING ? StandbyNames.NONE : PrimaryNeeds.standbyNames(node));
-    await(() -> postgres.phase != Postgres.Phase.PROMOTING, () -> {
-      postgres.promotedTo = postgres.primaryOnDisk;
-      end(postgres.phase == Postgres.Phase.PRIMARY);
-    });
+    postgres.promote(
+        timeline,
+        world.mutation == Mutation.PROMOTED_WITHOUT_THE_SETTING
+            ? StandbyNames.NONE
+            : PrimaryNeeds.standbyNames(node));
+    await(
+        () -> postgres.phase != Postgres.Phase.PROMOTING,
+        () -> {
+          postgres.promotedTo = postgres.primaryOnDisk;
+          end(postgres.phase == Postgres.Phase.PRIMARY);
+        });
   }
 
   private void startStandby(Optional<NodeId> upstream, NodeState node) {
@@ -155,11 +191,15 @@ case NodeEffect.Adopt _ -> supervisor.later(1_000, NodeInput.AdoptionEnded::new)
   }
 
   private String name(NodeState node) {
-    return IncarnationName.ofStandby(host.id, node.dynamic().synchronous().mode(), Optional.of(replication.incarnation));
+    return IncarnationName.ofStandby(
+        host.id, node.dynamic().synchronous().mode(), Optional.of(replication.incarnation));
   }
 
   private void follow(NodeId upstream, String name, NodeState node) {
-    var limit = world.mutation == Mutation.RESTORED_PAST_THE_FORK ? RestoreLimit.NONE : RestoreLimit.behind(node.record());
+    var limit =
+        world.mutation == Mutation.RESTORED_PAST_THE_FORK
+            ? RestoreLimit.NONE
+            : RestoreLimit.behind(node.record());
     replication.follow(world.host(upstream), name, limit);
   }
 
@@ -189,19 +229,29 @@ case NodeEffect.Adopt _ -> supervisor.later(1_000, NodeInput.AdoptionEnded::new)
     var from = world.host(fetch.from());
     if (world.mutation == Mutation.FETCHED_UNDER_A_NEWER_PROMISE) {
       var fetched = from.postgres.wal;
-      host.agent().later(world.dice.between(5_000, 2_000_000), () -> postgres.wal = postgres.phase == Postgres.Phase.STANDBY ? fetched.or(() -> postgres.wal) : postgres.wal);
+      host.agent()
+          .later(
+              world.dice.between(5_000, 2_000_000),
+              () ->
+                  postgres.wal =
+                      postgres.phase == Postgres.Phase.STANDBY
+                          ? fetched.or(() -> postgres.wal)
+                          : postgres.wal);
     }
-    after(200_000, () -> {
-      var fetches = supervisor.node().orders().fetch().equals(Optional.of(fetch))
-          && postgres.phase == Postgres.Phase.STANDBY
-          && from.postgres.phase == Postgres.Phase.STANDBY
-          && replication.canStreamFrom(from);
-      if (fetches) {
-        world.marks.reached(Mark.FETCHED);
-        postgres.wal = from.postgres.wal;
-      }
-      measured(fetches);
-    });
+    after(
+        200_000,
+        () -> {
+          var fetches =
+              supervisor.node().orders().fetch().equals(Optional.of(fetch))
+                  && postgres.phase == Postgres.Phase.STANDBY
+                  && from.postgres.phase == Postgres.Phase.STANDBY
+                  && replication.canStreamFrom(from);
+          if (fetches) {
+            world.marks.reached(Mark.FETCHED);
+            postgres.wal = from.postgres.wal;
+          }
+          measured(fetches);
+        });
   }
 
   private boolean isReachable(Host leader, NodeState node) {
@@ -217,21 +267,29 @@ case NodeEffect.Adopt _ -> supervisor.later(1_000, NodeInput.AdoptionEnded::new)
       return;
     }
     var theirs = leader.postgres.wal.orElseThrow();
-    var origin = switch (postgres.shutdown()) {
-      case STANDBY -> Divergence.Origin.REPLICA;
-      case PRIMARY_CLEAN -> Divergence.Origin.STOPPED_PRIMARY;
-      case PRIMARY_UNCLEAN -> Divergence.Origin.CRASHED_PRIMARY;
-    };
-    var judged = Divergence.judge(new Divergence.LocalWal(origin, postgres.checkpoint()), new Divergence.LeaderWal(theirs.timeline(), theirs.history()));
+    var origin =
+        switch (postgres.shutdown()) {
+          case STANDBY -> Divergence.Origin.REPLICA;
+          case PRIMARY_CLEAN -> Divergence.Origin.STOPPED_PRIMARY;
+          case PRIMARY_UNCLEAN -> Divergence.Origin.CRASHED_PRIMARY;
+        };
+    var judged =
+        Divergence.judge(
+            new Divergence.LocalWal(origin, postgres.checkpoint()),
+            new Divergence.LeaderWal(theirs.timeline(), theirs.history()));
     switch (judged) {
       case Divergence.Same _, Divergence.Behind _ -> {
         var own = postgres.wal.orElseThrow();
-        Violation.require(own.isPrefixOf(theirs) || postgres.foreign, () -> "%s would follow with %s behind %s".formatted(host.id, own, theirs));
-        judged(Rejoin.FOLLOW, leader, node);
+        var follows = own.isPrefixOf(theirs);
+        Violation.require(
+            follows || postgres.foreign || !world.numbersTimelines(),
+            () -> "%s would follow with %s behind %s".formatted(host.id, own, theirs));
+        judged(follows || world.numbersTimelines() ? Rejoin.FOLLOW : Rejoin.REWIND, leader, node);
       }
       case Divergence.Diverged _, Divergence.RewindDecides _ -> {
         world.marks.reached(Mark.DIVERGED);
-        var ignores = world.mutation == Mutation.FOLLOWS_UNMEASURED && origin == Divergence.Origin.REPLICA;
+        var ignores =
+            world.mutation == Mutation.FOLLOWS_UNMEASURED && origin == Divergence.Origin.REPLICA;
         judged(ignores ? Rejoin.FOLLOW : Rejoin.REWIND, leader, node);
       }
       case Divergence.Unknown _ -> end(false);
@@ -239,35 +297,55 @@ case NodeEffect.Adopt _ -> supervisor.later(1_000, NodeInput.AdoptionEnded::new)
   }
 
   private void judged(Rejoin rejoin, Host leader, NodeState node) {
-    end(true, new OperationResult.Learned.Judged(rejoin, new OperationResult.Against(leader.id, node.term()), Optional.empty()));
+    end(
+        true,
+        new OperationResult.Learned.Judged(
+            rejoin, new OperationResult.Against(leader.id, node.term()), Optional.empty()));
   }
 
   /** A rewind or a clone, which fails if its source stops or cannot be reached. */
   private void copy(Host leader, NodeState node) {
     var run = leader.postgres.run();
-    after(600_000, () -> {
-      if (!isReachable(leader, node) || leader.postgres.run() != run || postgres.runs()) {
-        interruptCopy();
-        return;
-      }
-      var theirs = leader.postgres.wal.orElseThrow();
-      if (postgres.wal.filter(it -> it.isPrefixOf(theirs)).isPresent()) {
-        judged(Rejoin.FOLLOW, leader, node);
-        return;
-      }
-      world.marks.reached(Mark.REWOUND);
-      postgres.wal.ifPresent(own -> Violation.require(
-          own.asNumbered().commonWith(theirs.asNumbered()).end() == own.commonWith(theirs).end(),
-          () -> "%s would be rewound to the wrong place with %s behind %s".formatted(host.id, own, theirs)));
-      postgres.copied(theirs);
-      var mine = number;
-      mayFollow = allowed -> {
-        if (number != mine) { return; }
-if (postgres.phase == Postgres.Phase.STOPPED) { postgres.startStandby(); if (allowed) { follow(leader.id, host.id.value(), node); } }
-end(postgres.runs());
-      };
-      supervisor.take(NodeInput.AboutToFollow::new);
-    });
+    after(
+        600_000,
+        () -> {
+          if (!isReachable(leader, node) || leader.postgres.run() != run || postgres.runs()) {
+            interruptCopy();
+            return;
+          }
+          var theirs = leader.postgres.wal.orElseThrow();
+          if (postgres.wal.filter(it -> it.isPrefixOf(theirs)).isPresent()) {
+            judged(Rejoin.FOLLOW, leader, node);
+            return;
+          }
+          world.marks.reached(Mark.REWOUND);
+          postgres
+              .wal
+              .filter(_ -> world.numbersTimelines())
+              .ifPresent(own ->
+                  Violation.require(
+                      own.asNumbered().commonWith(theirs.asNumbered()).end()
+                          == own.commonWith(theirs).end(),
+                      () ->
+                          "%s would be rewound to the wrong place with %s behind %s"
+                              .formatted(host.id, own, theirs)));
+          postgres.copied(theirs);
+          var mine = number;
+          mayFollow =
+              allowed -> {
+                if (number != mine) {
+                  return;
+                }
+                if (postgres.phase == Postgres.Phase.STOPPED) {
+                  postgres.startStandby();
+                  if (allowed) {
+                    follow(leader.id, host.id.value(), node);
+                  }
+                }
+                end(postgres.runs());
+              };
+          supervisor.take(NodeInput.AboutToFollow::new);
+        });
   }
 
   /** Half a rewind leaves no data. If the cluster needs that data, the rewind had not begun. */
@@ -284,31 +362,45 @@ end(postgres.runs());
     if (isFence && postgres.primaryOn().isPresent()) {
       world.marks.reached(Mark.FENCED_BY_A_STOP);
     }
-    var runsOn = isFence ? world.mutation == Mutation.PRIMARY_RUNS_ON_WHEN_FENCED : host.isStubborn() && !node.holdsLease();
+    var runsOn =
+        isFence
+            ? world.mutation == Mutation.PRIMARY_RUNS_ON_WHEN_FENCED
+            : host.isStubborn() && !node.holdsLease();
     if (runsOn && postgres.phase == Postgres.Phase.PRIMARY) {
       in(5 * LOOK_EVERY_US, () -> stop(mode));
       return;
     }
     postgres.stop(mode != StopMode.IMMEDIATE);
-    await(() -> !postgres.runs(), () -> {
-      var handsOver = mode == StopMode.HAND_OVER_ONCE_WRITTEN || mode == StopMode.HAND_OVER_ONCE_SENT;
-      if (handsOver && postgres.shutdown() == Instance.Shutdown.PRIMARY_CLEAN) {
-        var id = postgres.wal.orElseThrow().systemIdentifier();
-        var checkpoint = postgres.checkpoint();
-        supervisor.take(now -> new NodeInput.ShutDown(now, id, checkpoint));
-      }
-      after(5_000, () -> end(true));
-    });
+    await(
+        () -> !postgres.runs(),
+        () -> {
+          var handsOver =
+              mode == StopMode.HAND_OVER_ONCE_WRITTEN || mode == StopMode.HAND_OVER_ONCE_SENT;
+          if (handsOver && postgres.shutdown() == Instance.Shutdown.PRIMARY_CLEAN) {
+            var id = postgres.wal.orElseThrow().systemIdentifier();
+            var checkpoint = postgres.checkpoint();
+            supervisor.take(now -> new NodeInput.ShutDown(now, id, checkpoint));
+          }
+          after(5_000, () -> end(true));
+        });
   }
 
   /** The operation cleans up. What it may have started as a primary is stopped. */
-  private void cancel() { if (ended) { return; }
+  private void cancel() {
+    if (ended) {
+      return;
+    }
     number++;
     if (current.makesPrimary() || current == Operation.STOP) {
       postgres.stop(false);
     }
     var operation = current;
-    in(1_000, () -> await(() -> !postgres.stopping, operation.remakesData() ? this::interruptCopy : () -> end(false)));
+    in(
+        1_000,
+        () ->
+            await(
+                () -> !postgres.stopping,
+                operation.remakesData() ? this::interruptCopy : () -> end(false)));
   }
 
   private void after(long maxUs, Runnable step) {
@@ -317,11 +409,14 @@ end(postgres.runs());
 
   private void in(long delayUs, Runnable step) {
     var mine = number;
-    host.agent().later(delayUs, () -> {
-      if (number == mine) {
-        step.run();
-      }
-    });
+    host.agent()
+        .later(
+            delayUs,
+            () -> {
+              if (number == mine) {
+                step.run();
+              }
+            });
   }
 
   private void await(BooleanSupplier condition, Runnable then) {
@@ -337,8 +432,12 @@ end(postgres.runs());
   }
 
   private void end(boolean done, OperationResult.Learned learned) {
-    var result = new OperationResult(current, done ? new Outcome.Done("") : new Outcome.Failed("it did not succeed"), learned);
+    var result =
+        new OperationResult(
+            current,
+            done ? new Outcome.Done("") : new Outcome.Failed("it did not succeed"),
+            learned);
     ended = true;
-supervisor.later(0, now -> new NodeInput.OperationEnded(now, result, postgres.runs()));
+    supervisor.later(0, now -> new NodeInput.OperationEnded(now, result, postgres.runs()));
   }
 }

@@ -1,12 +1,12 @@
 package dev.matriarch.simulator.world;
 
-import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.model.Lsn;
-import dev.matriarch.simulator.mutation.Mutation;
-import java.util.Optional;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.simulator.basis.Wal;
+import dev.matriarch.simulator.mutation.Mutation;
+import java.util.Optional;
 
 /** The PostgreSQL of one host. It keeps running when the agent hangs or dies. */
 public final class Postgres {
@@ -98,7 +98,9 @@ public final class Postgres {
 
   /** Whether it has all WAL that it ever had under its ID. */
   public boolean isWhole() {
-    return forgotten.filter(end -> wal.filter(it -> it.position().compareTo(end) >= 0).isEmpty()).isEmpty();
+    return forgotten
+        .filter(end -> wal.filter(it -> it.position().compareTo(end) >= 0).isEmpty())
+        .isEmpty();
   }
 
   /**
@@ -117,7 +119,10 @@ public final class Postgres {
   public Position position() {
     var all = wal.orElseThrow();
     // Without a WAL receiver only the control file tells the timeline, and it learns of one late.
-    var forgets = world.mutation == Mutation.STREAMED_TIMELINE_FORGOTTEN && phase == Phase.STANDBY && replication.silence().isEmpty();
+    var forgets =
+        world.mutation == Mutation.STREAMED_TIMELINE_FORGOTTEN
+            && phase == Phase.STANDBY
+            && replication.silence().isEmpty();
     var position = hasReplayed() ? all.position() : all.upTo(redo).position();
     return forgets ? new Position(startedOn, position.lsn()) : position;
   }
@@ -218,18 +223,20 @@ public final class Postgres {
     target = timeline;
     replication.inForce.configured(names);
     var thisRun = ++run;
-    world.time.after(world.dice.between(5_000, 80_000) + Math.max(0, replayedAtUs - world.time.nowUs()), () -> {
-      if (run == thisRun) {
-        var before = wal.orElseThrow();
-        if (before.timeline() != timeline) {
-          wal = Optional.of(before.promoted(timeline, world.nextId()));
-          world.promoted(host, before);
-        }
-        foreign = false;
-        becomePrimary();
-        world.archive.attend(host);
-      }
-    });
+    world.time.after(
+        world.dice.between(5_000, 80_000) + Math.max(0, replayedAtUs - world.time.nowUs()),
+        () -> {
+          if (run == thisRun) {
+            var before = wal.orElseThrow();
+            if (before.timeline() != timeline) {
+              wal = Optional.of(before.promoted(timeline, world.nextId()));
+              world.promoted(host, before);
+            }
+            foreign = false;
+            becomePrimary();
+            world.archive.attend(host);
+          }
+        });
   }
 
   /** Onto the next timeline of its own data. */
@@ -262,12 +269,14 @@ public final class Postgres {
   }
 
   private void serveClients(long thisRun) {
-    world.time.after(world.dice.between(20_000, 80_000), () -> {
-      if (run == thisRun) {
-        write(world.dice.between(0, 40));
-        serveClients(thisRun);
-      }
-    });
+    world.time.after(
+        world.dice.between(20_000, 80_000),
+        () -> {
+          if (run == thisRun) {
+            write(world.dice.between(0, 40));
+            serveClients(thisRun);
+          }
+        });
   }
 
   public void write(long bytes) {
@@ -288,15 +297,17 @@ public final class Postgres {
     var max = world.conditions.stopMaxUs();
     var dice = world.dice;
     var thisLife = life;
-    world.time.after(dice.hits(0.4) ? max : dice.between(0, dice.hits(0.5) ? 5_000 : max), () -> {
-      if (stopping && life == thisLife) {
-        if (inOrder && phase == Phase.PRIMARY) {
-          writeShutdownCheckpoint();
-          replication.sendRest();
-        }
-        died();
-      }
-    });
+    world.time.after(
+        dice.hits(0.4) ? max : dice.between(0, dice.hits(0.5) ? 5_000 : max),
+        () -> {
+          if (stopping && life == thisLife) {
+            if (inOrder && phase == Phase.PRIMARY) {
+              writeShutdownCheckpoint();
+              replication.sendRest();
+            }
+            died();
+          }
+        });
   }
 
   /** It is gone at once, by a crash of its own or with the host. */

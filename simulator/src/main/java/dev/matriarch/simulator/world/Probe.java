@@ -1,22 +1,22 @@
 package dev.matriarch.simulator.world;
 
-import dev.matriarch.protocol.record.ClusterRecord;
-import dev.matriarch.protocol.postgres.CommitAnswer;
-import dev.matriarch.protocol.postgres.InstanceStatus;
-import java.time.Instant;
-import java.util.List;
-import dev.matriarch.protocol.model.Lsn;
-import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.postgres.CommitAnswer;
+import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Observation;
-import java.util.Optional;
-import java.util.OptionalLong;
+import dev.matriarch.protocol.postgres.WalSpace;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.timeline.TimelineOwnership;
-import java.util.TreeMap;
 import dev.matriarch.simulator.basis.Wal;
-import dev.matriarch.protocol.postgres.WalSpace;
+import dev.matriarch.simulator.mutation.Mutation;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
 
 /** What a simulated agent sees of its PostgreSQL. */
 final class Probe {
@@ -27,7 +27,7 @@ final class Probe {
   private final Postgres postgres;
   private final Supervisor supervisor;
   private long count;
-private boolean looking;
+  private boolean looking;
   private OptionalLong next = OptionalLong.empty();
 
   Probe(Host host, Supervisor supervisor) {
@@ -38,24 +38,37 @@ private boolean looking;
   }
 
   /** How many observations have ended. */
-long count() { return count; }
+  long count() {
+    return count;
+  }
 
-/** One observation runs at a time, and is out of date when it arrives. */
+  /** One observation runs at a time, and is out of date when it arrives. */
   void observe(long epoch) {
     if (looking) {
       next = OptionalLong.of(epoch);
       return;
     }
     looking = true;
-    var postmaster = Optional.of(new Observation.Postmaster(1, postgres.life())).filter(_ -> postgres.runs());
-    var observation = new Observation(epoch, seen(), postmaster, false, postgres.wal.map(_ -> postgres.replication.incarnation));
-    host.agent().later(world.delayUs(5_000, 0.02, 200_000), () -> {
-      count++; looking = false;
-      var waiting = next;
-      next = OptionalLong.empty();
-      waiting.ifPresent(this::observe);
-      supervisor.take(now -> new NodeInput.Observed(now, observation, postgres.runs()));
-    });
+    var postmaster =
+        Optional.of(new Observation.Postmaster(1, postgres.life())).filter(_ -> postgres.runs());
+    var observation =
+        new Observation(
+            epoch,
+            seen(),
+            postmaster,
+            false,
+            postgres.wal.map(_ -> postgres.replication.incarnation));
+    host.agent()
+        .later(
+            world.delayUs(5_000, 0.02, 200_000),
+            () -> {
+              count++;
+              looking = false;
+              var waiting = next;
+              next = OptionalLong.empty();
+              waiting.ifPresent(this::observe);
+              supervisor.take(now -> new NodeInput.Observed(now, observation, postgres.runs()));
+            });
   }
 
   private Observation.Seen seen() {
@@ -65,22 +78,38 @@ long count() { return count; }
     var wal = postgres.wal.get();
     var id = Optional.of(wal.systemIdentifier());
     return switch (postgres.phase) {
-      case NONE, STOPPED -> isDisowned()
-          ? new Observation.Seen.NoData(true)
-          : new Observation.Seen.Down(wal.systemIdentifier(), postgres.checkpoint(), postgres.shutdown());
-      case PROMOTING -> postgres.primaryOnDisk.isPresent() ? new Observation.Seen.Starting(id, true) : new Observation.Seen.Promoting();
-      case PRIMARY -> postgres.stopping
-          ? new Observation.Seen.Starting(id, true)
-          : up(wal, new InstanceStatus.Primary(wal.timeline(), wal.position().lsn(), wal.position().lsn()));
-      case STANDBY -> postgres.stopping || !postgres.hasReplayed() ? new Observation.Seen.Starting(id, false) : up(wal, standby());
+      case NONE, STOPPED ->
+          isDisowned()
+              ? new Observation.Seen.NoData(true)
+              : new Observation.Seen.Down(
+                  wal.systemIdentifier(), postgres.checkpoint(), postgres.shutdown());
+      case PROMOTING ->
+          postgres.primaryOnDisk.isPresent()
+              ? new Observation.Seen.Starting(id, true)
+              : new Observation.Seen.Promoting();
+      case PRIMARY ->
+          postgres.stopping
+              ? new Observation.Seen.Starting(id, true)
+              : up(
+                  wal,
+                  new InstanceStatus.Primary(
+                      wal.timeline(), wal.position().lsn(), wal.position().lsn()));
+      case STANDBY ->
+          postgres.stopping || !postgres.hasReplayed()
+              ? new Observation.Seen.Starting(id, false)
+              : up(wal, standby());
     };
   }
 
   /** What the real probe finds is written into the data directory, so it outlives the record. */
   private boolean isDisowned() {
     var history = supervisor.node().record().map(ClusterRecord::history).orElse(List.of());
-    postgres.disowned |= world.mutation != Mutation.HAND_PROMOTED_DATA_COUNT
-        && postgres.primaryOnDisk.filter(it -> !TimelineOwnership.isGiven(host.id, it, postgres.promotedTo, history)).isPresent();
+    postgres.disowned |=
+        world.mutation != Mutation.HAND_PROMOTED_DATA_COUNT
+            && postgres
+                .primaryOnDisk
+                .filter(it -> !TimelineOwnership.isGiven(host.id, it, postgres.promotedTo, history))
+                .isPresent();
     return postgres.disowned;
   }
 
@@ -89,28 +118,59 @@ long count() { return count; }
     var position = postgres.position();
     var end = Optional.of(position.lsn());
     var source = replication.upstream.map(it -> it.address);
-    var receiver = replication.silence().map(it ->
-        new InstanceStatus.WalReceiver("streaming", position.timeline(), end, end, source, Optional.empty(), Optional.of(it)));
+    var receiver =
+        replication
+            .silence()
+            .map(it ->
+                new InstanceStatus.WalReceiver(
+                    "streaming",
+                    position.timeline(),
+                    end,
+                    end,
+                    source,
+                    Optional.empty(),
+                    Optional.of(it)));
     var setting = new InstanceStatus.UpstreamSetting("", Optional.of(replication.name()), source);
-    return new InstanceStatus.Standby(position.timeline(), end.filter(_ -> replication.hasStreamed()), end, Optional.empty(), false, setting, receiver);
+    return new InstanceStatus.Standby(
+        position.timeline(),
+        end.filter(_ -> replication.hasStreamed()),
+        end,
+        Optional.empty(),
+        false,
+        setting,
+        receiver);
   }
 
   private Observation.Seen up(Wal wal, InstanceStatus.Role role) {
     var senders = postgres.replication.connected().stream().map(this::sender).toList();
     var started = Instant.ofEpochSecond(postgres.life());
-    return new Observation.Seen.Up(new InstanceStatus(wal.systemIdentifier(), 0, started, role, List.of(), senders, List.of()), false);
+    return new Observation.Seen.Up(
+        new InstanceStatus(wal.systemIdentifier(), 0, started, role, List.of(), senders, List.of()),
+        false);
   }
 
   private InstanceStatus.WalSender sender(Replication standby) {
     var flushed = Optional.of(new Lsn(postgres.replication.confirmedBy(standby.identity())));
-    return new InstanceStatus.WalSender("", standby.name(), Optional.empty(), "streaming", "", 0, flushed, flushed, flushed, flushed);
+    return new InstanceStatus.WalSender(
+        "",
+        standby.name(),
+        Optional.empty(),
+        "streaming",
+        "",
+        0,
+        flushed,
+        flushed,
+        flushed,
+        flushed);
   }
 
   void perform(NodeEffect.OnWrites check) {
     switch (check) {
       case NodeEffect.TryCommit commit -> commit(commit.attempt());
-      case NodeEffect.CheckLoad _ -> supervisor.later(1_000, now -> new NodeInput.LoadChecked(now, false));
-      case NodeEffect.MeasureSpace() -> supervisor.later(1_000, now -> new NodeInput.SpaceMeasured(now, ROOMY));
+      case NodeEffect.CheckLoad _ ->
+          supervisor.later(1_000, now -> new NodeInput.LoadChecked(now, false));
+      case NodeEffect.MeasureSpace() ->
+          supervisor.later(1_000, now -> new NodeInput.SpaceMeasured(now, ROOMY));
     }
   }
 
@@ -119,16 +179,22 @@ long count() { return count; }
       host.agent().later(100_000, () -> commit(attempt));
       return;
     }
-    var answer = postgres.phase == Postgres.Phase.PRIMARY
-        ? new CommitAnswer.Written(postgres.position().lsn())
-        : new CommitAnswer.NotServing("no primary");
+    var answer =
+        postgres.phase == Postgres.Phase.PRIMARY
+            ? new CommitAnswer.Written(postgres.position().lsn())
+            : new CommitAnswer.NotServing("no primary");
     supervisor.later(2_000, now -> new NodeInput.CommitTried(now, attempt, answer));
   }
 
   /** What the history file of {@code timeline} says. */
   Optional<RecordChange> fork(int timeline) {
     var way = new TreeMap<Integer, Lsn>();
-    postgres.wal.filter(it -> it.timeline() == timeline).ifPresent(wal -> wal.history().ancestors().forEach(it -> way.put(it.timeline(), it.forkLsn())));
-    return Optional.ofNullable(way.lastEntry()).map(it -> new RecordChange.Forked(timeline, it.getValue(), "2026-01-01T00:00Z", way));
+    postgres
+        .wal
+        .filter(it -> it.timeline() == timeline)
+        .ifPresent(
+            wal -> wal.history().ancestors().forEach(it -> way.put(it.timeline(), it.forkLsn())));
+    return Optional.ofNullable(way.lastEntry())
+        .map(it -> new RecordChange.Forked(timeline, it.getValue(), "2026-01-01T00:00Z", way));
   }
 }

@@ -1,19 +1,18 @@
 package dev.matriarch.simulator.world;
 
+import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.record.SyncSet;
+import dev.matriarch.protocol.sync.IncarnationName;
+import dev.matriarch.protocol.timeline.RestoreLimit;
+import dev.matriarch.simulator.basis.Wal;
+import dev.matriarch.simulator.mutation.Mutation;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.time.Duration;
 import java.util.HashMap;
-import dev.matriarch.protocol.record.Incarnation;
-import dev.matriarch.protocol.sync.IncarnationName;
 import java.util.List;
 import java.util.Map;
-import dev.matriarch.simulator.mutation.Mutation;
 import java.util.Optional;
-import dev.matriarch.protocol.timeline.RestoreLimit;
-import dev.matriarch.simulator.stage.Surroundings;
-import dev.matriarch.protocol.record.SyncSet;
-import dev.matriarch.simulator.basis.Wal;
 
 /**
  * Streaming and synchronous replication of one PostgreSQL. Both continue whatever the agent does: a
@@ -89,21 +88,19 @@ public final class Replication {
     world.time.after(world.dice.between(500, 10_000), () -> stream(thisConnection));
   }
 
-  /**
-   * Removes the upstream. A fence also clears {@code restore_command}, but safety does not depend on
-   * that: only a WAL receiver confirms commits. Some worlds therefore leave the archive on.
-   */
+  /** Removes the upstream and {@code restore_command}. */
   void cutOff() {
     upstream = Optional.empty();
     heardUs = NEVER;
     connection++;
-    restores &= world.conditions.archive() == Surroundings.Feeding.FENCED_STANDBYS_TOO;
+    restores = false;
   }
 
   private void stream(long thisConnection) {
     if (connection == thisConnection) {
       receive(!world.hostile || world.dice.hits(0.8));
-      world.time.after(world.delayUs(STREAM_EVERY_US, 0.05, 6 * STREAM_EVERY_US), () -> stream(thisConnection));
+      world.time.after(
+          world.delayUs(STREAM_EVERY_US, 0.05, 6 * STREAM_EVERY_US), () -> stream(thisConnection));
     }
   }
 
@@ -125,7 +122,11 @@ public final class Replication {
   }
 
   private boolean reaches(Host from) {
-    return from.postgres.runs() && from.postgres.hasReplayed() && !from.postgres.foreign && postgres.hasReplayed() && world.linked(from.id, host.id);
+    return from.postgres.runs()
+        && from.postgres.hasReplayed()
+        && !from.postgres.foreign
+        && postgres.hasReplayed()
+        && world.linked(from.id, host.id);
   }
 
   /** A standby serves other standbys too. */
@@ -147,12 +148,15 @@ public final class Replication {
   private void confirm(Postgres primary, Wal flushed) {
     var run = primary.run();
     var as = identity;
-    if (primary.phase == Postgres.Phase.PRIMARY && primary.replication.confirmed.getOrDefault(as, -1L) < flushed.end()) {
-      world.time.after(world.dice.between(200, world.hostile ? 20_000 : 2_000), () -> {
-        if (primary.run() == run) {
-          primary.replication.confirmed.merge(as, flushed.end(), Math::max);
-        }
-      });
+    if (primary.phase == Postgres.Phase.PRIMARY
+        && primary.replication.confirmed.getOrDefault(as, -1L) < flushed.end()) {
+      world.time.after(
+          world.dice.between(200, world.hostile ? 20_000 : 2_000),
+          () -> {
+            if (primary.run() == run) {
+              primary.replication.confirmed.merge(as, flushed.end(), Math::max);
+            }
+          });
     }
   }
 
@@ -184,20 +188,27 @@ public final class Replication {
     inForce.begun(begunAt);
   }
 
-  /** The newest setting, if it is in effect and all earlier WAL is on as many standbys as it says. */
+  /**
+   * The newest setting, if it is in effect and all earlier WAL is on as many standbys as it says.
+   */
   public Optional<SyncSet> proven() {
     var set = inForce.goal().waitsFor();
-    if (set.isEmpty() || (inForce.sinceEnd().isEmpty() && world.mutation != Mutation.PROVEN_BEFORE_IN_FORCE)) {
+    if (set.isEmpty()
+        || (inForce.sinceEnd().isEmpty() && world.mutation != Mutation.PROVEN_BEFORE_IN_FORCE)) {
       return Optional.empty();
     }
     long end = inForce.sinceEnd().filter(_ -> world.mutation != Mutation.NO_CATCH_UP).orElse(0L);
-    var copies = set.get().members().stream().filter(it -> it.node().equals(host.id) || confirmed.getOrDefault(it, -1L) >= end).count();
+    var copies =
+        set.get().members().stream()
+            .filter(it -> it.node().equals(host.id) || confirmed.getOrDefault(it, -1L) >= end)
+            .count();
     return set.filter(it -> copies >= it.copies());
   }
 
   /** The end of the commits that were acknowledged to clients, if there are any. */
   public Optional<Long> acknowledgeable() {
-    var end = inForce.mayBeUnset() ? postgres.wal.map(Wal::end) : inForce.waiting().map(this::heldBy);
+    var end =
+        inForce.mayBeUnset() ? postgres.wal.map(Wal::end) : inForce.waiting().map(this::heldBy);
     return end.filter(it -> it > begunAt);
   }
 
@@ -216,13 +227,15 @@ public final class Replication {
 
   /**
    * What PostgreSQL counts for a standby; -1 if it is absent. The first message on a connection is
-   * the standby's replay position, whatever WAL that is (walreceiver.c, WalReceiverMain). A diverged
-   * standby sends it again and again, because its connections end at the fork.
+   * the standby's replay position, whatever WAL that is (walreceiver.c, WalReceiverMain). A
+   * diverged standby sends it again and again, because its connections end at the fork.
    */
   private long toldBy(Incarnation standby) {
     var own = postgres.wal.orElseThrow();
     var there = world.host(standby.node()).postgres;
-    if (there.replication.follows(host) && there.replication.identity.equals(standby) && there.replication.reaches(host)) {
+    if (there.replication.follows(host)
+        && there.replication.identity.equals(standby)
+        && there.replication.reaches(host)) {
       var theirs = there.wal.orElseThrow();
       if (theirs.isServedBy(own) && !theirs.isPrefixOf(own)) {
         return Math.min(theirs.end(), own.end());

@@ -1,44 +1,45 @@
 package dev.matriarch.simulator.world;
 
-import dev.matriarch.simulator.basis.Program;
-import java.util.ArrayDeque;
-import java.util.function.Consumer;
-import dev.matriarch.protocol.node.state.Decision;
-import java.util.Deque;
-import java.time.Duration;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.formation.FormationView;
-import java.util.function.Function;
+import dev.matriarch.protocol.lifecycle.MemberReport;
+import dev.matriarch.protocol.lifecycle.state.LocalMember;
+import dev.matriarch.protocol.lifecycle.state.NodeEffect;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.Readings;
+import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.GuardianRules;
+import dev.matriarch.protocol.node.state.Decision;
+import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.operator.request.SwitchoverRequest;
+import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.Rebuilding;
+import dev.matriarch.simulator.basis.Program;
+import dev.matriarch.simulator.basis.Violation;
+import dev.matriarch.simulator.mark.Mark;
+import dev.matriarch.simulator.mutation.Mutation;
+import dev.matriarch.simulator.mutation.NodeMutant;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
-import dev.matriarch.protocol.lifecycle.state.LocalMember;
 import java.util.Map;
-import dev.matriarch.simulator.mark.Mark;
-import dev.matriarch.protocol.lifecycle.MemberReport;
-import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.simulator.mutation.Mutation;
-import dev.matriarch.protocol.lifecycle.state.NodeEffect;
-import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.lifecycle.state.NodeInput;
-import dev.matriarch.simulator.mutation.NodeMutant;
-import dev.matriarch.protocol.lifecycle.state.NodeState;
 import java.util.Objects;
-import dev.matriarch.protocol.operator.OperatorAnswer;
 import java.util.Optional;
-import dev.matriarch.protocol.lifecycle.state.Readings;
-import dev.matriarch.protocol.status.Rebuilding;
-import dev.matriarch.protocol.record.RecordChange;
 import java.util.Set;
 import java.util.SortedMap;
-import dev.matriarch.protocol.operator.request.SwitchoverRequest;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
-import dev.matriarch.simulator.basis.Violation;
 
 /** Runs the agent's {@link NodeMachine} on a simulated host, and decides nothing itself. */
 public final class Supervisor {
-  private static final FormationView.Life LIFE = new FormationView.Life("pekko://matriarch@simulated:7400#1", Set.of());
+  private static final FormationView.Life LIFE =
+      new FormationView.Life("pekko://matriarch@simulated:7400#1", Set.of());
 
   private final Host host;
   private final World<?> world;
@@ -62,7 +63,7 @@ public final class Supervisor {
   private Decision last = new Decision.Stay("");
   private long pollAtUs = Long.MAX_VALUE;
   private long syncChange;
-private List<?> published = List.of();
+  private List<?> published = List.of();
   private Runnable afterStop = () -> {};
   private UnaryOperator<Optional<NodeId>> successor = UnaryOperator.identity();
 
@@ -78,10 +79,13 @@ private List<?> published = List.of();
     probe = new Probe(host, this);
     operations = new Operations(host, this, guardian);
     sync = new SyncSettingWork(host, this);
-    host.postgres.onExit = () -> {
-      var byGuardian = guardian.exited();
-      later(world.dice.between(100, 3_000), now -> new NodeInput.PostmasterExited(now, byGuardian));
-    };
+    host.postgres.onExit =
+        () -> {
+          var byGuardian = guardian.exited();
+          later(
+              world.dice.between(100, 3_000),
+              now -> new NodeInput.PostmasterExited(now, byGuardian));
+        };
     later(0, NodeInput.Poll::new);
   }
 
@@ -151,11 +155,15 @@ private List<?> published = List.of();
 
   private void perform(NodeEffect effect) {
     switch (effect) {
-      case NodeEffect.PrepareDecision(var order) -> tellGuardian(order, () -> take(now -> new NodeInput.Decide(now, readings())));
+      case NodeEffect.PrepareDecision(var order) ->
+          tellGuardian(order, () -> take(now -> new NodeInput.Decide(now, readings())));
       case NodeEffect.Renewed(var order) -> tellGuardian(order, () -> {});
       case NodeEffect.Observe(var epoch) -> probe.observe(epoch);
       case NodeEffect.Decided(var decision, _) -> note(decision);
-      case NodeEffect.Publish(_, var pollIn) -> { publish(); pollWithin(pollIn); }
+      case NodeEffect.Publish(_, var pollIn) -> {
+        publish();
+        pollWithin(pollIn);
+      }
       case NodeEffect.Answer(var id, var answer) -> {
         var reply = replies.remove(id);
         Violation.require(reply != null, () -> host.id + " answers a request twice: " + answer);
@@ -168,7 +176,9 @@ private List<?> published = List.of();
       case NodeEffect.Log(_, var text) -> host.note(() -> text);
       case NodeEffect.OnElection request -> tell(request);
       case NodeEffect.OnOperation operation -> {
-        if (world.mutation == Mutation.RELEASED_BEFORE_STOPPED && operation instanceof NodeEffect.BeginStop && node.holdsLease()) {
+        if (world.mutation == Mutation.RELEASED_BEFORE_STOPPED
+            && operation instanceof NodeEffect.BeginStop
+            && node.holdsLease()) {
           NodeMutant.releaseAtOnce(node).forEach(this::tell);
         }
         operations.perform(operation);
@@ -184,7 +194,10 @@ private List<?> published = List.of();
 
   private void tellGuardian(GuardianRules.Order order, Runnable then) {
     var line = guardian.line(order, node);
-    var isLate = order instanceof GuardianRules.Order.StopBefore && world.hostile && world.dice.hits(world.conditions.lateLines() / 5);
+    var isLate =
+        order instanceof GuardianRules.Order.StopBefore
+            && world.hostile
+            && world.dice.hits(world.conditions.lateLines() / 5);
     if (!isLate) {
       line.run();
       then.run();
@@ -192,18 +205,24 @@ private List<?> published = List.of();
     }
     world.marks.reached(Mark.LINE_WAS_LATE);
     hangs = true;
-    agent.later(world.dice.between(1_000, 1_500_000), () -> {
-      hangs = false;
-      line.run();
-      then.run();
-      while (!hangs && !backlog.isEmpty()) {
-        take(backlog.remove());
-      }
-    });
+    agent.later(
+        world.dice.between(1_000, 1_500_000),
+        () -> {
+          hangs = false;
+          line.run();
+          then.run();
+          while (!hangs && !backlog.isEmpty()) {
+            take(backlog.remove());
+          }
+        });
   }
 
   private Readings readings() {
-    var setting = leadership.scriptedSync().map(it -> new Readings.Sync(it, true, true, List.of())).orElseGet(sync::read);
+    var setting =
+        leadership
+            .scriptedSync()
+            .map(it -> new Readings.Sync(it, true, true, List.of()))
+            .orElseGet(sync::read);
     return new Readings(guardian.read(), setting, host.tags(), true, Optional.empty());
   }
 
@@ -225,10 +244,13 @@ private List<?> published = List.of();
         toElection.send(() -> leadership.report(told));
       }
       case NodeEffect.Identify(var change) -> toElection.send(() -> leadership.propose(change));
-      case NodeEffect.RecordFork(var timeline, _) -> probe.fork(timeline).ifPresent(it -> toElection.send(() -> leadership.propose(it)));
-      case NodeEffect.ChangeSyncSet(var set) -> toElection.send(() -> syncChange = leadership.propose(new RecordChange.Synchronise(set)));
+      case NodeEffect.RecordFork(var timeline, _) ->
+          probe.fork(timeline).ifPresent(it -> toElection.send(() -> leadership.propose(it)));
+      case NodeEffect.ChangeSyncSet(var set) ->
+          toElection.send(() -> syncChange = leadership.propose(new RecordChange.Synchronise(set)));
       case NodeEffect.ReleaseLease(var chosen, var upTo, var because, var occasion, var took) -> {
-        var release = new NodeEffect.ReleaseLease(successor.apply(chosen), upTo, because, occasion, took);
+        var release =
+            new NodeEffect.ReleaseLease(successor.apply(chosen), upTo, because, occasion, took);
         because.ifPresent(_ -> world.marks.reached(Mark.LEFT_UNABLE_TO_COMMIT));
         toElection.send(() -> leadership.release(release));
       }
@@ -238,28 +260,47 @@ private List<?> published = List.of();
   }
 
   private void publish() {
-// Building the status at every decision would take a tenth of a run.
-var basis = List.of(host.witness ? world.time.nowUs() : probe.count(), node.reported(), node.stop());
-if (basis.equals(published)) { return; }
-published = basis;
+    // Building the status at every decision would take a tenth of a run.
+    var basis =
+        List.of(host.witness ? world.time.nowUs() : probe.count(), node.reported(), node.stop());
+    if (basis.equals(published)) {
+      return;
+    }
+    published = basis;
     // The checkpoint after a promotion, and the slots of a successor, take no time here.
-    var ready = node.postgres().primary().isPresent() || (node.postgres().standby().isPresent() && node.isNamedSuccessor());
+    var ready =
+        node.postgres().primary().isPresent()
+            || (node.postgres().standby().isPresent() && node.isNamedSuccessor());
     var address = Optional.of(host.address).filter(_ -> !host.witness);
-    var details = new MemberReport.Agent("simulated", host.id.value(), address, LIFE, ready, Rebuilding.Amount.UNKNOWN,
-        Optional.empty(), Optional.empty(), Optional.empty(), List.of(), Optional.empty());
-    leadership.publish(MemberReport.of(node, details, host.now())); }
+    var details =
+        new MemberReport.Agent(
+            "simulated",
+            host.id.value(),
+            address,
+            LIFE,
+            ready,
+            Rebuilding.Amount.UNKNOWN,
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            List.of(),
+            Optional.empty());
+    leadership.publish(MemberReport.of(node, details, host.now()));
+  }
 
-private void pollWithin(Duration pollIn) {
-var delayUs = pollIn.toNanos() / 1000;
+  private void pollWithin(Duration pollIn) {
+    var delayUs = pollIn.toNanos() / 1000;
     var atUs = world.time.nowUs() + delayUs;
     if (atUs < pollAtUs) {
       pollAtUs = atUs;
-      agent.later(delayUs, () -> {
-        if (pollAtUs == atUs) {
-          pollAtUs = Long.MAX_VALUE;
-          take(NodeInput.Poll::new);
-        }
-      });
+      agent.later(
+          delayUs,
+          () -> {
+            if (pollAtUs == atUs) {
+              pollAtUs = Long.MAX_VALUE;
+              take(NodeInput.Poll::new);
+            }
+          });
     }
   }
 }

@@ -1,18 +1,18 @@
 package dev.matriarch.simulator.world;
 
-import java.time.Duration;
-import java.util.List;
-import dev.matriarch.protocol.model.Lsn;
-import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
-import java.util.Optional;
 import dev.matriarch.protocol.lifecycle.state.Readings;
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.sync.SyncState;
 import dev.matriarch.protocol.sync.SyncStep;
 import dev.matriarch.protocol.sync.SyncView;
-import dev.matriarch.protocol.model.Tags;
+import dev.matriarch.simulator.mark.Mark;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 
 /** Performs the node machine's effects on a simulated {@code synchronous_standby_names}. */
 final class SyncSettingWork {
@@ -40,7 +40,12 @@ final class SyncSettingWork {
     if (!supervisor.node().holdsLease()) {
       standbys = List.of();
     }
-    var state = new SyncState(inForce.values(), inForce.names(), proven.filter(it -> watched && it.equals(inForce.names())), seen);
+    var state =
+        new SyncState(
+            inForce.values(),
+            inForce.names(),
+            proven.filter(it -> watched && it.equals(inForce.names())),
+            seen);
     return new Readings.Sync(state, watched, inForce.wasSet(), standbys);
   }
 
@@ -69,16 +74,24 @@ final class SyncSettingWork {
   }
 
   private void observe(long maxUs) {
-    supervisor.later(host.world.dice.between(500, maxUs), now -> {
-      seen = true;
-      proven = replication.proven().map(_ -> replication.inForce.names());
-      standbys = replication.connected().stream().map(it -> row(it, now)).toList();
-      return new NodeInput.SyncWorkEnded(now, false);
-    });
+    supervisor.later(
+        host.world.dice.between(500, maxUs),
+        now -> {
+          seen = true;
+          proven = replication.proven().map(_ -> replication.inForce.names());
+          standbys = replication.connected().stream().map(it -> row(it, now)).toList();
+          return new NodeInput.SyncWorkEnded(now, false);
+        });
   }
 
   private SyncView.Standby row(Replication standby, Duration now) {
     var suspected = standby.silence().filter(it -> it.compareTo(SILENCE) > 0).map(now::minus);
-    return new SyncView.Standby(standby.identity(), true, false, new Lsn(replication.confirmedBy(standby.identity())), suspected, Tags.NONE);
+    return new SyncView.Standby(
+        standby.identity(),
+        true,
+        false,
+        new Lsn(replication.confirmedBy(standby.identity())),
+        suspected,
+        Tags.NONE);
   }
 }

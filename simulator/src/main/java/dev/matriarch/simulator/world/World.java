@@ -1,22 +1,22 @@
 package dev.matriarch.simulator.world;
 
-import java.util.ArrayList;
-import dev.matriarch.simulator.stage.Conditions;
-import java.util.function.Consumer;
-import dev.matriarch.simulator.basis.Dice;
-import dev.matriarch.protocol.settings.DynamicSettings;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
-import dev.matriarch.simulator.mark.Marks;
-import dev.matriarch.simulator.mutation.Mutation;
-import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.lifecycle.NodeMachine;
-import java.util.Objects;
-import java.util.Optional;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.simulator.basis.Dice;
 import dev.matriarch.simulator.basis.Trace;
 import dev.matriarch.simulator.basis.VirtualTime;
 import dev.matriarch.simulator.basis.Wal;
+import dev.matriarch.simulator.mark.Marks;
+import dev.matriarch.simulator.mutation.Mutation;
+import dev.matriarch.simulator.stage.Conditions;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * One cluster and everything that happens to it. A subclass adds what decides on leadership, with
@@ -39,7 +39,8 @@ public abstract class World<H extends Host> {
   private final List<H> hosts = new ArrayList<>();
   private long lastId;
 
-  protected World(Dice dice, Conditions conditions, Mutation mutation, Optional<Consumer<String>> listener) {
+  protected World(
+      Dice dice, Conditions conditions, Mutation mutation, Optional<Consumer<String>> listener) {
     this.dice = dice;
     this.conditions = conditions;
     this.mutation = mutation;
@@ -63,6 +64,11 @@ public abstract class World<H extends Host> {
 
   /** A promotion has created a timeline on top of the WAL {@code before}. */
   protected abstract void promoted(Host primary, Wal before);
+
+  /** Whether no two timelines have the same number. Patroni does not ensure that. */
+  protected boolean numbersTimelines() {
+    return true;
+  }
 
   /** Whether the cluster could still elect a leader if this host lost its data. */
   protected boolean canSpareData(Host host) {
@@ -89,7 +95,9 @@ public abstract class World<H extends Host> {
     return ++lastId;
   }
 
-  /** A delay up to {@code usualUs}, or with this probability during the faults up to {@code lateUs}. */
+  /**
+   * A delay up to {@code usualUs}, or with this probability during the faults up to {@code lateUs}.
+   */
   final long delayUs(long usualUs, double probability, long lateUs) {
     return dice.between(100, hostile && dice.hits(probability) ? lateUs : usualUs);
   }

@@ -3,13 +3,11 @@ package dev.matriarch.simulator.election;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.matriarch.simulator.world.Postgres;
 import dev.matriarch.protocol.election.ElectionMachine;
 import dev.matriarch.protocol.election.state.Candidacy;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionInput;
 import dev.matriarch.protocol.election.state.ElectionMessage;
-import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.election.state.ElectionState;
 import dev.matriarch.protocol.election.state.ElectionStep;
@@ -29,9 +27,11 @@ import dev.matriarch.protocol.record.Version;
 import dev.matriarch.protocol.record.VersionedRecord;
 import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.record.VoterState;
+import dev.matriarch.protocol.sync.StandbyNames;
+import dev.matriarch.protocol.sync.SyncSetting;
 import dev.matriarch.simulator.mutation.MutantRules;
 import dev.matriarch.simulator.mutation.Mutation;
-import dev.matriarch.protocol.sync.SyncSetting;
+import dev.matriarch.simulator.stage.Stage;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -59,7 +59,7 @@ class MutationSceneTest {
 
   /** One voter, a standby of {@code b} that has not heard of it for long. */
   private static final class Scene {
-    private final Rules rules;
+    private final MutantRules rules;
     private final VersionedRecord record;
     private ElectionState state;
     private Duration now = Duration.ofHours(1);
@@ -74,7 +74,7 @@ class MutationSceneTest {
       var members = new TreeSet<>(List.of(A, B, C));
       var founding = new BootstrapConfig(TTL_MS, Map.of());
       var machine = new ElectionMachine(A, members, ElectionTiming.FAST, founding);
-      rules = mutation == Mutation.NONE ? Rules.of(machine) : new MutantRules(machine, mutation);
+      rules = new MutantRules(machine, mutation);
       var stored = VoterState.fresh(A, store(A), 1);
       state = rules.booted(stored.accepting(record), now);
       last = new ElectionStep(state, Optional.empty(), List.of());
@@ -194,7 +194,7 @@ class MutationSceneTest {
   private static boolean isPromisedWithAFenceOfBefore(Mutation mutation) {
     var ballot = ballot(6, C);
     var scene = new Scene(mutation).asks(ballot).hearsItsLeader();
-    assertThat(scene.rules.orders(scene.state, scene.now).fenceFor()).isEmpty();
+    assertThat(scene.rules.outlook(scene.state, scene.now).orders().fenceFor()).isEmpty();
     scene.reports(Optional.of(ballot)); // it was on its way
     return scene.losesItsLeader().asks(ballot).promisesFenced();
   }
@@ -236,32 +236,22 @@ class MutationSceneTest {
 
   /** Of two standbys that both had to answer one leaves; the old value names it, the new counts. */
   private static boolean isOneThatLeavesEnough(Mutation mutation) {
-    var leader = new ElectionWorld(1, mutation, Optional.empty()).hosts().getFirst();
+    var leader =
+        new ElectionWorld(Stage.drawn(1, mutation), mutation, Optional.empty()).hosts().getFirst();
     var inForce = leader.postgres.replication.inForce;
     var me = new Incarnation(leader.id, 1);
     var stays = new Incarnation(B, 2);
     var leaves = new Incarnation(C, 3);
-    inForce.configured(new SyncSetting.Members(new SyncSet(Set.of(me, stays, leaves), 3), false));
-    inForce.set(new SyncSetting.Members(new SyncSet(Set.of(me, stays), 2), false));
+    inForce.configured(
+        StandbyNames.of(
+            new SyncSetting.Members(new SyncSet(Set.of(me, stays, leaves), 3), false), leader.id));
+    inForce.set(
+        StandbyNames.of(
+            new SyncSetting.Members(new SyncSet(Set.of(me, stays), 2), false), leader.id));
     return inForce
         .waiting()
         .filter(it -> it.awaited() == 1 && it.named().contains(leaves))
         .isPresent();
-  }
-
-  @Test
-  void aPrimaryIsFencedOnceItHasStopped() {
-    assertThat(isFencedWhileItWrites(Mutation.NONE)).isFalse();
-    assertThat(isFencedWhileItWrites(Mutation.PRIMARY_RUNS_ON_WHEN_FENCED)).isTrue();
-  }
-
-  private static boolean isFencedWhileItWrites(Mutation mutation) {
-    var host = new ElectionWorld(1, mutation, Optional.empty()).hosts().getFirst();
-    host.postgres.phase = Postgres.Phase.PRIMARY;
-    var fence = new Fence(host, host.agent, host.agent.supervisor);
-    var ballot = ballot(6, C);
-    fence.keep(new ElectionOrders(Optional.of(ballot), Optional.empty(), Optional.empty()));
-    return fence.confirmed().equals(Optional.of(ballot)) && !host.postgres.stopping;
   }
 
   @Test

@@ -2,7 +2,6 @@ package dev.matriarch.simulator.election;
 
 import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.record.VersionedRecord;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.basis.Wal;
@@ -56,10 +55,11 @@ final class Scenario {
     world.network.calm();
     verbs = new ScenarioVerbs(world);
     expectations = new ScenarioExpectations(world, verbs);
-    text.numbers("priority", 1).forEach((node, it) -> verbs.host(node).priority = it.intValue());
+    text.numbers("priority", 1)
+        .forEach((node, it) -> verbs.host(node).tag("failover_priority", it.intValue()));
     text.setting("sync").ifPresent(it -> verbs.perform("synchronise " + it));
-    text.nodes("nofailover").forEach(it -> verbs.host(it).lame = true);
-    text.nodes("nosync").forEach(it -> verbs.host(it).syncTags = new Tags(Map.of("nosync", true)));
+    text.nodes("nofailover").forEach(it -> verbs.host(it).tag("nofailover", true));
+    text.nodes("nosync").forEach(it -> verbs.host(it).tag("nosync", true));
   }
 
   /**
@@ -100,8 +100,8 @@ final class Scenario {
         policy.isEmpty() || text.setting("sync").isEmpty(), "policy and sync are two masters");
     var archive = text.setting("archive").orElse("no");
     ScenarioText.check(archive.equals("yes") || archive.equals("no"), "archive is yes or no");
-    var fed = archive.equals("yes") ? Surroundings.Feeding.STANDBYS : Surroundings.Feeding.NOBODY;
-    return new Surroundings(policy, 0, fed, false, false, false, false);
+
+    return new Surroundings(policy, 0, archive.equals("yes"), false, false, false, false);
   }
 
   private Setup setup(int size) {

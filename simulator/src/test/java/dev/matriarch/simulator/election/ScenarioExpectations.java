@@ -1,12 +1,12 @@
 package dev.matriarch.simulator.election;
 
-import dev.matriarch.simulator.world.Postgres;
 import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.VersionedRecord;
 import dev.matriarch.simulator.basis.Wal;
+import dev.matriarch.simulator.world.Postgres;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -145,7 +145,6 @@ final class ScenarioExpectations {
         "the script ends before it is known: " + rest.stream().map(Open::text).toList());
   }
 
-
   private ElectionHost host(MatchResult found) {
     return verbs.host(node(found));
   }
@@ -159,7 +158,6 @@ final class ScenarioExpectations {
     return new ElectionWorld.WantedSet(
         Integer.parseInt(found.group(1)), nodes.collect(Collectors.toUnmodifiableSet()));
   }
-
 
   /** Whoever leads with a lease that runs, whatever its PostgreSQL does. */
   private Optional<ElectionHost> leader() {
@@ -203,7 +201,6 @@ final class ScenarioExpectations {
         .max(Long::compare);
   }
 
-
   private static Optional<String> runs(ElectionHost host, boolean primary) {
     return (host.postgres.phase == Postgres.Phase.PRIMARY) == primary
         ? Optional.empty()
@@ -225,7 +222,7 @@ final class ScenarioExpectations {
         its.phase == Postgres.Phase.STANDBY
             && leader.get().postgres.phase == Postgres.Phase.PRIMARY
             && its.timeline() == leader.get().postgres.timeline()
-            && its.replication.upstream.equals(leader);
+            && its.replication.follows(leader.get());
     return streams ? Optional.empty() : Optional.of(host.id + " does not stream from it");
   }
 
@@ -242,7 +239,6 @@ final class ScenarioExpectations {
         ? Optional.empty()
         : Optional.of(host.id + " " + HostText.fence(host));
   }
-
 
   private Look commits() {
     var enough = world.commits.count() + FEW_COMMITS;
@@ -285,7 +281,6 @@ final class ScenarioExpectations {
     var leader = leader();
     return leader.isEmpty() ? Optional.of("nobody leads") : lost(leader.get());
   }
-
 
   /** The leader's; without one the newest that anybody stored. */
   private Optional<ClusterRecord> record() {

@@ -7,7 +7,6 @@ import dev.matriarch.protocol.record.RecordChange;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -65,8 +64,8 @@ final class ScenarioVerbs {
             new Verb("stall NODE", it -> host(it).stalled = true),
             new Verb("unstall NODE", it -> host(it).stalled = false),
             new Verb("synchronise COPIES of NODES", it -> synchronise(it.group(1), it.group(2))),
-            new Verb("nofailover NODE", it -> host(it).lame = true),
-            new Verb("failover NODE", it -> host(it).lame = false),
+            new Verb("nofailover NODE", it -> host(it).tag("nofailover", true)),
+            new Verb("failover NODE", it -> host(it).tag("nofailover", false)),
             new Verb("fence slow NODE TIME", it -> host(it).fenceMinUs = time(it, 2)));
   }
 
@@ -82,7 +81,6 @@ final class ScenarioVerbs {
     throw new IllegalArgumentException(
         "'%s' is none of %s".formatted(what, verbs.stream().map(Verb::form).toList()));
   }
-
 
   ElectionHost host(NodeId node) {
     ScenarioText.check(world.members().contains(node), node + " is no member");
@@ -132,14 +130,13 @@ final class ScenarioVerbs {
     return kind.get().asSubclass(ElectionMessage.class);
   }
 
-
   private void start(ElectionHost host) {
     host.clock = host.clock.rebooted(world.time.nowUs(), 0);
     host.start();
   }
 
   private static void wipe(ElectionHost host) {
-    host.postgres.died();
+
     host.postgres.wiped();
   }
 
@@ -149,11 +146,11 @@ final class ScenarioVerbs {
   }
 
   private static void handOver(ElectionHost host, Optional<ElectionHost> successor) {
-    host.agent.supervisor.handOver(successor.map(it -> it.id));
+    host.agent.stepDown(successor.map(it -> it.id));
   }
 
   private void setTtl(ElectionHost host, long ttlMs) {
-    host.agent.ask(new RecordChange.Configure(Map.of("n", world.nextId()), ttlMs));
+    host.agent.ask(world.change(false, ttlMs));
   }
 
   void synchronise(String copies, String nodes) {

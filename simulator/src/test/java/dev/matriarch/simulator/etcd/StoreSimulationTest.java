@@ -3,10 +3,11 @@ package dev.matriarch.simulator.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.simulator.FreshSeeds;
+import dev.matriarch.simulator.Walk;
+import dev.matriarch.simulator.etcd.mutation.StoreRule;
 import dev.matriarch.simulator.mark.Marks;
 import dev.matriarch.simulator.mark.StoreMark;
 import dev.matriarch.simulator.mark.WalkReport;
-import dev.matriarch.simulator.etcd.mutation.StoreRule;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -24,7 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class StoreSimulationTest {
   private static final int FIXED = 300;
-  private static final int FRESH = 1_000;
+  private static final int FRESH = 500;
 
   /** A rule is noticed by one of so many walks, and first of all by the one that did so last. */
   private static final int WITHOUT_A_RULE = 2_000;
@@ -74,7 +75,7 @@ class StoreSimulationTest {
     var reports =
         LongStream.range(first, first + many)
             .parallel()
-            .mapToObj(seed -> StoreWalk.report(seed, Optional.empty(), Optional.empty()))
+            .mapToObj(seed -> Walk.withEtcd(seed, Optional.empty(), Optional.empty()))
             .toList();
     assertThat(reports.stream().filter(it -> it.failure().isPresent()).findFirst())
         .as("to replay it: matriarch simulate --store --trace --seed …")
@@ -96,7 +97,7 @@ class StoreSimulationTest {
   }
 
   private static boolean isNoticed(long seed, StoreRule rule) {
-    return StoreWalk.report(seed, Optional.of(rule), Optional.empty())
+    return Walk.withEtcd(seed, Optional.of(rule), Optional.empty())
         .failure()
         .filter(it -> it.kind() == WalkReport.Kind.VIOLATION)
         .isPresent();

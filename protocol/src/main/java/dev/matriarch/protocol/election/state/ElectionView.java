@@ -72,6 +72,15 @@ public record ElectionView(
     this(lease, orders, incarnation, present, quiet, heir, lost, Optional.empty());
   }
 
-/** What a voter that has failed reports from then on. A fence outlives the vote. */
-public static ElectionView mute(ElectionView last) { return new ElectionView(new LeaseView.Mute(last.lease().known()), last.orders(), Optional.empty(), Set.of(), false, false, Optional.empty()); }
+  /** What a voter that has failed reports from then on. A fence outlives the vote. */
+  public static ElectionView mute(ElectionView last) {
+    return new ElectionView(
+        new LeaseView.Mute(last.lease().known()),
+        last.orders(),
+        Optional.empty(),
+        Set.of(),
+        false,
+        false,
+        Optional.empty());
+  }
 }

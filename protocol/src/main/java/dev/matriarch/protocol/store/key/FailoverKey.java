@@ -1,7 +1,7 @@
 package dev.matriarch.protocol.store.key;
 
-import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import java.util.Optional;
 
 /**
@@ -18,11 +18,10 @@ public record FailoverKey(
   public static final FailoverKey NONE =
       new FailoverKey(Optional.empty(), Optional.empty(), Optional.empty());
 
-  /** Whether nobody is named, so that nothing is wished. */
-  public boolean isNone() {
-    return leader.isEmpty() && member.isEmpty();
+  /** A key that names the current leader asks for a switchover, and any other for a failover. */
+  public SwitchoverRequest request() {
+    var kind =
+        leader.isPresent() ? SwitchoverRequest.Kind.SWITCHOVER : SwitchoverRequest.Kind.FAILOVER;
+    return new SwitchoverRequest(kind, leader, member);
   }
-
-/** A key that names the current leader asks for a switchover, and any other for a failover. */
-public SwitchoverRequest request() { var kind = leader.isPresent() ? SwitchoverRequest.Kind.SWITCHOVER : SwitchoverRequest.Kind.FAILOVER; return new SwitchoverRequest(kind, leader, member); }
 }

@@ -6,7 +6,6 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.sync.IncarnationName;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -15,7 +14,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 
 /**
  * What the other members say of themselves.
@@ -34,7 +32,8 @@ public record HeardMembers(
     Optional<MemberStatus> atLook,
     Optional<MemberStatus> beforeLook) {
   public static final HeardMembers NOBODY =
-      new HeardMembers(new TreeMap<>(), Set.of(), new TreeMap<>(), Optional.empty(), Optional.empty());
+      new HeardMembers(
+          new TreeMap<>(), Set.of(), new TreeMap<>(), Optional.empty(), Optional.empty());
 
   public HeardMembers heard(SortedMap<NodeId, MemberStatus> now) {
     var without = new HashSet<>(witnesses);
@@ -76,8 +75,12 @@ public record HeardMembers(
   /** The members that report that they stream. */
   public Set<NodeId> streaming() {
     var streaming = new HashSet<NodeId>();
-all.forEach((node, status) -> { if (status.streams()) { streaming.add(node); } });
-return streaming;
+    all.forEach((node, status) -> {
+      if (status.streams()) {
+        streaming.add(node);
+      }
+    });
+    return streaming;
   }
 
   /** The member that streams from this WAL sender. A backup does so under its program's name. */
@@ -100,8 +103,12 @@ return streaming;
 
   /** The member whose PostgreSQL listens there. */
   public Optional<NodeId> nodeAt(Endpoint endpoint) {
-    for (var entry : addresses.entrySet()) { if (entry.getValue().equals(endpoint)) { return Optional.of(entry.getKey()); } }
-return Optional.empty();
+    for (var entry : addresses.entrySet()) {
+      if (entry.getValue().equals(endpoint)) {
+        return Optional.of(entry.getKey());
+      }
+    }
+    return Optional.empty();
   }
 
   /** The flushed positions of the members that stream from a server with this status. */

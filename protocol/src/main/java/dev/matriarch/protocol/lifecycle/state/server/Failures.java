@@ -43,8 +43,11 @@ public record Failures(Optional<String> last, Map<Operation, String> problems) {
   }
 
   private Failures without(Predicate<Operation> resolved) {
-    if (problems.isEmpty()) { return this; }
-var all = new HashMap<>(problems); return all.keySet().removeIf(resolved) ? new Failures(last, Map.copyOf(all)) : this;
+    if (problems.isEmpty()) {
+      return this;
+    }
+    var all = new HashMap<>(problems);
+    return all.keySet().removeIf(resolved) ? new Failures(last, Map.copyOf(all)) : this;
   }
 
   /** Empty if {@link #last} or the failover rehearsal reports the failure. */

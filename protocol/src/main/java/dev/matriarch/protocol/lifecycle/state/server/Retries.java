@@ -23,8 +23,10 @@ public record Retries(
 
   /** The operations that have to wait, for a standby that is to follow {@code upstream}. */
   public Set<Operation> waiting(Optional<NodeId> upstream, Duration now) {
-    if (notBefore.isEmpty()) { return Set.of(); }
-var waiting = EnumSet.noneOf(Operation.class);
+    if (notBefore.isEmpty()) {
+      return Set.of();
+    }
+    var waiting = EnumSet.noneOf(Operation.class);
     notBefore.forEach((operation, until) -> {
       if (now.compareTo(until) < 0
           && (operation != Operation.FOLLOW || followed.equals(upstream))) {

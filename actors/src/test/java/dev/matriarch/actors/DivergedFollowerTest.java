@@ -7,7 +7,6 @@ import dev.matriarch.actors.postgres.TestPlace;
 import dev.matriarch.actors.postgres.Upstream;
 import dev.matriarch.actors.postgres.data.Rewind;
 import dev.matriarch.actors.postgres.process.RunningPostmaster;
-import dev.matriarch.actors.state.FollowGate;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -111,7 +110,7 @@ class DivergedFollowerTest {
                 new Upstream(B, hostB.endpoint(), RestoreLimit.NONE),
                 2,
                 () -> Optional.of(B),
-                new FollowGate(),
+                () -> true,
                 _ -> {});
 
     assertThat(result).isInstanceOf(Rewind.Result.Done.class);

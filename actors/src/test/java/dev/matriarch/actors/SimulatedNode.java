@@ -4,19 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.SimulatedServer.Disk;
 import dev.matriarch.actors.SimulatedServer.State;
-import dev.matriarch.actors.state.Hears;
 import dev.matriarch.actors.upkeep.SlotKeeper;
 import dev.matriarch.protocol.election.state.LeaseView;
-import dev.matriarch.protocol.lifecycle.OperationRules;
 import dev.matriarch.protocol.lifecycle.PrimaryNeeds;
-import dev.matriarch.protocol.lifecycle.state.NodeState;
-import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
+import dev.matriarch.protocol.lifecycle.state.NodeEffect;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
+import dev.matriarch.protocol.lifecycle.state.server.StopMode;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.node.HaPolicy;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Operation;
+import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -39,9 +38,9 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * One node in virtual time: the shipped policy, with all that the agent remembers for it, and a
- * {@link SimulatedServer}. The other member streams from it, or leads; the lease is always renewed.
- * The third one is a witness, which has not been heard at first.
+ * One node in virtual time: the node machine, the keeper of the slots, and a {@link
+ * SimulatedServer}. The other member streams from it, or leads; the lease is always renewed. The
+ * third one is a witness, which has not been heard at first.
  */
 final class SimulatedNode {
   static final Endpoint ADDRESS = new Endpoint("10.0.0.2", 5432);
@@ -63,8 +62,7 @@ final class SimulatedNode {
   private final SortedMap<NodeId, MemberStatus> members = new TreeMap<>();
   private Duration now = Duration.ofHours(1);
   private Set<NodeId> configured = Set.of(ME, OTHER, WITNESS);
-  private NodeState knowledge = newKnowledge();
-  private WriteWatch writes = new WriteWatch(server);
+  private DrivenNode node = newNode();
 
   /** Whose slots are members', as the agent's directory has it. */
   private Set<String> notedSlots = Set.of();
@@ -83,10 +81,10 @@ final class SimulatedNode {
     leads();
   }
 
-  private NodeState newKnowledge() {
-    var knowledge = new NodeState(ME, false, configured, Map.of());
-    Hears.incarnation(knowledge, 1L);
-    return knowledge;
+  private DrivenNode newNode() {
+    var started = new DrivenNode(ME, configured, Map.of(), () -> now);
+    started.present(configured);
+    return started;
   }
 
   private SlotKeeper newSlotKeeper() {
@@ -96,10 +94,10 @@ final class SimulatedNode {
   /** Its agent is started again while nothing is being done, and has heard nobody yet. */
   void restartsAgent() {
     assertThat(work).isEmpty();
-    var lease = knowledge.election().lease();
-    knowledge = newKnowledge();
-    Hears.lease(knowledge, lease);
-    writes = new WriteWatch(server);
+    var lease = node.state().lease();
+    node = newNode();
+    node.lease(lease);
+
     slots = newSlotKeeper();
     slotPlan = Optional.empty();
     members.clear();
@@ -130,7 +128,7 @@ final class SimulatedNode {
   }
 
   private void heard() {
-    knowledge.heard(new TreeMap<>(members));
+    node.heard(new TreeMap<>(members));
     server.slots.active =
         members.values().stream()
             .filter(it -> it.replicationState().isPresent())
@@ -145,8 +143,8 @@ final class SimulatedNode {
     var record = nextRecord();
     server.leads(record.timeline());
     hears(Statuses.streaming(DATA_OF_OTHER, ADDRESS, SimulatedServer.END.toString()));
-    Hears.lease(knowledge, new LeaseView.Mine(Ballot.NONE, now.plus(FOR_EVER), record));
-    server.slots.create(PrimaryNeeds.slots(knowledge));
+    node.lease(new LeaseView.Mine(Ballot.NONE, now.plus(FOR_EVER), record));
+    server.slots.create(PrimaryNeeds.slots(node.state()));
   }
 
   /** It has just been elected: the other one has room, and does not stream from here yet. */
@@ -157,21 +155,22 @@ final class SimulatedNode {
 
   /** An operator wants the other one to lead. */
   void handsOver() {
-    knowledge.handsOver(
-        Optional.of(
-            new SwitchoverOrder(
-                OTHER, Optional.empty(), SwitchoverOrder.Moment.ONCE_SENT, _ -> {})));
+    hears(Statuses.streaming(DATA_OF_OTHER, ADDRESS, SimulatedServer.END.toString()));
+    var request =
+        new SwitchoverRequest(
+            SwitchoverRequest.Kind.SWITCHOVER, Optional.of(ME), Optional.of(OTHER));
+    take(new NodeInput.SwitchoverAsked(now, 1, request, false, FOR_EVER));
   }
 
   /** The other one does, and is ready. */
   void follows() {
     var record = nextRecord();
     hears(Statuses.primary(OTHER, ADDRESS, record.timeline()));
-    Hears.lease(knowledge, new LeaseView.Theirs(OTHER, record));
+    node.lease(new LeaseView.Theirs(OTHER, record));
   }
 
   private ClusterRecord nextRecord() {
-    Hears.lease(knowledge, new LeaseView.Vacant(knowledge.election().lease().known()));
+    node.lease(new LeaseView.Vacant(node.state().lease().known()));
     term++;
     server.leadersTimeline = term;
     return new ClusterRecord(
@@ -189,12 +188,12 @@ final class SimulatedNode {
   }
 
   boolean isLeader() {
-    return knowledge.election().lease() instanceof LeaseView.Mine;
+    return node.state().lease() instanceof LeaseView.Mine;
   }
 
   /** Whether nothing that was seen of it keeps it from being elected. */
   boolean mayLead() {
-    return now.compareTo(knowledge.ableAfter()) >= 0;
+    return !node.state().eligibility().isBackingOff(now);
   }
 
   /** As primary where it leads, else as a standby that streams. */
@@ -237,28 +236,47 @@ final class SimulatedNode {
 
   private void step() {
     now = now.plus(STEP);
-    server.pass(STEP).forEach(it -> writes.done(it, now));
+    server.pass(STEP, now).forEach(this::take);
     work.filter(it -> now.compareTo(it.until()) >= 0)
         .filter(it -> server.disk != Disk.HANGING || it.decision() instanceof Decision.Stop)
         .ifPresentOrElse(
             it -> end(server.carryOut(it.decision(), against())),
-            () -> knowledge.saw(server.look(), false, now));
-    knowledge.turns(now);
-    writes.look(knowledge, now);
-    var decision = HaPolicy.decide(knowledge.view(now));
-    if (story.isEmpty() || !story.getLast().endsWith(decision.toString())) {
-      story.add("%s %s".formatted(now, decision));
-    }
-    if (decision instanceof Decision.GiveUp || decision instanceof Decision.Resign) {
-      LeaseRelease.restIfSick(knowledge, now);
-      follows();
-    } else if (decision instanceof Decision.Stop && knowledge.work().busy().isPresent()) {
-      server.carryOut(decision, against());
-      end(OperationResult.of(knowledge.work().busy().get(), new Outcome.Failed("cancelled")));
-    } else {
-      decision.operation().ifPresent(it -> begin(it, decision));
-    }
+            () ->
+                take(new NodeInput.Observed(now, server.look(node.state().work().epoch()), false)));
     keepSlots();
+  }
+
+  /** Effects are answered only after all effects of their step, as by the supervisor. */
+  private void take(NodeInput input) {
+    var answers = new ArrayList<Runnable>();
+    node.take(_ -> input).forEach(it -> perform(it, answers));
+    answers.forEach(Runnable::run);
+  }
+
+  private void perform(NodeEffect effect, List<Runnable> answers) {
+    switch (effect) {
+      case NodeEffect.PrepareDecision _ -> node.decide().forEach(it -> perform(it, answers));
+      case NodeEffect.Decided(var decision, _) -> {
+        if (story.isEmpty() || !story.getLast().endsWith(decision.toString())) {
+          story.add("%s %s".formatted(now, decision));
+        }
+      }
+      case NodeEffect.Begin(var decision) -> begin(decision);
+      case NodeEffect.BeginStop(var mode) ->
+          begin(new Decision.Stop(mode == StopMode.IMMEDIATE, ""));
+      case NodeEffect.StopNow(var immediate) ->
+          server.carryOut(new Decision.Stop(immediate, ""), against());
+      case NodeEffect.Cancel _ ->
+          answers.add(() ->
+              end(
+                  OperationResult.of(
+                      node.state().work().busy().orElseThrow(), new Outcome.Failed("canceled"))));
+      case NodeEffect.RunCheckpoint _ ->
+          answers.add(() -> take(new NodeInput.CheckpointEnded(now, true)));
+      case NodeEffect.ReleaseLease _, NodeEffect.Resign _ -> answers.add(this::follows);
+      case NodeEffect.OnWrites check -> server.ask(check);
+      default -> {}
+    }
   }
 
   private void keepSlots() {
@@ -267,18 +285,19 @@ final class SimulatedNode {
       slotPlan = Optional.empty();
       slots.done();
     }
-    slots.look(knowledge, now).ifPresent(it -> slotPlan = Optional.of(it));
+    slots.look(node.state(), now).ifPresent(it -> slotPlan = Optional.of(it));
     if (server.disk == Disk.ROOMY) {
       notedSlots = slots.ofMembers();
     }
   }
 
-  private void begin(Operation operation, Decision decision) {
+  private void begin(Decision decision) {
+    var operation = decision.operation().orElseThrow();
     var room = operation == Operation.START_PRIMARY && server.disk == Disk.ROOMY;
     if (!room && operation != Operation.STOP && failed.containsKey(operation)) {
       assertThat(now.minus(failed.get(operation))).as(this::told).isGreaterThanOrEqualTo(REST);
     }
-    knowledge.begins(decision);
+
     work = Optional.of(new Work(decision, now.plus(server.begin(operation))));
   }
 
@@ -288,7 +307,7 @@ final class SimulatedNode {
     if (result.outcome() instanceof Outcome.Failed) {
       failed.put(result.operation(), now);
     }
-    OperationRules.of(result, knowledge, now);
+    take(new NodeInput.OperationEnded(now, result, false));
   }
 
   private String told() {

@@ -1,14 +1,14 @@
 package dev.matriarch.actors;
 
-import dev.matriarch.actors.postgres.os.ProcessId;
-import dev.matriarch.actors.postgres.sql.WriteProbe;
-import dev.matriarch.actors.upkeep.WriteAttempts;
+import dev.matriarch.protocol.lifecycle.state.NodeEffect;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Operation;
+import dev.matriarch.protocol.postgres.CommitAnswer;
 import dev.matriarch.protocol.postgres.Instance.Shutdown;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Observation;
@@ -22,12 +22,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Set;
-import java.util.function.Supplier;
 
 /** A PostgreSQL and its disk: what is seen of them, and what becomes of them by what is done. */
-final class SimulatedServer implements WriteAttempts {
+final class SimulatedServer {
   static final String ID = "7000000000000000001";
   static final Lsn END = new Lsn(1_000);
   private static final long SEGMENT = 16L << 20;
@@ -70,7 +68,7 @@ final class SimulatedServer implements WriteAttempts {
   private boolean answered;
   private boolean hadRoom;
   private boolean draining;
-  private final List<Supplier<Report>> asked = new ArrayList<>();
+  private final List<NodeEffect.OnWrites> asked = new ArrayList<>();
 
   // --- what happens by itself -------------------------------------------------------------------
 
@@ -97,7 +95,7 @@ final class SimulatedServer implements WriteAttempts {
   }
 
   /** Some time passes; returns what the attempts have come to. */
-  List<Report> pass(Duration time) {
+  List<NodeInput> pass(Duration time, Duration now) {
     if (disk == Disk.HANGING) {
       return List.of();
     }
@@ -110,7 +108,7 @@ final class SimulatedServer implements WriteAttempts {
     if (isUp()) {
       slots.written(time);
     }
-    var reports = asked.stream().map(Supplier::get).toList();
+    var reports = asked.stream().map(it -> answer(it, now)).toList();
     asked.clear();
     return reports;
   }
@@ -121,7 +119,7 @@ final class SimulatedServer implements WriteAttempts {
 
   // --- what is seen -----------------------------------------------------------------------------
 
-  Observation look() {
+  Observation look(long epoch) {
     answered = !slow || !answered;
     var seen =
         switch (state) {
@@ -133,7 +131,7 @@ final class SimulatedServer implements WriteAttempts {
           case STOPPED -> new Seen.Down(ID, new Position(timeline, END), shutdown);
           case HELD -> new Seen.Killed();
         };
-    return new Observation(0, seen, Optional.empty(), ending, Optional.of(1L));
+    return new Observation(epoch, seen, Optional.empty(), ending, Optional.of(1L));
   }
 
   private Seen up(InstanceStatus.Role role) {
@@ -168,27 +166,24 @@ final class SimulatedServer implements WriteAttempts {
         Optional.of(receiver).filter(_ -> disk == Disk.ROOMY));
   }
 
-  @Override
-  public void begin(Commit commit) {
-    commit.connected().accept(0);
-    asked.add(() ->
-        new Report.Tried(
-            commit.number(),
-            state == State.PRIMARY && !ending
-                ? new WriteProbe.Answer.Written(END)
-                : new WriteProbe.Answer.NotServing("")));
+  void ask(NodeEffect.OnWrites check) {
+    asked.add(check);
   }
 
-  @Override
-  public void checkLoad(ProcessId postmaster, OptionalInt backend, Duration age) {
-    asked.add(() -> new Report.Load(false));
-  }
-
-  @Override
-  public void measure() {
-    asked.add(() ->
-        new Report.Measured(
-            Optional.of(new WalSpace(disk == Disk.FULL ? 0 : 100 * SEGMENT, SEGMENT))));
+  private NodeInput answer(NodeEffect.OnWrites check, Duration now) {
+    return switch (check) {
+      case NodeEffect.TryCommit commit ->
+          new NodeInput.CommitTried(
+              now,
+              commit.attempt(),
+              state == State.PRIMARY && !ending
+                  ? new CommitAnswer.Written(END)
+                  : new CommitAnswer.NotServing(""));
+      case NodeEffect.CheckLoad _ -> new NodeInput.LoadChecked(now, false);
+      case NodeEffect.MeasureSpace _ ->
+          new NodeInput.SpaceMeasured(
+              now, Optional.of(new WalSpace(disk == Disk.FULL ? 0 : 100 * SEGMENT, SEGMENT)));
+    };
   }
 
   // --- what is done -----------------------------------------------------------------------------

@@ -3,7 +3,6 @@ package dev.matriarch.actors;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.link.Peers;
-import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.Endpoint;
@@ -17,7 +16,6 @@ import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.MemberStatus;
 import java.nio.file.Files;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -50,7 +48,7 @@ class SwitchoverTest {
   private TestHost host;
   private TestAgent a;
   private ClusterRecord record;
-  private Operator.Surroundings surroundings;
+
   private ActorRef<Operator.Command> operator;
   private TestProbe<OperatorAnswer> answers;
   private Optional<Long> frozen = Optional.empty();
@@ -77,7 +75,7 @@ class SwitchoverTest {
     a.leads(record, Set.of(A, B));
     a.decides("I am (a), the leader with the lock");
     a.isReady();
-    surroundings =
+    var surroundings =
         new Operator.Surroundings(
             A,
             Peers.of(Map.of()),
@@ -180,33 +178,6 @@ class SwitchoverTest {
     thaw();
     assertThat(answers.receiveMessage(TestHost.PATIENCE).text())
         .contains("b is not streaming from the leader");
-    a.forgetTold(Election.GiveUp.class);
-  }
-
-  @Test
-  void aCheckpointThatTakesLongIsAnsweredForInTimeAndOnlyOnce() throws Exception {
-    var replies = new ArrayList<OperatorAnswer>();
-    var view = a.view();
-    var dynamic = DynamicSettingsReader.read(record.config()).settings();
-    var begun = now();
-    var patience = Switchover.patience(dynamic);
-    assertThat(patience).isEqualTo(Duration.ofMinutes(2));
-    var switchover =
-        Switchover.begun(
-            surroundings, request(Optional.of(B)), B, replies::add, view, dynamic, begun);
-    switchover.look(Optional.of(view), begun.plus(patience).minusMillis(1));
-    assertThat(replies).isEmpty();
-    switchover.look(Optional.of(view), begun.plus(patience));
-    switchover.look(Optional.of(view), begun.plus(patience).plusMillis(25));
-    assertThat(replies)
-        .containsExactly(
-            new OperatorAnswer(
-                Result.UNKNOWN,
-                "Switchover status unknown after 120 seconds; operation may still be in progress"));
-    assertThat(switchover.isOver()).as("the checkpoint goes on").isFalse();
-    switchover.checkpointed(false, Optional.of(view), _ -> {}, begun.plus(patience));
-    assertThat(switchover.isOver()).isTrue();
-    assertThat(replies).hasSize(1);
     a.forgetTold(Election.GiveUp.class);
   }
 
@@ -382,9 +353,5 @@ class SwitchoverTest {
       TestHost.signal("CONT", frozen.get());
       frozen = Optional.empty();
     }
-  }
-
-  private static Duration now() {
-    return Duration.ofNanos(HostClock.bootNanos());
   }
 }

@@ -10,7 +10,7 @@ import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.formation.FormationView;
-import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.LocalMember;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.request.ScheduledRestart;
 import dev.matriarch.protocol.postgres.PgState;
@@ -52,26 +52,25 @@ public final class TestAgent {
   public TestAgent(ActorTestKit kit, TestHost host, Hub hub) {
     this.host = host;
     election = kit.createTestProbe();
-    var pictures =
+    var publisher =
         new StatusPublisher(
             () -> host.agent,
             "test",
             () -> new FormationView.Life("life", Set.of()),
-            election.ref(),
             hub.ref,
             new Latest<>(new TreeMap<>()),
             new Latest<>(Optional.empty()),
             view,
             scheduled);
-    var knowledge =
-        new NodeState(
-            host.name(),
-            false,
-            host.agent.cluster().members().keySet(),
-            host.agent.bootstrap().dcs());
+    var node =
+        Supervisor.MACHINE.started(
+            new LocalMember(
+                host.name(),
+                false,
+                host.agent.cluster().members().keySet(),
+                host.agent.bootstrap().dcs()));
     supervisor =
-        kit.spawn(
-            Supervisor.create(knowledge, Optional.of(host.postgres), election.ref(), pictures));
+        kit.spawn(Supervisor.create(node, Optional.of(host.postgres), election.ref(), publisher));
     hub.supervisors.add(supervisor);
   }
 

@@ -2,10 +2,10 @@ package dev.matriarch.actors.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.actors.DrivenNode;
 import dev.matriarch.actors.Statuses;
-import dev.matriarch.actors.state.Hears;
 import dev.matriarch.protocol.election.state.LeaseView;
-import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
@@ -52,18 +52,18 @@ class JournalTest {
           Optional.of("7001"),
           Map.of());
 
-  private final NodeState knowledge = new NodeState(ME, false, Set.of(ME, B, C), Map.of());
+  private final DrivenNode node = new DrivenNode(ME, Set.of(ME, B, C));
   private final Journal journal = new Journal();
   private final SortedMap<NodeId, Silence> silent = new TreeMap<>();
   private Duration now = Duration.ofHours(1);
 
   private List<String> after(Duration time) {
     now = now.plus(time);
-    return journal.news(knowledge, view(), now);
+    return journal.news(node.state(), view(), now);
   }
 
   private NodeView view() {
-    SortedMap<NodeId, MemberStatus> heard = new TreeMap<>(knowledge.members().all());
+    SortedMap<NodeId, MemberStatus> heard = new TreeMap<>(node.state().members().all());
     heard.put(ME, Statuses.of(ME));
     return new NodeView(
         "main",
@@ -76,9 +76,9 @@ class JournalTest {
         heard,
         silent,
         List.of(ME, B, C),
-        knowledge.election().lease().known(),
+        node.state().lease().known(),
         Optional.empty(),
-        knowledge.dynamic(),
+        node.state().dynamic(),
         now,
         "",
         WritePathStatus.WELL,
@@ -88,12 +88,12 @@ class JournalTest {
   private void hears(NodeId... others) {
     var all = new TreeMap<NodeId, MemberStatus>();
     List.of(others).forEach(it -> all.put(it, Statuses.of(it)));
-    knowledge.heard(all);
+    node.heard(all);
   }
 
   @Test
   void whyNobodyLeadsIsToldWhenItBeginsChangesAndEachMinute() {
-    Hears.lease(knowledge, new LeaseView.Vacant(Optional.empty()));
+    node.lease(new LeaseView.Vacant(Optional.empty()));
     hears(B);
     assertThat(after(Duration.ZERO)).isEmpty();
     assertThat(after(Duration.ofSeconds(2)))
@@ -108,51 +108,53 @@ class JournalTest {
 
   @Test
   void whatEachRoundOfAnElectionRepeatsIsLoggedOnce() {
-    Hears.lease(knowledge, new LeaseView.Vacant(Optional.of(RECORD)));
+    node.lease(new LeaseView.Vacant(Optional.of(RECORD)));
     var fenced =
         new OperationResult(
             Operation.FENCE,
             new Outcome.Done("fenced"),
             new OperationResult.Learned.Measured(new Position(3, Lsn.parse("0/5000")), true));
 
-    assertThat(journal.lines(fenced, knowledge))
+    assertThat(journal.lines(fenced, node.state()))
         .containsExactly(
             new Line(Level.DEBUG, "fencing completed: fenced"),
             Line.info(
                 "stopped receiving WAL for the election; the local WAL ends at 0/5000 on"
                     + " timeline 3"));
-    assertThat(journal.lines(fenced, knowledge)).extracting(Line::level).containsOnly(Level.DEBUG);
+    assertThat(journal.lines(fenced, node.state()))
+        .extracting(Line::level)
+        .containsOnly(Level.DEBUG);
   }
 
   @Test
   void aWaitIsLoggedOnlyIfItLasts() {
-    Hears.lease(knowledge, new LeaseView.Theirs(B, RECORD));
+    node.lease(new LeaseView.Theirs(B, RECORD));
 
-    var line = journal.line(new Decision.Stay("not streaming from b yet"), knowledge);
+    var line = journal.line(new Decision.Stay("not streaming from b yet"), node.state());
 
     assertThat(line.level()).isEqualTo(Level.DEBUG);
-    assertThat(journal.longWait(knowledge, now)).isEmpty();
-    assertThat(journal.longWait(knowledge, now.plusSeconds(3)))
+    assertThat(journal.longWait(node.state(), now)).isEmpty();
+    assertThat(journal.longWait(node.state(), now.plusSeconds(3)))
         .contains(Line.info("not streaming from b yet"));
-    assertThat(journal.longWait(knowledge, now.plusSeconds(60))).isEmpty();
+    assertThat(journal.longWait(node.state(), now.plusSeconds(60))).isEmpty();
   }
 
   @Test
   void anIdleMemberLogsNothingButPatronisLine() {
-    Hears.lease(knowledge, new LeaseView.Theirs(B, RECORD));
+    node.lease(new LeaseView.Theirs(B, RECORD));
     hears(B, C);
 
-    assertThat(journal.line(Decision.Stay.asStandby(ME, B), knowledge))
+    assertThat(journal.line(Decision.Stay.asStandby(ME, B), node.state()))
         .isEqualTo(Line.info("no action. I am (a), a secondary, and following a leader (b)"));
-    assertThat(journal.longWait(knowledge, now)).isEmpty();
-    assertThat(journal.longWait(knowledge, now.plusSeconds(60))).isEmpty();
+    assertThat(journal.longWait(node.state(), now)).isEmpty();
+    assertThat(journal.longWait(node.state(), now.plusSeconds(60))).isEmpty();
     assertThat(after(Duration.ofMinutes(1))).isEmpty();
   }
 
   @Test
   void aMemberThatStaysUnreachableIsAWarningAndItsReturnIsLogged() {
     var members = new MemberLines();
-    Hears.lease(knowledge, new LeaseView.Theirs(B, RECORD));
+    node.lease(new LeaseView.Theirs(B, RECORD));
     hears(B, C);
     silent.put(C, new Silence(Instant.EPOCH, Optional.of(Statuses.of(C))));
 
@@ -172,21 +174,19 @@ class JournalTest {
 
   @Test
   void aLeaderSaysWhatTheNextLossWouldDoAndWhatItDid() {
-    Hears.lease(
-        knowledge,
-        new LeaseView.Mine(new Ballot(6, ME, new StoreId("a")), now.plusSeconds(5), RECORD));
-    Hears.present(knowledge, Set.of(ME)); // just elected
+    node.lease(new LeaseView.Mine(new Ballot(6, ME, new StoreId("a")), now.plusSeconds(5), RECORD));
+    node.present(Set.of(ME)); // just elected
     assertThat(after(Duration.ofSeconds(1))).isEmpty();
-    Hears.present(knowledge, Set.of(ME, B, C));
+    node.present(Set.of(ME, B, C));
     assertThat(after(Duration.ZERO)).isEmpty();
-    Hears.present(knowledge, Set.of(ME, B));
+    node.present(Set.of(ME, B));
     assertThat(after(Duration.ZERO)).isEmpty();
     assertThat(after(Duration.ofSeconds(2)))
         .containsExactly(
             "only 2 of 3 members are reachable: if one more fails, quorum is lost and the primary"
                 + " stops");
     assertThat(after(Duration.ofSeconds(2))).isEmpty();
-    Hears.present(knowledge, Set.of(ME));
+    node.present(Set.of(ME));
     assertThat(after(Duration.ofSeconds(2))).as("late answers are no news").isEmpty();
     assertThat(after(Duration.ofSeconds(1)))
         .containsExactly(
@@ -225,14 +225,14 @@ class JournalTest {
             Optional.of("7001"),
             Map.of("synchronous_mode", mode));
     var ballot = new Ballot(6, ME, new StoreId("store"));
-    Hears.lease(knowledge, new LeaseView.Mine(ballot, now.plusSeconds(5), record));
+    node.lease(new LeaseView.Mine(ballot, now.plusSeconds(5), record));
   }
 
   @Test
   void anAgentThatTakesTheMajorityAwaySaysSoWhenItStops() {
-    Hears.lease(knowledge, new LeaseView.Theirs(B, RECORD));
+    node.lease(new LeaseView.Theirs(B, RECORD));
     hears(B);
-    knowledge.stops();
+    node.take(NodeInput.StopAsked::new);
     assertThat(after(Duration.ZERO))
         .containsExactly(
             "without this agent 2 of 3 members are down: quorum is lost, and the primary will stop."

@@ -2,21 +2,26 @@ package dev.matriarch.actors.operation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.actors.DrivenNode;
+import dev.matriarch.actors.Samples;
+import dev.matriarch.actors.Statuses;
 import dev.matriarch.actors.TestHost;
 import dev.matriarch.actors.postgres.Upstream;
-import dev.matriarch.protocol.lifecycle.OperationRules;
-import dev.matriarch.protocol.lifecycle.state.NodeState;
-import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
+import dev.matriarch.protocol.election.state.ElectionOrders;
+import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
-import dev.matriarch.protocol.node.state.Decision;
+import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Operation;
-import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.record.Ballot;
+import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -28,19 +33,21 @@ class FirstWalFileTest {
   private static final Duration DUE = FOLLOWED.plusSeconds(10);
   private static final String OFF = "wal_init_zero = 'off'";
 
+  private static final NodeId LEADER = new NodeId("b");
+
   private final TestHost host;
-  private final NodeState knowledge;
+  private final DrivenNode node;
   private final FirstWalFile file;
 
   FirstWalFileTest() throws IOException {
     host = new TestHost("a");
-    knowledge = knowledge(Map.of());
+    node = node(Map.of());
     file = new FirstWalFile(host.postgres);
   }
 
-  private NodeState knowledge(Map<String, Object> parameters) {
+  private DrivenNode node(Map<String, Object> parameters) {
     var configuration = Map.<String, Object>of("postgresql", Map.of("parameters", parameters));
-    return new NodeState(host.name(), false, Set.of(host.name()), configuration);
+    return new DrivenNode(host.name(), Set.of(host.name(), LEADER), configuration, () -> FOLLOWED);
   }
 
   @BeforeEach
@@ -50,9 +57,13 @@ class FirstWalFileTest {
     host.postgres.follow(
         host.dynamic(), new Upstream(host.name(), host.endpoint(), RestoreLimit.NONE), true);
     assertThat(configuration()).contains(OFF);
-    knowledge.begins(new Decision.Follow(host.name(), "test"));
-    file.look(knowledge, FOLLOWED);
-    ended(Operation.FOLLOW, new Learned.Nothing());
+    node.lease(new LeaseView.Theirs(LEADER, Samples.record(Samples.TIMELINE)));
+    node.heard(
+        new TreeMap<>(Map.of(LEADER, Statuses.primary(LEADER, host.endpoint(), Samples.TIMELINE))));
+    node.see(Samples.standby());
+    node.begins(Operation.FOLLOW);
+    file.look(node.state(), FOLLOWED);
+    node.end(new Learned.Nothing());
   }
 
   @AfterEach
@@ -62,47 +73,55 @@ class FirstWalFileTest {
 
   @Test
   void itIsForTheFirstFileOnly() throws Exception {
-    file.look(knowledge, EARLY);
+    file.look(node.state(), EARLY);
     assertThat(configuration()).contains(OFF);
-    file.look(knowledge, DUE);
+    file.look(node.state(), DUE);
     TestHost.eventually("the default", () -> !configuration().contains("wal_init_zero"));
   }
 
   /** It must not read its configuration again. */
   @Test
   void aServerThatIsFencedIsLeftAlone() throws Exception {
-    knowledge.begins(new Decision.Fence("test"));
-    ended(Operation.FENCE, new Learned.Closed());
-    file.look(knowledge, DUE);
-    knowledge.begins(new Decision.Fence("test"));
-    file.look(knowledge, DUE);
+    fence();
+    node.end(new Learned.Closed());
+    file.look(node.state(), DUE);
+    fence();
+    file.look(node.state(), DUE);
     assertThat(configuration()).contains(OFF);
-    ended(Operation.FENCE, new Learned.Open());
-    file.look(knowledge, DUE);
+    node.end(new Learned.Open());
+    file.look(node.state(), DUE);
     TestHost.eventually("the default", () -> !configuration().contains("wal_init_zero"));
   }
 
   @Test
   void aPrimaryFillsItsFilesSoon() throws Exception {
-    knowledge.begins(new Decision.Promote(1, 2, "test"));
-    file.look(knowledge, FOLLOWED);
-    ended(Operation.PROMOTE, new Learned.Nothing());
-    file.look(knowledge, FOLLOWED.plusSeconds(1));
+    node.lease(new LeaseView.Mine(Ballot.NONE, DUE, Samples.record(Samples.TIMELINE + 1)));
+    node.see(Samples.standby());
+    node.begins(Operation.PROMOTE);
+    file.look(node.state(), FOLLOWED);
+    node.end(new Learned.Nothing());
+    file.look(node.state(), FOLLOWED.plusSeconds(1));
     TestHost.eventually("the default", () -> !configuration().contains("wal_init_zero"));
   }
 
   @Test
   void whatIsConfiguredStays() throws Exception {
-    file.look(knowledge(Map.of("wal_init_zero", "off")), DUE);
+    file.look(node(Map.of("wal_init_zero", "off")).state(), DUE);
     var patience = System.nanoTime() + Duration.ofMillis(300).toNanos();
     while (System.nanoTime() < patience) {
       assertThat(configuration()).contains(OFF);
     }
   }
 
-  private void ended(Operation operation, Learned learned) {
-    var result = new OperationResult(operation, new Outcome.Done(""), learned);
-    OperationRules.of(result, knowledge, FOLLOWED);
+  private void fence() {
+    node.orders(
+        new ElectionOrders(
+            Optional.of(new Ballot(6, LEADER, new StoreId("b"))),
+            Optional.empty(),
+            Optional.empty()));
+    node.see(Samples.standby());
+    node.begins(Operation.FENCE);
+    node.orders(ElectionOrders.NONE);
   }
 
   private String configuration() throws IOException {

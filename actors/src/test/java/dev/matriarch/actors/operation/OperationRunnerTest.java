@@ -93,6 +93,6 @@ class OperationRunnerTest {
             Operation.CLONE,
             work,
             failure -> OperationResult.broken(Operation.CLONE, failure),
-            results.ref()));
+            results.ref()::tell));
   }
 }

@@ -41,7 +41,7 @@ class ProbeTest {
     kit = TestSystem.create();
     host = new TestHost("a");
     watcher = kit.createTestProbe();
-    probe = kit.spawn(Probe.create(host.postgres, watcher.ref()));
+    probe = kit.spawn(Probe.create(host.postgres, watcher.ref()::tell));
   }
 
   @AfterEach

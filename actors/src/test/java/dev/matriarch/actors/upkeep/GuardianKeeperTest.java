@@ -6,49 +6,80 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import dev.matriarch.actors.DrivenNode;
+import dev.matriarch.actors.Samples;
+import dev.matriarch.actors.TestHost;
 import dev.matriarch.actors.postgres.TestInstance;
+import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.actors.postgres.os.PosixCalls;
-import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.node.GuardianRules;
+import dev.matriarch.protocol.node.state.Operation;
 import java.time.Duration;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
 class GuardianKeeperTest {
+  private static final Duration TTL = Duration.ofSeconds(60);
+
+  private final BlockingQueue<Function<Duration, NodeInput>> inbox = new LinkedBlockingQueue<>();
+
   /** The notice of the exit may arrive after the result of the operation that caused it. */
   @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void anExitIsUnexpectedUnlessItHappenedDuringAnOperation(boolean during) throws Exception {
+  @CsvSource({
+    "true, false, has exited",
+    "false, false, unexpectedly",
+    "false, true, the leader lease has expired"
+  })
+  void anExitIsUnexpectedUnlessAnOperationOrTheGuardianCausedIt(
+      boolean during, boolean afterDeadline, String logged) throws Exception {
     var me = new NodeId("a");
-    var knowledge = new NodeState(me, false, Set.of(me), Map.of());
-    var keeper = new GuardianKeeper(knowledge, Optional.empty(), _ -> {}, _ -> {});
+    var node = new DrivenNode(me, Set.of(me));
+    var idle = node.state();
+    node.lease(new LeaseView.Vacant(Optional.of(Samples.record(Samples.TIMELINE))));
+    node.see(Samples.standby());
+    node.begins(Operation.CONFIGURE);
     var logger = (Logger) LoggerFactory.getLogger(GuardianKeeper.class);
     var lines = new ListAppender<ILoggingEvent>();
     lines.start();
     logger.addAppender(lines);
     logger.setLevel(Level.DEBUG);
-    try (var instance = TestInstance.create()) {
+    try (var host = new TestHost("a");
+        var instance = TestInstance.create()) {
       var guardian = instance.primary();
-      keeper.watch(guardian);
-      keeper.operationEnded();
+      var now = Duration.ofNanos(HostClock.bootNanos());
+      var keeper = new GuardianKeeper(host.postgres, inbox::add, idle, now);
+      keeper.started(guardian);
+      assertThat(next(now)).isEqualTo(new NodeInput.AdoptionEnded(now));
+      keeper.obey(new GuardianRules.Order.StopBefore(now.plus(TTL), TTL, Duration.ZERO));
+      keeper.decided(node.state());
+      if (!during) {
+        keeper.decided(idle);
+      }
       guardian.postmaster().signal(PosixCalls.SIGQUIT);
       guardian.postmasterExit().get(30, TimeUnit.SECONDS);
-      if (during) {
-        keeper.operationEnded();
-      }
+      keeper.decided(idle);
 
-      keeper.postmasterGone(guardian, Duration.ZERO);
-
-      assertThat(lines.list.getLast().getFormattedMessage())
-          .endsWith(during ? "has exited" : "unexpectedly");
+      var noticed = afterDeadline ? now.plus(TTL) : now;
+      assertThat(next(noticed)).isEqualTo(new NodeInput.PostmasterExited(noticed, afterDeadline));
+      assertThat(lines.list.getLast().getFormattedMessage()).endsWith(logged);
     } finally {
       logger.detachAppender(lines);
       logger.setLevel(null);
     }
+  }
+
+  private NodeInput next(Duration now) throws InterruptedException {
+    return Objects.requireNonNull(inbox.poll(30, TimeUnit.SECONDS)).apply(now);
   }
 }

@@ -7,17 +7,10 @@ import static dev.matriarch.actors.upkeep.SyncScene.FOR_B;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.TestHost;
-import dev.matriarch.actors.TestSystem;
-import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.actors.postgres.sync.SyncSettingRollout;
 import dev.matriarch.protocol.election.state.ElectionEffect;
-import dev.matriarch.protocol.lifecycle.OperationRules;
 import dev.matriarch.protocol.lifecycle.PrimaryNeeds;
-import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.model.Lsn;
-import dev.matriarch.protocol.node.state.Decision;
-import dev.matriarch.protocol.node.state.Operation;
-import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.sync.SyncSetting;
 import dev.matriarch.protocol.sync.SyncView;
@@ -29,7 +22,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
-import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -56,19 +48,18 @@ class SyncKeeperTest {
   /** Longer than a standby is forgiven its silence, and than a failed step rests. */
   private static final Duration A_WHILE = Duration.ofMillis(1_200);
 
-  private static ActorTestKit kit;
   private static SyncScene scene;
 
   @BeforeAll
   static void open() throws Exception {
-    kit = TestSystem.create();
+
     scene = new SyncScene();
   }
 
   @AfterAll
   static void close() throws Exception {
     scene.thaw();
-    kit.shutdownTestKit();
+
     scene.close();
   }
 
@@ -241,12 +232,12 @@ class SyncKeeperTest {
     TestHost.eventually("it is in force", () -> scene.shown().equals("*"));
     var keeper = leader(OFF);
     keeper.during(A_WHILE, "the operator's", () -> scene.shown().equals("*"));
-    assertThat(keeper.knowledge.postgres().waitsFor()).as("nobody has looked").isEmpty();
-    assertThat(keeper.looksEvery()).isEmpty();
+    assertThat(keeper.node.state().sync().waitsFor()).as("nobody has looked").isEmpty();
+    assertThat(keeper.pieces()).isZero();
     assertThat(keeper.asked()).isEmpty();
     assertThat(keeper.host.site().synchrony().isOurs()).isFalse();
     var theirs = new StandbyNames(false, 1, List.of("their tool"));
-    assertThat(PrimaryNeeds.atRestart(keeper.knowledge).apply(theirs)).isEqualTo(theirs);
+    assertThat(PrimaryNeeds.atRestart(keeper.node.state()).apply(theirs)).isEqualTo(theirs);
   }
 
   // --- leaders that come and go -----------------------------------------------------------------
@@ -255,7 +246,7 @@ class SyncKeeperTest {
   void aNewPrimaryHoldsCommitsUntilTheSetIsKnown() throws Exception {
     scene.stopStandby();
     var keeper = leader(QUORUM);
-    scene.restartPrimary(keeper.host, PrimaryNeeds.standbyNames(keeper.knowledge));
+    scene.restartPrimary(keeper.host, PrimaryNeeds.standbyNames(keeper.node.state()));
     keeper.see();
     assertThat(scene.shown()).isEqualTo(HOLDS);
     var commit = scene.write();
@@ -320,20 +311,17 @@ class SyncKeeperTest {
   @Test
   void whileAnOperationIsUnderWayTheSettingIsLeftAlone() throws Exception {
     var keeper = leader(QUORUM);
-    keeper.knowledge.begins(new Decision.Stop(false, "test"));
+    keeper.beginsStop();
     keeper.during(A_WHILE, "left alone", () -> scene.shown().isEmpty());
     assertThat(keeper.asked()).isEmpty();
-    OperationRules.of(
-        OperationResult.of(Operation.STOP, new Outcome.Failed("test")),
-        keeper.knowledge,
-        Duration.ofNanos(HostClock.bootNanos()));
+    keeper.stopFails();
     keeper.see();
     untilAsked(keeper);
   }
 
   @Test
   void aStandbyHasTheSettingWithWhichItWouldBePromoted() throws Exception {
-    var keeper = new TurnedKeeper(kit, scene.standby, B);
+    var keeper = new TurnedKeeper(scene.standby, B);
     keeper.follows(A.node(), QUORUM, Optional.of(BOTH));
     keeper.until(
         "the quorum",
@@ -351,7 +339,7 @@ class SyncKeeperTest {
 
   /** Leads from now on, and knows its standby; what PostgreSQL does it has to look at. */
   private static TurnedKeeper leader(Map<String, Object> dynamic) {
-    var keeper = new TurnedKeeper(kit, scene.primary, A);
+    var keeper = new TurnedKeeper(scene.primary, A);
     keeper.hears(B, scene.standby);
     keeper.leads(1, dynamic, Optional.empty());
     return keeper;

@@ -2,24 +2,33 @@ package dev.matriarch.actors.upkeep;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.Election;
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import dev.matriarch.actors.DrivenNode;
 import dev.matriarch.actors.Statuses;
 import dev.matriarch.actors.TestHost;
 import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.actors.postgres.sql.StatusQuery;
-import dev.matriarch.actors.state.Hears;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.LeaseView;
-import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.NodeEffect;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
+import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.node.state.NodeTask;
+import dev.matriarch.protocol.node.state.Operation;
+import dev.matriarch.protocol.postgres.CommitAnswer;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.postgres.Observation.Seen;
+import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
-import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.Version;
@@ -36,46 +45,45 @@ import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.LinkedBlockingQueue;
-import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
+import java.util.function.Function;
+import org.slf4j.LoggerFactory;
 
 /**
  * One agent's keeper of the synchronous setting on a real PostgreSQL. The test turns it, as the
  * supervisor would, and plays the election.
  */
 final class TurnedKeeper {
+  private static final String NOT_APPLIED = "could not apply synchronous_standby_names yet: ";
   private static final Duration LEASE = Duration.ofMinutes(10);
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(2);
-  private static final Election.Command MARK = new Election.Resign();
 
   final PostgresHost host;
-  final NodeState knowledge;
+  final DrivenNode node;
   private final Incarnation me;
   private final SyncKeeper keeper;
-  private final TestProbe<Election.Command> election;
-  private final TestProbe<ElectionEffect.Verdict> verdicts;
-  private final BlockingQueue<SyncKeeper.Worked> worked = new LinkedBlockingQueue<>();
+  private final BlockingQueue<Function<Duration, NodeInput>> worked = new LinkedBlockingQueue<>();
   private final List<Optional<SyncSet>> asked = new ArrayList<>();
   private final List<String> problems = new ArrayList<>();
   private Map<String, Object> config = Map.of();
+  private String systemIdentifier = "";
+  private boolean holdsOperation;
   private int pieces;
 
   /** Begins to look after what runs at {@code of} now. */
-  TurnedKeeper(ActorTestKit kit, TestHost of, Incarnation me) {
+  TurnedKeeper(TestHost of, Incarnation me) {
     this.me = me;
     host = SyncScene.agent(of);
     keeper = new SyncKeeper(host, worked::add);
-    election = kit.createTestProbe();
-    verdicts = kit.createTestProbe();
+
     var members = Set.of(SyncScene.A.node(), SyncScene.B.node(), new NodeId("c"));
-    knowledge = new NodeState(me.node(), false, members, Map.of());
-    Hears.present(knowledge, Set.of(SyncScene.A.node(), SyncScene.B.node()));
+    node = new DrivenNode(me.node(), members, Map.of(), TurnedKeeper::now);
+    node.present(Set.of(SyncScene.A.node(), SyncScene.B.node()));
     see();
   }
 
   /** The data of {@code standby} are known, and stay as they are. */
   void hears(Incarnation standby, TestHost at) {
-    knowledge.heard(
+    node.heard(
         new TreeMap<>(
             Map.of(standby.node(), Statuses.streaming(standby, at.endpoint(), "0/1000000"))));
   }
@@ -86,21 +94,17 @@ final class TurnedKeeper {
       var answer = query.ask();
       assertThat(answer).isInstanceOf(StatusQuery.Answer.Answered.class);
       var status = ((StatusQuery.Answer.Answered) answer).status();
-      knowledge.saw(
+      systemIdentifier = status.systemIdentifier();
+      node.see(
           new Observation(
-              0, new Seen.Up(status, false), Optional.empty(), false, Optional.of(me.number())),
-          true,
-          now());
+              0, new Seen.Up(status, false), Optional.empty(), false, Optional.of(me.number())));
     }
   }
-
-  // --- the election -----------------------------------------------------------------------------
 
   /** This node leads, under a record with this set and this dynamic configuration. */
   void leads(long term, Map<String, Object> dynamic, Optional<SyncSet> set) {
     config = dynamic;
-    Hears.lease(
-        knowledge,
+    node.lease(
         new LeaseView.Mine(
             new Ballot(term, me.node(), new StoreId("test")),
             now().plus(LEASE),
@@ -110,19 +114,19 @@ final class TurnedKeeper {
   /** As above, of another. */
   void follows(NodeId leader, Map<String, Object> dynamic, Optional<SyncSet> set) {
     config = dynamic;
-    Hears.lease(knowledge, new LeaseView.Theirs(leader, record(2, leader, set)));
+    node.lease(new LeaseView.Theirs(leader, record(2, leader, set)));
   }
 
   /** A majority has stored what was asked for last. */
   void chosen() {
     var set = asked().getLast();
-    var mine = (LeaseView.Mine) knowledge.election().lease();
+    var mine = (LeaseView.Mine) node.state().lease();
     leads(mine.ballot().term(), config, set);
-    keeper.decided(new ElectionEffect.Verdict.Chosen(new Version(mine.ballot(), 1)), now());
+    decided(new ElectionEffect.Verdict.Chosen(new Version(mine.ballot(), 1)));
   }
 
   void decided(ElectionEffect.Verdict verdict) {
-    keeper.decided(verdict, now());
+    node.take(now -> new NodeInput.SyncSetDecided(now, verdict));
   }
 
   private ClusterRecord record(long term, NodeId leader, Optional<SyncSet> set) {
@@ -136,23 +140,14 @@ final class TurnedKeeper {
         set,
         List.of(),
         5_000,
-        Optional.of("7"),
+        Optional.of(systemIdentifier),
         config);
   }
 
   /** All changes of the record that were asked for so far. */
   List<Optional<SyncSet>> asked() {
-    election.ref().tell(MARK);
-    for (var it = election.receiveMessage(); !it.equals(MARK); it = election.receiveMessage()) {
-      assertThat(it).isInstanceOf(Election.Change.class);
-      var change = ((Election.Change) it).change();
-      assertThat(change).isInstanceOf(RecordChange.Synchronise.class);
-      asked.add(((RecordChange.Synchronise) change).set());
-    }
     return List.copyOf(asked);
   }
-
-  // --- what it says -----------------------------------------------------------------------------
 
   /** How many pieces of its work have ended. */
   int pieces() {
@@ -166,30 +161,71 @@ final class TurnedKeeper {
 
   /** What the election and the planner take to be possible. */
   Set<SyncSetting> inUse() {
-    return knowledge.postgres().waitsFor().map(SyncView.Postgres::inUse).orElse(Set.of());
+    return node.state().sync().waitsFor().map(SyncView.Postgres::inUse).orElse(Set.of());
   }
 
   boolean isSettled() {
-    return keeper.isSettled();
+    return node.state().sync().settled();
   }
 
-  Optional<Duration> looksEvery() {
-    return keeper.looksEvery(knowledge);
+  /** The next turn begins a stop, which lasts until {@link #stopFails}. */
+  void beginsStop() {
+    node.take(now -> new NodeInput.TaskAsked(now, NodeTask.RESTART));
+    holdsOperation = true;
   }
 
-  // --- turns ------------------------------------------------------------------------------------
+  void stopFails() {
+    assertThat(node.state().work().busy()).contains(Operation.STOP);
+    var result = OperationResult.of(Operation.STOP, new Outcome.Failed("test"));
+    node.take(now -> new NodeInput.OperationEnded(now, result, true));
+    holdsOperation = false;
+  }
 
+  /** Operations end at once, and leave the server as it is. */
   private void turn() {
-    var ended = new ArrayList<SyncKeeper.Worked>();
-    worked.drainTo(ended);
-    for (var it : ended) {
+    for (var ended = worked.poll(); ended != null; ended = worked.poll()) {
       pieces++;
-      it.problem().ifPresent(problems::add);
-      keeper.done(it, now());
+      takeAndNoteProblem(ended);
     }
-    keeper.tell(knowledge);
-    keeper.look(
-        knowledge, it -> election.ref().tell(new Election.Change(it, verdicts.ref())), now());
+    decide();
+    if (!node.state().work().isIdle() && !holdsOperation) {
+      var seen = node.state().postgres().observed().orElseThrow();
+      node.end(new OperationResult.Learned.Nothing());
+      node.see(seen);
+      decide();
+    }
+  }
+
+  private void decide() {
+    for (var effect : node.decide(keeper.read(node.state()))) {
+      switch (effect) {
+        case NodeEffect.OnSync sync -> keeper.perform(sync, node.state(), now());
+        case NodeEffect.ChangeSyncSet(var set) -> asked.add(set);
+        case NodeEffect.TryCommit commit ->
+            node.take(now ->
+                new NodeInput.CommitTried(now, commit.attempt(), new CommitAnswer.Idle(Lsn.ZERO)));
+        default -> {}
+      }
+    }
+  }
+
+  /** The reason for a failure is only in the log. */
+  private void takeAndNoteProblem(Function<Duration, NodeInput> ended) {
+    var logger = (Logger) LoggerFactory.getLogger(SyncKeeper.class);
+    var lines = new ListAppender<ILoggingEvent>();
+    lines.start();
+    logger.addAppender(lines);
+    logger.setLevel(Level.INFO);
+    try {
+      node.take(ended);
+    } finally {
+      logger.detachAppender(lines);
+      logger.setLevel(null);
+    }
+    lines.list.stream()
+        .map(ILoggingEvent::getFormattedMessage)
+        .filter(it -> it.startsWith(NOT_APPLIED))
+        .forEach(it -> problems.add(it.substring(NOT_APPLIED.length())));
   }
 
   void until(String what, Callable<Boolean> condition) throws Exception {

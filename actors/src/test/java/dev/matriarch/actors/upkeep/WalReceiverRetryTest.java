@@ -2,14 +2,13 @@ package dev.matriarch.actors.upkeep;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.actors.DrivenNode;
+import dev.matriarch.actors.Samples;
 import dev.matriarch.actors.Statuses;
 import dev.matriarch.actors.postgres.os.ProcessId;
-import dev.matriarch.actors.state.Hears;
-import dev.matriarch.actors.state.NodeStateTest;
 import dev.matriarch.actors.upkeep.WalReceiverRetry.CareFor;
 import dev.matriarch.protocol.election.state.LeaseView;
-import dev.matriarch.protocol.lifecycle.OperationRules;
-import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
 import dev.matriarch.protocol.model.Endpoint;
@@ -20,7 +19,6 @@ import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.postgres.Observation.Seen;
 import dev.matriarch.protocol.postgres.Outcome;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -33,24 +31,24 @@ class WalReceiverRetryTest {
   private static final NodeId LEADER = new NodeId("b");
   private static final ProcessId POSTMASTER = new ProcessId(4711, 1);
 
-  private final NodeState knowledge = new NodeState(ME, false, Set.of(ME, LEADER), Map.of());
+  private final DrivenNode node = new DrivenNode(ME, Set.of(ME, LEADER));
 
   @Test
   void theOneWhoseLeaderRuns() {
     follows();
     leaderRuns(true);
-    assertThat(CareFor.of(knowledge).standby()).contains(POSTMASTER);
+    assertThat(CareFor.of(node.state()).standby()).contains(POSTMASTER);
   }
 
   @Test
   void nobodyWhileTheLeaderIsDownOrThereIsNone() {
     follows();
-    assertThat(CareFor.of(knowledge).standby()).as("nothing was heard of it").isEmpty();
+    assertThat(CareFor.of(node.state()).standby()).as("nothing was heard of it").isEmpty();
     leaderRuns(false);
-    assertThat(CareFor.of(knowledge).standby()).isEmpty();
+    assertThat(CareFor.of(node.state()).standby()).isEmpty();
     leaderRuns(true);
-    Hears.lease(knowledge, new LeaseView.Vacant(Optional.of(NodeStateTest.record(1))));
-    assertThat(CareFor.of(knowledge).standby()).isEmpty();
+    node.lease(new LeaseView.Vacant(Optional.of(Samples.record(1))));
+    assertThat(CareFor.of(node.state()).standby()).isEmpty();
   }
 
   @Test
@@ -58,29 +56,27 @@ class WalReceiverRetryTest {
     follows();
     leaderRuns(true);
     var fenced = new Learned.Measured(new Position(1, new Lsn(9)), true);
-    OperationRules.of(
-        new OperationResult(Operation.FENCE, new Outcome.Done(""), fenced),
-        knowledge,
-        Duration.ofHours(1));
-    see(NodeStateTest.standby());
-    assertThat(CareFor.of(knowledge).standby()).isEmpty();
+    node.take(now ->
+        new NodeInput.OperationEnded(
+            now, new OperationResult(Operation.FENCE, new Outcome.Done(""), fenced), true));
+    see(Samples.standby());
+    assertThat(CareFor.of(node.state()).standby()).isEmpty();
   }
 
   private void follows() {
-    Hears.lease(knowledge, new LeaseView.Theirs(LEADER, NodeStateTest.record(1)));
-    see(NodeStateTest.standby());
+    node.lease(new LeaseView.Theirs(LEADER, Samples.record(1)));
+    see(Samples.standby());
   }
 
   private void leaderRuns(boolean runs) {
     var at = new Endpoint("10.0.0.2", 5432);
     var status = runs ? Statuses.primary(LEADER, at, 1) : Statuses.of(LEADER);
-    knowledge.heard(new TreeMap<>(Map.of(LEADER, status)));
+    node.heard(new TreeMap<>(Map.of(LEADER, status)));
   }
 
   private void see(Seen seen) {
-    knowledge.saw(
-        new Observation(0, seen, Optional.of(POSTMASTER), false, Optional.empty()),
-        true,
-        Duration.ofHours(1));
+    node.see(
+        new Observation(
+            0, seen, Optional.of(new Observation.Postmaster(4711, 1)), false, Optional.empty()));
   }
 }

@@ -5,14 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.actors.postgres.os.OsUser;
 import dev.matriarch.actors.postgres.os.ProcessId;
-import dev.matriarch.actors.state.NodeStateTest;
-import dev.matriarch.actors.upkeep.GuardianKeeper;
 import dev.matriarch.config.settings.WatchdogSettings;
-import dev.matriarch.protocol.lifecycle.state.NodeState;
-import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.GuardianRules;
 import dev.matriarch.protocol.node.state.HaView;
-import dev.matriarch.protocol.postgres.Observation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,7 +15,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -167,24 +161,6 @@ class GuardianLinkTest {
     assertThat(link.postmasterRuns()).isFalse();
   }
 
-  /** Else a cluster that lost its majority three times would say that PostgreSQL crashes. */
-  @Test
-  void whatTheGuardianStopsHasNotCrashed() {
-    var me = new NodeId("a");
-    var knowledge = new NodeState(me, false, Set.of(me), Map.of());
-    var care = new GuardianKeeper(knowledge, Optional.empty(), _ -> {}, _ -> {});
-    var until = now().plus(TTL);
-    for (var end : List.of(until, until.minusSeconds(5))) {
-      knowledge.guardian().watch(guardian, Optional.of(until));
-      knowledge.saw(
-          new Observation(0, NodeStateTest.primary(), Optional.empty(), false, Optional.empty()),
-          true,
-          end);
-      assertThat(care.postmasterGone(guardian, end)).isTrue();
-      assertThat(knowledge.crashes()).isEqualTo(end.equals(until) ? 0 : 1);
-    }
-  }
-
   @Test
   void aGuardianThatReadsIsNeverTakenForDeaf() {
     var until = now().plusSeconds(3);
@@ -195,15 +171,10 @@ class GuardianLinkTest {
   }
 
   @Test
-  void aPrimaryWithoutAGuardianIsLeftAloneForAMomentOnly() {
-    var now = now();
-    assertThat(link.isUnguarded(true, now)).isFalse();
+  void withoutAGuardianNothingIsProtected() {
+    assertThat(link.protects()).isTrue();
     link.letGo();
-    assertThat(link.isUnguarded(true, now)).isFalse();
-    assertThat(link.isUnguarded(true, now.plusMillis(1900))).isFalse();
-    assertThat(link.isUnguarded(true, now.plusMillis(2000))).isTrue();
-    assertThat(link.isUnguarded(false, now.plusMillis(2100))).isFalse();
-    assertThat(link.isUnguarded(true, now.plusMillis(2200))).isFalse();
+    assertThat(link.protects()).isFalse();
   }
 
   @Test
@@ -222,8 +193,7 @@ class GuardianLinkTest {
 
     assertThat(link.fence(now())).isEqualTo(new HaView.GuardianDeadline.None());
     assertThat(link.obstacle(TTL).orElseThrow()).contains("no-device");
-    assertThat(link.isUnguarded(true, now())).isFalse();
-    assertThat(link.isUnguarded(true, now().plusSeconds(2))).isTrue();
+    assertThat(link.protects()).isFalse();
   }
 
   @Test
@@ -241,6 +211,6 @@ class GuardianLinkTest {
       assertThat(now().minus(began)).isLessThan(Duration.ofSeconds(5));
       LockSupport.parkNanos(Duration.ofMillis(50).toNanos());
     }
-    assertThat(link.isUnguarded(true, now().plusSeconds(5))).isFalse();
+    assertThat(link.protects()).isTrue();
   }
 }

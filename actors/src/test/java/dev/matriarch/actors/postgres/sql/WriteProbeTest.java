@@ -6,15 +6,16 @@ import dev.matriarch.actors.TestHost;
 import dev.matriarch.actors.postgres.FrozenDisk;
 import dev.matriarch.actors.postgres.TestInstance;
 import dev.matriarch.actors.postgres.connection.PgConnection;
+import dev.matriarch.actors.postgres.file.WalDirectory;
 import dev.matriarch.actors.postgres.os.PosixCalls;
 import dev.matriarch.actors.postgres.os.ProcessId;
 import dev.matriarch.actors.postgres.process.ControlData;
 import dev.matriarch.actors.postgres.process.PgStop;
 import dev.matriarch.actors.postgres.process.ServerProcesses;
-import dev.matriarch.actors.postgres.sql.WriteProbe.Answer;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.postgres.CommitAnswer;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.postgres.WritePath.Fault;
 import java.sql.Connection;
@@ -34,7 +35,7 @@ class WriteProbeTest {
 
   private volatile OptionalInt backend = OptionalInt.empty();
 
-  private Answer attempt(TestInstance instance, Optional<Lsn> last, boolean due) {
+  private CommitAnswer attempt(TestInstance instance, Optional<Lsn> last, boolean due) {
     return probe(instance, PATIENCE).attempt(last, due, it -> backend = OptionalInt.of(it));
   }
 
@@ -44,9 +45,9 @@ class WriteProbeTest {
     return new WriteProbe(server, patience);
   }
 
-  private static Lsn written(Answer answer) {
-    assertThat(answer).isInstanceOf(Answer.Written.class);
-    return ((Answer.Written) answer).flushed();
+  private static Lsn written(CommitAnswer answer) {
+    assertThat(answer).isInstanceOf(CommitAnswer.Written.class);
+    return ((CommitAnswer.Written) answer).flushed();
   }
 
   private static Lsn flushed(TestInstance instance) throws SQLException {
@@ -59,7 +60,8 @@ class WriteProbeTest {
       instance.primary();
       var first = written(attempt(instance, Optional.empty(), true));
       var before = flushed(instance);
-      assertThat(attempt(instance, Optional.of(before), false)).isEqualTo(new Answer.Idle(before));
+      assertThat(attempt(instance, Optional.of(before), false))
+          .isEqualTo(new CommitAnswer.Idle(before));
       assertThat(flushed(instance)).isEqualTo(before);
       assertThat(written(attempt(instance, Optional.of(before), true))).isGreaterThan(first);
       assertThat(flushed(instance).bytes() - before.bytes()).as("bytes of WAL").isLessThan(400);
@@ -73,7 +75,8 @@ class WriteProbeTest {
       var last = written(attempt(instance, Optional.empty(), true));
       instance.query("SELECT pg_logical_emit_message(true, 'test', '')");
       var end = flushed(instance);
-      assertThat(attempt(instance, Optional.of(last), true)).isEqualTo(new Answer.Written(end));
+      assertThat(attempt(instance, Optional.of(last), true))
+          .isEqualTo(new CommitAnswer.Written(end));
       assertThat(flushed(instance)).isEqualTo(end);
     }
   }
@@ -86,7 +89,7 @@ class WriteProbeTest {
       instance.configure("archive_timeout", "60");
       instance.primary();
       var end = flushed(instance);
-      assertThat(attempt(instance, Optional.of(end), true)).isEqualTo(new Answer.Idle(end));
+      assertThat(attempt(instance, Optional.of(end), true)).isEqualTo(new CommitAnswer.Idle(end));
       assertThat(flushed(instance)).isEqualTo(end);
     }
   }
@@ -99,7 +102,7 @@ class WriteProbeTest {
       assertThat(
               CompletableFuture.supplyAsync(() -> attempt(instance, Optional.empty(), true))
                   .get(10, TimeUnit.SECONDS))
-          .isInstanceOf(Answer.Written.class);
+          .isInstanceOf(CommitAnswer.Written.class);
     }
   }
 
@@ -118,9 +121,9 @@ class WriteProbeTest {
         assertThat(WriteProbe.waitsForCpu(guardian.postmaster(), backend, Duration.ZERO)).isFalse();
         statement.execute("SELECT pg_logical_emit_message(true, 'test', '')");
         assertThat(probe(instance, Duration.ofSeconds(1)).attempt(Optional.empty(), true, _ -> {}))
-            .isEqualTo(new Answer.Failed(Fault.SILENT, "PostgreSQL does not respond"));
+            .isEqualTo(new CommitAnswer.Failed(Fault.SILENT, "PostgreSQL does not respond"));
         guardian.postmaster().signal(PosixCalls.SIGCONT);
-        assertThat(attempt.get(10, TimeUnit.SECONDS)).isInstanceOf(Answer.Written.class);
+        assertThat(attempt.get(10, TimeUnit.SECONDS)).isInstanceOf(CommitAnswer.Written.class);
       }
     }
   }
@@ -157,14 +160,15 @@ class WriteProbeTest {
     try (var disk = FrozenDisk.make();
         var instance = TestInstance.in(disk.root)) {
       var guardian = instance.primary();
-      assertThat(attempt(instance, Optional.empty(), true)).isInstanceOf(Answer.Written.class);
+      assertThat(attempt(instance, Optional.empty(), true))
+          .isInstanceOf(CommitAnswer.Written.class);
       disk.freeze();
       var attempt = CompletableFuture.supplyAsync(() -> attempt(instance, Optional.empty(), true));
       assertThat(TestInstance.survives(guardian, Duration.ofSeconds(1))).isTrue();
       assertThat(attempt).isNotDone();
       assertThat(WriteProbe.waitsForCpu(guardian.postmaster(), backend, Duration.ZERO)).isFalse();
       disk.thaw();
-      assertThat(attempt.get(10, TimeUnit.SECONDS)).isInstanceOf(Answer.Written.class);
+      assertThat(attempt.get(10, TimeUnit.SECONDS)).isInstanceOf(CommitAnswer.Written.class);
     }
   }
 
@@ -178,7 +182,8 @@ class WriteProbeTest {
       var taken = new ArrayList<Connection>();
       try {
         assertThat(takeAll(instance, taken).getSQLState()).isEqualTo("53300");
-        assertThat(attempt(instance, Optional.empty(), true)).isInstanceOf(Answer.Refused.class);
+        assertThat(attempt(instance, Optional.empty(), true))
+            .isInstanceOf(CommitAnswer.Refused.class);
       } finally {
         for (var connection : taken) {
           connection.close();
@@ -200,27 +205,29 @@ class WriteProbeTest {
   @Test
   void aServerThatIsDownOrAStandbyIsNotJudged() throws Exception {
     try (var instance = TestInstance.create()) {
-      assertThat(attempt(instance, Optional.empty(), true)).isInstanceOf(Answer.NotServing.class);
+      assertThat(attempt(instance, Optional.empty(), true))
+          .isInstanceOf(CommitAnswer.NotServing.class);
       instance.standby();
-      assertThat(attempt(instance, Optional.empty(), true)).isInstanceOf(Answer.NotServing.class);
+      assertThat(attempt(instance, Optional.empty(), true))
+          .isInstanceOf(CommitAnswer.NotServing.class);
     }
   }
 
   @Test
   void errorsAreToldApartByTheirCode() {
     assertThat(WriteProbe.classify(new SQLException("no room\nmore", "53100")))
-        .isEqualTo(new Answer.Failed(Fault.FULL, "no room"));
+        .isEqualTo(new CommitAnswer.Failed(Fault.FULL, "no room"));
     assertThat(WriteProbe.classify(new SQLException("i/o", "58030")))
-        .isEqualTo(new Answer.Failed(Fault.BROKEN, "i/o"));
+        .isEqualTo(new CommitAnswer.Failed(Fault.BROKEN, "i/o"));
     assertThat(WriteProbe.classify(new SQLException("odd", "XX000")))
-        .isEqualTo(new Answer.Failed(Fault.BROKEN, "odd"));
+        .isEqualTo(new CommitAnswer.Failed(Fault.BROKEN, "odd"));
     for (var state : new String[] {"57P01", "57P02", "57P03", "08001", "08006"}) {
       assertThat(WriteProbe.classify(new SQLException("gone", state)))
-          .isEqualTo(new Answer.NotServing("gone"));
+          .isEqualTo(new CommitAnswer.NotServing("gone"));
     }
     for (var state : new String[] {"53300", "28P01", "53200", "25006", null}) {
       assertThat(WriteProbe.classify(new SQLException("no", state)))
-          .isEqualTo(new Answer.Refused("no"));
+          .isEqualTo(new CommitAnswer.Refused("no"));
     }
   }
 
@@ -228,15 +235,15 @@ class WriteProbeTest {
   void roomIsMeasuredInSegments() throws Exception {
     try (var disk = FrozenDisk.make();
         var instance = TestInstance.in(disk.root)) {
-      var space = WalSpace.of(instance.dataDir).orElseThrow();
+      var space = WalDirectory.space(instance.dataDir).orElseThrow();
       assertThat(space.segmentBytes()).isEqualTo(1 << 20);
       assertThat(space.isRoomy()).isTrue();
       assertThat(space.isFull()).isFalse();
       disk.fill();
-      var full = WalSpace.of(instance.dataDir).orElseThrow();
+      var full = WalDirectory.space(instance.dataDir).orElseThrow();
       assertThat(full.isFull()).isTrue();
       assertThat(full.isRoomy()).isFalse();
-      assertThat(WalSpace.of(instance.dataDir.resolve("absent"))).isEmpty();
+      assertThat(WalDirectory.space(instance.dataDir.resolve("absent"))).isEmpty();
     }
   }
 }

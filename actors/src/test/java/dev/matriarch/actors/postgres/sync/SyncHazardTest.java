@@ -19,6 +19,7 @@ import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.sync.StandbyNames;
+import dev.matriarch.protocol.sync.SyncState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.SQLException;

@@ -13,6 +13,7 @@ import dev.matriarch.actors.upkeep.SyncScene;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.sync.StandbyNames;
+import dev.matriarch.protocol.sync.SyncState;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,27 +1,21 @@
-package dev.matriarch.actors.upkeep;
+package dev.matriarch.protocol.lifecycle;
 
+import static dev.matriarch.protocol.lifecycle.Samples.DOWN;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.Statuses;
-import dev.matriarch.actors.postgres.os.ProcessId;
-import dev.matriarch.actors.postgres.sql.WriteProbe;
-import dev.matriarch.actors.state.Hears;
-import dev.matriarch.actors.state.NodeStateTest;
 import dev.matriarch.protocol.election.state.LeaseView;
-import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.NodeEffect;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.node.state.WritePathVerdict;
-import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.postgres.CommitAnswer;
 import dev.matriarch.protocol.postgres.InstanceStatus;
-import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.postgres.Observation.Seen;
 import dev.matriarch.protocol.postgres.WalSpace;
 import dev.matriarch.protocol.postgres.WritePath.Fault;
-import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
 import java.time.Duration;
@@ -29,71 +23,34 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Set;
-import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** A leader whose PostgreSQL ends by itself while its standbys stream: what for is looked first. */
-class WriteWatchTest {
+class WriteRulesTest {
   private static final Incarnation A = new Incarnation(new NodeId("a"), 1);
   private static final Incarnation B = new Incarnation(new NodeId("b"), 2);
   private static final Incarnation C = new Incarnation(new NodeId("c"), 3);
   private static final Endpoint SOMEWHERE = new Endpoint("127.0.0.1", 1);
-  private static final Seen DOWN =
-      new Seen.Down(
-          "7000000000000000001", new Position(3, Lsn.ZERO), Instance.Shutdown.PRIMARY_UNCLEAN);
+
   private static final WalSpace ROOM = new WalSpace(1L << 40, 1 << 24);
   private static final WalSpace FULL = new WalSpace(0, 1 << 24);
 
-  private final NodeState knowledge =
-      new NodeState(A.node(), false, Set.of(A.node(), B.node(), C.node()), Map.of());
-  private final Asked asked = new Asked();
-  private final WriteWatch watch = new WriteWatch(asked);
-  private Duration now = Duration.ofHours(1);
-
-  /** Counts what it is asked for; the test answers. */
-  private static final class Asked implements WriteAttempts {
-    private int measurements;
-    private long attempt;
-    private boolean checksLoad;
-
-    @Override
-    public void checkLoad(ProcessId postmaster, OptionalInt backend, Duration age) {
-      checksLoad = true;
-    }
-
-    @Override
-    public void begin(Commit commit) {
-      attempt = commit.number();
-    }
-
-    @Override
-    public void measure() {
-      measurements++;
-    }
-  }
+  private final DrivenNode node = new DrivenNode();
+  private int measurements;
 
   @BeforeEach
   void leads() {
-    var sync = Optional.of(new SyncSet(Set.of(A, B, C), 2));
-    Hears.lease(
-        knowledge,
-        new LeaseView.Mine(
-            Ballot.NONE, now.plusSeconds(60), NodeStateTest.record(3).withSync(sync)));
-    knowledge.heard(
-        new TreeMap<>(
-            Map.of(
-                B.node(), Statuses.streaming(B, SOMEWHERE, "0/9"),
-                C.node(), Statuses.streaming(C, SOMEWHERE, "0/9"))));
-    see(NodeStateTest.primary());
-    assertThat(asked.measurements).isEqualTo(1);
+    node.members(Statuses.streaming(B, SOMEWHERE, "0/9"), Statuses.streaming(C, SOMEWHERE, "0/9"));
+    node.leadsAsPrimary(Samples.record(3).withSync(Optional.of(new SyncSet(Set.of(A, B, C), 2))));
+    assertThat(measurements()).isEqualTo(1);
   }
 
   @Test
   void aCrashedPrimaryKeepsTheLeaseWhileEtcdIsFull() {
-    Hears.fullStore(knowledge);
+    node.storeFull = true;
+    node.lease(node.state.lease());
     measured(ROOM);
     see(DOWN);
     measured(ROOM);
@@ -108,7 +65,7 @@ class WriteWatchTest {
     assertThat(verdict())
         .as("of the disk as it was before")
         .isInstanceOf(WritePathVerdict.Look.class);
-    assertThat(asked.measurements).isEqualTo(2);
+    assertThat(measurements()).isEqualTo(2);
     measured(ROOM);
     assertThat(verdict()).isInstanceOf(WritePathVerdict.Leave.class);
   }
@@ -118,7 +75,7 @@ class WriteWatchTest {
     see(DOWN);
     measured(ROOM);
     assertThat(verdict()).isInstanceOf(WritePathVerdict.Look.class);
-    assertThat(asked.measurements).isEqualTo(2);
+    assertThat(measurements()).isEqualTo(2);
   }
 
   @Test
@@ -134,25 +91,29 @@ class WriteWatchTest {
     see(DOWN);
     measured(FULL);
     assertThat(verdict()).isInstanceOf(WritePathVerdict.Endure.class);
-    now = now.plusSeconds(3600);
+    node.now = node.now.plusSeconds(3600);
     measured(ROOM);
     assertThat(verdict()).isInstanceOf(WritePathVerdict.Fine.class);
   }
 
   @Test
   void aStartThatHasFailedRestsHoweverMuchRoomThereIs() {
+    node.members();
     see(DOWN);
     measured(ROOM);
-    knowledge.putsOff(Operation.START_PRIMARY, now.plusSeconds(1));
-    look();
-    assertThat(knowledge.work().resting(now, Optional.empty())).contains(Operation.START_PRIMARY);
+    assertThat(node.state.work().busy()).contains(Operation.START_PRIMARY);
+    node.fail("test");
+    see(DOWN);
+    measured(ROOM);
+    assertThat(node.state.work().busy()).isEmpty();
+    assertThat(node.view().resting()).contains(Operation.START_PRIMARY);
   }
 
   @Test
   void aDiskThatDoesNotAnswerIsNotWaitedForForLong() {
     measured(ROOM);
     see(DOWN);
-    now = now.plusMillis(200);
+    node.now = node.now.plusMillis(200);
     look();
     assertThat(verdict()).isInstanceOf(WritePathVerdict.Leave.class);
   }
@@ -162,8 +123,9 @@ class WriteWatchTest {
     observeFor(30, true);
     assertThat(verdict()).isInstanceOf(WritePathVerdict.Fine.class);
 
-    var timedOut = new WriteProbe.Answer.Failed(Fault.SILENT, "PostgreSQL does not respond");
-    watch.done(new WriteWatch.Report.Tried(asked.attempt, timedOut), now);
+    var timedOut = new CommitAnswer.Failed(Fault.SILENT, "PostgreSQL does not respond");
+    var attempt = node.drain(NodeEffect.TryCommit.class).getLast().attempt();
+    node.take(new NodeInput.CommitTried(node.now, attempt, timedOut));
     observeFor(11, true);
     assertThat(verdict()).isInstanceOf(WritePathVerdict.Leave.class);
   }
@@ -176,15 +138,11 @@ class WriteWatchTest {
   }
 
   private void observeFor(int seconds, boolean waitsForCpu) {
-    var postmaster = Optional.of(new ProcessId(1, 1));
     for (var i = 0; i < seconds; i++) {
-      now = now.plusSeconds(1);
-      var seen = new Observation(0, NodeStateTest.primary(), postmaster, false, Optional.empty());
-      knowledge.saw(seen, false, now);
-      asked.checksLoad = false;
-      look();
-      if (asked.checksLoad) {
-        watch.done(new WriteWatch.Report.Load(waitsForCpu), now);
+      node.now = node.now.plusSeconds(1);
+      see(Samples.primary());
+      if (!node.drain(NodeEffect.CheckLoad.class).isEmpty()) {
+        node.take(new NodeInput.LoadChecked(node.now, waitsForCpu));
       }
     }
   }
@@ -192,11 +150,13 @@ class WriteWatchTest {
   /** With etcd a standby's own report may be older than its connection, and far behind. */
   @Test
   void aStandbyThatOnlyThePrimaryHasSeenStreamingTakesOver() {
-    Hears.lease(knowledge, new LeaseView.Vacant(Optional.empty()));
-    look();
-    var record = NodeStateTest.record(3).withConfig(Map.of("primary_start_timeout", 0), 5_000);
-    Hears.lease(knowledge, new LeaseView.Mine(Ballot.NONE, now.plusSeconds(60), record));
-    knowledge.heard(new TreeMap<>(Map.of(B.node(), Statuses.cutOff(B, SOMEWHERE, "0/9"))));
+    node.lease(new LeaseView.Vacant(Optional.empty()));
+    node.end();
+    var record = Samples.record(3).withConfig(Map.of("primary_start_timeout", 0), 5_000);
+    node.leads(record);
+    node.members(Statuses.cutOff(B, SOMEWHERE, "0/9"));
+    see(Samples.primary());
+    node.end();
     var end = Lsn.parse("1/0");
     var at = Optional.of(end);
     var sender =
@@ -224,21 +184,25 @@ class WriteWatchTest {
   }
 
   private void see(Seen seen) {
-    knowledge.saw(new Observation(0, seen, Optional.empty(), false, Optional.empty()), false, now);
+    node.see(seen);
     look();
   }
 
   private void measured(WalSpace space) {
-    watch.done(new WriteWatch.Report.Measured(Optional.of(space)), now);
+    node.take(new NodeInput.SpaceMeasured(node.now, Optional.of(space)));
     look();
   }
 
   private void look() {
-    now = now.plusMillis(1);
-    watch.look(knowledge, now);
+    node.pass(Duration.ofMillis(1));
+  }
+
+  private int measurements() {
+    measurements += node.drain(NodeEffect.MeasureSpace.class).size();
+    return measurements;
   }
 
   private WritePathVerdict verdict() {
-    return knowledge.writes().verdict();
+    return node.state.writes().verdict();
   }
 }

@@ -1,8 +1,8 @@
-package dev.matriarch.actors.state.heard;
+package dev.matriarch.protocol.lifecycle.state.heard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.Statuses;
+import dev.matriarch.protocol.lifecycle.Statuses;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.status.MemberStatus;

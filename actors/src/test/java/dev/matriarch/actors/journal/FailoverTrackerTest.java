@@ -1,11 +1,10 @@
-package dev.matriarch.actors.state;
+package dev.matriarch.actors.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.actors.DrivenNode;
 import dev.matriarch.actors.Statuses;
-import dev.matriarch.actors.journal.FailoverTracker;
 import dev.matriarch.protocol.election.state.LeaseView;
-import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
@@ -41,13 +40,13 @@ class FailoverTrackerTest {
   private static final NodeId B = new NodeId("b");
   private static final int TIMELINE = 4;
 
-  private final NodeState knowledge = new NodeState(ME, false, Set.of(ME, B), Map.of());
-  private final FailoverTracker failovers = knowledge.failovers();
+  private final DrivenNode node = new DrivenNode(ME, Set.of(ME, B));
+  private final FailoverTracker failovers = new FailoverTracker(FailoverLog.EMPTY);
   private Duration now = Duration.ofHours(1);
 
   @BeforeEach
   void bIsAMember() {
-    knowledge.heard(new TreeMap<>(Map.of(B, Statuses.of(B))));
+    node.heard(new TreeMap<>(Map.of(B, Statuses.of(B))));
   }
 
   @Test
@@ -118,8 +117,8 @@ class FailoverTrackerTest {
   void aPrimaryOfAnotherTimelineIsNotThePromotion() {
     elected(6);
     leads(6);
-    knowledge.saw(observed(TIMELINE - 1, Optional.of("b")), true, now);
-    failovers.look(knowledge, now);
+    node.see(observed(TIMELINE - 1, Optional.of("b")));
+    failovers.look(node.state(), now);
     assertThat(last().state()).isEqualTo(State.PROMOTING);
   }
 
@@ -147,12 +146,12 @@ class FailoverTrackerTest {
   @Test
   void leadershipThatIsLostEndsIt() {
     elected(6);
-    failovers.look(knowledge, now);
+    failovers.look(node.state(), now);
     assertThat(failovers.isSettled()).as("the lease is told after the election").isFalse();
     leads(6);
-    failovers.look(knowledge, now);
-    Hears.lease(knowledge, new LeaseView.Vacant(Optional.of(record(6))));
-    failovers.look(knowledge, now);
+    failovers.look(node.state(), now);
+    node.lease(new LeaseView.Vacant(Optional.of(record(6))));
+    failovers.look(node.state(), now);
     assertThat(last().state()).isEqualTo(State.LOST);
   }
 
@@ -182,8 +181,7 @@ class FailoverTrackerTest {
   @Test
   void anotherLifeOfTheAgentRemembersThemAndFollowsNone() {
     elected(6);
-    var again = new FailoverTracker();
-    again.ofEarlierLife(failovers.log());
+    var again = new FailoverTracker(failovers.log());
     assertThat(again.isSettled()).isTrue();
     assertThat(again.log().count()).isEqualTo(1);
     assertThat(again.log().last()).extracting(Failover::state).containsExactly(State.LOST);
@@ -213,15 +211,14 @@ class FailoverTrackerTest {
   }
 
   private void leads(long term) {
-    Hears.lease(
-        knowledge,
+    node.lease(
         new LeaseView.Mine(
             new Ballot(term, ME, new StoreId("store")), now.plusSeconds(5), record(term)));
   }
 
   private void primary(Optional<String> sender) {
-    knowledge.saw(observed(TIMELINE, sender), true, now);
-    failovers.look(knowledge, now);
+    node.see(observed(TIMELINE, sender));
+    failovers.look(node.state(), now);
   }
 
   private static OperationResult promoted() {

@@ -1,11 +1,9 @@
-package dev.matriarch.actors.postgres;
+package dev.matriarch.protocol.postgres;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
-import dev.matriarch.protocol.postgres.InstanceStatus;
-import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.postgres.Observation.Seen;
 import java.time.Instant;
 import java.util.List;

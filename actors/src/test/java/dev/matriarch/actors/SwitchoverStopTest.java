@@ -1,20 +1,16 @@
-package dev.matriarch.actors.state;
+package dev.matriarch.actors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.Election;
-import dev.matriarch.actors.Members;
-import dev.matriarch.actors.Statuses;
-import dev.matriarch.actors.Supervisor;
-import dev.matriarch.actors.TestAgent;
-import dev.matriarch.actors.TestHost;
-import dev.matriarch.actors.TestSystem;
 import dev.matriarch.actors.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.EarlyFollowers;
 import java.nio.file.Files;
@@ -28,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** A leader that is told to hand over, on real PostgreSQL, and what makes it keep the lease. */
-class SwitchoverOrderTest {
+class SwitchoverStopTest {
   private static final NodeId A = new NodeId("a");
   private static final NodeId B = new NodeId("b");
 
@@ -39,7 +35,7 @@ class SwitchoverOrderTest {
   private TestHost host;
   private TestAgent.Hub hub;
   private TestAgent a;
-  private TestProbe<String> calledOff;
+  private TestProbe<OperatorAnswer> answers;
   private ClusterRecord record;
 
   @BeforeEach
@@ -48,7 +44,7 @@ class SwitchoverOrderTest {
     host = new TestHost("a");
     hub = new TestAgent.Hub(kit);
     a = new TestAgent(kit, host, hub);
-    calledOff = kit.createTestProbe();
+    answers = kit.createTestProbe();
     a.decides("loading the voter state file");
     a.hears(new LeaseView.Vacant(Optional.empty()));
     a.decides("the data directory is empty; unless a member has data");
@@ -84,14 +80,15 @@ class SwitchoverOrderTest {
     assertThat(giveUp.successor()).contains(B);
     assertThat(giveUp.upTo().orElseThrow().timeline()).isEqualTo(1);
     assertThat(giveUp.upTo().orElseThrow().lsn()).isGreaterThanOrEqualTo(written);
-    calledOff.expectNoMessage();
+    answers.expectNoMessage();
   }
 
   /** Others may hear that before they hear that the lease was let go. */
   @Test
   void whoIsToFollowTheSuccessorIsSaidUntilAnotherLeads() throws Exception {
     var followers = new EarlyFollowers(B, Set.of(new NodeId("c")));
-    handOver(Optional.of(followers));
+    streams(new NodeId("c"));
+    handOver();
     a.told("giving up", it -> it instanceof Election.GiveUp ? Optional.of(it) : Optional.empty());
     a.hears(new LeaseView.Vacant(Optional.of(record)));
     a.decides("no leader");
@@ -121,9 +118,10 @@ class SwitchoverOrderTest {
   void aSuccessorThatDoesNotAnswerIsNotHandedTo() throws Exception {
     var postmaster = host.postmaster();
     a.leads(record, Set.of(A));
-    calledOff.expectNoMessage(SUSPICION);
+    answers.expectNoMessage(SUSPICION);
     handOver();
-    assertThat(calledOff.receiveMessage(TestHost.PATIENCE)).isEqualTo("b is unreachable");
+    assertThat(answers.receiveMessage(TestHost.PATIENCE).text())
+        .isEqualTo("Switchover failed: b is unreachable; a remains the leader");
     a.decides("I am (a), the leader with the lock");
     assertThat(host.postmaster()).isEqualTo(postmaster);
   }
@@ -137,7 +135,8 @@ class SwitchoverOrderTest {
     handOver();
     a.decides("shutdown is in progress");
     a.leads(record, Set.of(A));
-    assertThat(calledOff.receiveMessage(TestHost.PATIENCE)).isEqualTo("b is unreachable");
+    assertThat(answers.receiveMessage(TestHost.PATIENCE).text())
+        .isEqualTo("Switchover failed: b is unreachable; a remains the leader");
     TestHost.eventually(
         "primary again",
         () ->
@@ -171,14 +170,17 @@ class SwitchoverOrderTest {
     new ProcessBuilder("kill", "-STOP", Long.toString(receiver.get().pid())).start().waitFor();
   }
 
-  private void handOver() {
-    handOver(Optional.empty());
+  private void handOver() throws Exception {
+    streams(B);
+    var request =
+        new SwitchoverRequest(SwitchoverRequest.Kind.SWITCHOVER, Optional.of(A), Optional.of(B));
+    a.supervisor.tell(new Supervisor.Switch(request, false, answers.ref()::tell));
   }
 
-  private void handOver(Optional<EarlyFollowers> standbys) {
-    var order =
-        new SwitchoverOrder(
-            B, standbys, SwitchoverOrder.Moment.ONCE_SENT, why -> calledOff.ref().tell(why));
-    a.supervisor.tell(new Supervisor.HandOver(Optional.of(order)));
+  private void streams(NodeId standby) throws Exception {
+    var status =
+        Statuses.streaming(new Incarnation(standby, 2), new Endpoint("127.0.0.1", 1), "1/0");
+    hub.ref.tell(new Members.Publish(status));
+    TestHost.eventually("it is heard", () -> a.view().members().containsKey(standby));
   }
 }

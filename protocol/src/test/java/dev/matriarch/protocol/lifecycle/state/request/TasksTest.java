@@ -1,8 +1,8 @@
-package dev.matriarch.actors.state;
+package dev.matriarch.protocol.lifecycle.state.request;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.protocol.lifecycle.DrivenNode;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -13,10 +13,10 @@ class TasksTest {
   private static final DynamicSettings OLD = settings(5);
   private static final DynamicSettings NEW = settings(9);
 
-  private final Tasks tasks = new Tasks();
+  private Tasks tasks = Tasks.NONE;
 
   private static DynamicSettings settings(int ttl) {
-    return DynamicSettingsReader.read(Map.of("ttl", ttl)).settings();
+    return DrivenNode.settings(Map.of("ttl", ttl));
   }
 
   @Test
@@ -24,66 +24,66 @@ class TasksTest {
     assertThat(tasks.next(OLD, false))
         .as("nobody knows what is there")
         .contains(NodeTask.CONFIGURE);
-    tasks.begins(Operation.CONFIGURE, OLD);
+    tasks = tasks.begun(Operation.CONFIGURE, OLD);
     assertThat(tasks.next(OLD, false)).isEmpty();
     assertThat(tasks.next(NEW, false)).contains(NodeTask.CONFIGURE);
-    tasks.begins(Operation.START_STANDBY, NEW);
+    tasks = tasks.begun(Operation.START_STANDBY, NEW);
     assertThat(tasks.next(NEW, false)).isEmpty();
-    tasks.failed(Operation.START_STANDBY);
+    tasks = tasks.failed(Operation.START_STANDBY);
     assertThat(tasks.next(NEW, false)).contains(NodeTask.CONFIGURE);
-    tasks.begins(Operation.CONFIGURE, NEW);
-    assertThat(tasks.ask(NodeTask.CONFIGURE)).as("it ends what is under way").isFalse();
+    tasks = tasks.begun(Operation.CONFIGURE, NEW);
+    tasks = tasks.ask(NodeTask.CONFIGURE);
     assertThat(tasks.next(NEW, false))
         .as("the member's own have changed")
         .contains(NodeTask.CONFIGURE);
-    tasks.begins(Operation.CONFIGURE, NEW);
+    tasks = tasks.begun(Operation.CONFIGURE, NEW);
     assertThat(tasks.next(NEW, false)).isEmpty();
   }
 
   @Test
   void aRestartIsDoneWithTheStopAndACopyWithTheCopy() {
-    tasks.begins(Operation.CONFIGURE, OLD);
-    tasks.ask(NodeTask.RESTART);
+    tasks = tasks.begun(Operation.CONFIGURE, OLD);
+    tasks = tasks.ask(NodeTask.RESTART);
     assertThat(tasks.next(OLD, false)).contains(NodeTask.RESTART);
-    tasks.begins(Operation.STOP, OLD);
+    tasks = tasks.begun(Operation.STOP, OLD);
     assertThat(tasks.next(OLD, false)).isEmpty();
-    tasks.ask(NodeTask.REBUILD);
-    tasks.begins(Operation.STOP, OLD);
+    tasks = tasks.ask(NodeTask.REBUILD);
+    tasks = tasks.begun(Operation.STOP, OLD);
     assertThat(tasks.next(OLD, false)).contains(NodeTask.REBUILD);
-    tasks.begins(Operation.CLONE, OLD);
+    tasks = tasks.begun(Operation.CLONE, OLD);
     assertThat(tasks.next(OLD, false)).isEmpty();
   }
 
   @Test
   void aRestartThatHasToWaitDoesNotHoldBackTheSettings() {
-    tasks.begins(Operation.CONFIGURE, OLD);
-    tasks.ask(NodeTask.RESTART);
+    tasks = tasks.begun(Operation.CONFIGURE, OLD);
+    tasks = tasks.ask(NodeTask.RESTART);
     assertThat(tasks.next(NEW, false)).contains(NodeTask.RESTART);
     assertThat(tasks.next(NEW, true)).contains(NodeTask.CONFIGURE);
-    tasks.begins(Operation.CONFIGURE, NEW);
+    tasks = tasks.begun(Operation.CONFIGURE, NEW);
     assertThat(tasks.next(NEW, true)).contains(NodeTask.RESTART);
   }
 
   @Test
   void aServerThatWasDownIsStartedOnceForARestart() {
-    tasks.ask(NodeTask.RESTART);
-    tasks.begins(Operation.START_STANDBY, OLD);
+    tasks = tasks.ask(NodeTask.RESTART);
+    tasks = tasks.begun(Operation.START_STANDBY, OLD);
     assertThat(tasks.next(OLD, false)).isEmpty();
   }
 
   @Test
   void aRestartLastsFromItsStopUntilTheStartOrAFailure() {
-    tasks.begins(Operation.STOP, OLD);
-    assertThat(tasks.isRestarting()).isFalse();
-    tasks.ask(NodeTask.RESTART);
-    tasks.begins(Operation.STOP, OLD);
-    tasks.begins(Operation.JUDGE, OLD);
-    assertThat(tasks.isRestarting()).isTrue();
-    tasks.begins(Operation.START_STANDBY, OLD);
-    assertThat(tasks.isRestarting()).isFalse();
-    tasks.ask(NodeTask.RESTART);
-    tasks.begins(Operation.STOP, OLD);
-    tasks.failed(Operation.STOP);
-    assertThat(tasks.isRestarting()).isFalse();
+    tasks = tasks.begun(Operation.STOP, OLD);
+    assertThat(tasks.restarting()).isFalse();
+    tasks = tasks.ask(NodeTask.RESTART);
+    tasks = tasks.begun(Operation.STOP, OLD);
+    tasks = tasks.begun(Operation.JUDGE, OLD);
+    assertThat(tasks.restarting()).isTrue();
+    tasks = tasks.begun(Operation.START_STANDBY, OLD);
+    assertThat(tasks.restarting()).isFalse();
+    tasks = tasks.ask(NodeTask.RESTART);
+    tasks = tasks.begun(Operation.STOP, OLD);
+    tasks = tasks.failed(Operation.STOP);
+    assertThat(tasks.restarting()).isFalse();
   }
 }

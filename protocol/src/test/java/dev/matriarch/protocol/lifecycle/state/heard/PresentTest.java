@@ -1,4 +1,4 @@
-package dev.matriarch.actors.state.heard;
+package dev.matriarch.protocol.lifecycle.state.heard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

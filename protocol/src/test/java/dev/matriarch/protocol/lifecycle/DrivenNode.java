@@ -1,0 +1,239 @@
+package dev.matriarch.protocol.lifecycle;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.protocol.election.state.ElectionOrders;
+import dev.matriarch.protocol.election.state.ElectionView;
+import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.election.state.LocalPostgres;
+import dev.matriarch.protocol.lifecycle.state.LocalMember;
+import dev.matriarch.protocol.lifecycle.state.NodeEffect;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.Readings;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Tags;
+import dev.matriarch.protocol.node.state.Decision;
+import dev.matriarch.protocol.node.state.HaView;
+import dev.matriarch.protocol.node.state.Operation;
+import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.postgres.Observation;
+import dev.matriarch.protocol.postgres.Observation.Seen;
+import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.record.Ballot;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.StoreId;
+import dev.matriarch.protocol.settings.DetectionSettings;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.postgres.WritePath.OnDiskFull;
+import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.sync.SyncPolicy;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+
+/** Feeds inputs to the node machine of member a, and records the effects. */
+public final class DrivenNode {
+  static final NodeId A = new NodeId("a");
+  static final NodeId B = new NodeId("b");
+  static final NodeId C = new NodeId("c");
+  private static final NodeMachine MACHINE = new NodeMachine(DrivenNode::settings, 1);
+
+  NodeState state = MACHINE.started(new LocalMember(A, false, Set.of(A, B, C), Map.of()));
+  Duration now = Duration.ofHours(1);
+  Readings.Guardian guardian =
+      new Readings.Guardian(
+          true, true, new HaView.GuardianDeadline.In(Duration.ofSeconds(4)), Optional.empty());
+  Set<NodeId> present = Set.of(A, B, C);
+  boolean storeFull;
+
+  private final boolean decides;
+  private final List<NodeEffect> effects = new ArrayList<>();
+
+  DrivenNode() {
+    this(true);
+  }
+
+  private DrivenNode(boolean decides) {
+    this.decides = decides;
+  }
+
+  /**
+   * A node that decides only on {@link #decide}, so that a test can {@link #begin} any operation.
+   */
+  static DrivenNode undecided() {
+    return new DrivenNode(false);
+  }
+
+  /** The defaults, but for {@code ttl} and {@code primary_start_timeout}. */
+  public static DynamicSettings settings(Map<String, Object> config) {
+    Function<String, Optional<Duration>> seconds =
+        key -> Optional.ofNullable(config.get(key)).map(it -> Duration.ofSeconds((Integer) it));
+    return new DynamicSettings(
+        seconds.apply("ttl").orElse(Duration.ofSeconds(5)),
+        Duration.ofSeconds(1),
+        DetectionSettings.DEFAULT,
+        1 << 20,
+        SyncPolicy.ASYNCHRONOUS,
+        seconds.apply("primary_start_timeout"),
+        Duration.ofSeconds(10),
+        OnDiskFull.HAND_OVER,
+        Duration.ofMinutes(10),
+        Duration.ofMinutes(30),
+        0,
+        false,
+        false,
+        Set.of(),
+        true,
+        true,
+        new TreeSet<>(),
+        new TreeMap<>(),
+        List.of(),
+        new TreeMap<>());
+  }
+
+  /** Every step is taken twice, which shows that it has not changed the state that it was given. */
+  void take(NodeInput input) {
+    var before = state.toString();
+    var step = MACHINE.step(state, input);
+    assertThat(MACHINE.step(state, input)).isEqualTo(step);
+    assertThat(state).hasToString(before);
+    state = step.state();
+    effects.addAll(step.effects());
+    if (decides && step.effects().stream().anyMatch(NodeEffect.PrepareDecision.class::isInstance)) {
+      decide();
+    }
+  }
+
+  void decide() {
+    take(
+        new NodeInput.Decide(
+            now,
+            new Readings(guardian, Readings.Sync.UNKNOWN, Tags.NONE, false, Optional.empty())));
+  }
+
+  /** The effects of this type since the last call for it. */
+  <T extends NodeEffect> List<T> drain(Class<T> type) {
+    var found = effects.stream().filter(type::isInstance).map(type::cast).toList();
+    effects.removeIf(type::isInstance);
+    return found;
+  }
+
+  List<OperatorAnswer> answers() {
+    return drain(NodeEffect.Answer.class).stream().map(NodeEffect.Answer::answer).toList();
+  }
+
+  void pass(Duration time) {
+    now = now.plus(time);
+    take(new NodeInput.Poll(now));
+  }
+
+  void lease(LeaseView lease) {
+    hear(lease, state.orders());
+  }
+
+  void leads(ClusterRecord record) {
+    lease(
+        new LeaseView.Mine(
+            new Ballot(record.term(), A, new StoreId("a")), now.plusSeconds(600), record));
+  }
+
+  /** Leads with an idle primary whose configuration is written. */
+  void leadsAsPrimary(ClusterRecord record) {
+    leads(record);
+    see(Samples.primary());
+    assertThat(state.work().busy()).contains(Operation.CONFIGURE);
+    end();
+    see(Samples.primary());
+    drain(NodeEffect.OnOperation.class);
+  }
+
+  void orders(ElectionOrders orders) {
+    hear(state.lease(), orders);
+  }
+
+  private void hear(LeaseView lease, ElectionOrders orders) {
+    take(
+        new NodeInput.Leadership(
+            now,
+            new ElectionView(
+                lease,
+                orders,
+                Optional.of(1L),
+                present,
+                false,
+                false,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                storeFull)));
+  }
+
+  void members(MemberStatus... members) {
+    var all = new TreeMap<NodeId, MemberStatus>();
+    List.of(members).forEach(it -> all.put(it.node(), it));
+    take(new NodeInput.MembersHeard(now, all));
+  }
+
+  void see(Seen seen) {
+    see(seen, false, false);
+  }
+
+  void see(Seen seen, boolean ending, boolean postmasterRuns) {
+    var postmaster =
+        Optional.of(new Observation.Postmaster(1, 1)).filter(_ -> seen instanceof Seen.Up);
+    take(
+        new NodeInput.Observed(
+            now,
+            new Observation(state.work().epoch(), seen, postmaster, ending, Optional.of(1L)),
+            postmasterRuns));
+  }
+
+  /** Begins an operation as if the policy had decided it. */
+  void begin(Decision decision) {
+    var turn = new NodeTurn(MACHINE, state, now);
+    OperationRules.begin(turn, decision);
+    state = turn.node();
+  }
+
+  void end() {
+    end(new Learned.Nothing());
+  }
+
+  void end(Learned learned) {
+    end(new OperationResult(state.work().busy().orElseThrow(), new Outcome.Done(""), learned));
+  }
+
+  void end(OperationResult result) {
+    take(new NodeInput.OperationEnded(now, result, false));
+  }
+
+  void fail(String why) {
+    end(OperationResult.of(state.work().busy().orElseThrow(), new Outcome.Failed(why)));
+  }
+
+  Instance instance() {
+    return state.instance(now);
+  }
+
+  HaView view() {
+    return PolicyView.of(new NodeTurn(MACHINE, state, now));
+  }
+
+  /** What the election is told at this point. */
+  LocalPostgres report() {
+    var turn = new NodeTurn(MACHINE, state, now);
+    turn.report();
+    state = turn.node();
+    return state.reported().local().orElseThrow();
+  }
+}

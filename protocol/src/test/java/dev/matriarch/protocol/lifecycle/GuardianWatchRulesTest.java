@@ -1,0 +1,51 @@
+package dev.matriarch.protocol.lifecycle;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.state.NodeEffect;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.lifecycle.state.Readings;
+import dev.matriarch.protocol.node.state.HaView;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class GuardianWatchRulesTest {
+  private final DrivenNode node = new DrivenNode();
+
+  @Test
+  void anUnprotectedPrimaryIsStoppedOnceAfterTwoSeconds() {
+    node.leadsAsPrimary(Samples.record(3));
+    var protecting = node.guardian;
+    var withoutWatchdog =
+        new Readings.Guardian(true, false, new HaView.GuardianDeadline.None(), Optional.empty());
+    for (var guardian : List.of(withoutWatchdog, protecting, withoutWatchdog)) {
+      node.guardian = guardian;
+      node.decide();
+      node.pass(Duration.ofMillis(1_900));
+      assertThat(node.drain(NodeEffect.StopNow.class)).isEmpty();
+    }
+    node.pass(Duration.ofMillis(100));
+    assertThat(node.drain(NodeEffect.StopNow.class)).containsExactly(new NodeEffect.StopNow(true));
+    node.pass(Duration.ofMillis(100));
+    assertThat(node.drain(NodeEffect.StopNow.class)).isEmpty();
+  }
+
+  @Test
+  void aPrimaryThatLosesItsGuardianIsAdoptedUnderTheLease() {
+    node.leadsAsPrimary(Samples.record(3));
+    node.guardian = Readings.Guardian.ABSENT;
+    node.decide();
+    node.pass(Duration.ofMillis(100));
+    var until = ((LeaseView.Mine) node.state.lease()).until();
+    assertThat(node.drain(NodeEffect.Adopt.class))
+        .extracting(NodeEffect.Adopt::deadline)
+        .containsExactly(Optional.of(until));
+
+    node.take(new NodeInput.AdoptionEnded(node.now));
+    node.pass(Duration.ofMillis(100));
+    assertThat(node.drain(NodeEffect.Adopt.class)).as("the first attempt failed").hasSize(1);
+  }
+}

@@ -13,7 +13,6 @@ import dev.matriarch.protocol.lifecycle.state.server.StopMode;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
-import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
@@ -23,6 +22,7 @@ import dev.matriarch.protocol.postgres.CommitAnswer;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.EarlyFollowers;
 import dev.matriarch.protocol.status.MemberStatus;
 import java.time.Duration;
@@ -63,6 +63,9 @@ class SwitchoverRulesTest {
 
   @Test
   void theStepsRunInOrderAndTheAnswerWaitsForTheNewPrimary() {
+    var set =
+        new SyncSet(Set.of(new Incarnation(A, 1), new Incarnation(B, 2), new Incarnation(C, 3)), 2);
+    node.leads(RECORD.withSync(Optional.of(set)));
     ask(TO_B, false);
     assertThat(operations()).containsExactly(new NodeEffect.RunCheckpoint());
     assertThat(node.state.reported().earlyFollowers()).isEmpty();
@@ -119,7 +122,6 @@ class SwitchoverRulesTest {
     assertOver(notStreaming());
     assertUndisturbed();
   }
-
 
   @Test
   void aRefusalAfterTheStandbysMovedWithdrawsTheOrder() {

@@ -44,6 +44,10 @@ class WriteRulesTest {
   void leads() {
     node.members(Statuses.streaming(B, SOMEWHERE, "0/9"), Statuses.streaming(C, SOMEWHERE, "0/9"));
     node.leadsAsPrimary(Samples.record(3).withSync(Optional.of(new SyncSet(Set.of(A, B, C), 2))));
+    // Each test begins with a measurement in progress that began while PostgreSQL was running.
+    measured(ROOM);
+    node.drain(NodeEffect.MeasureSpace.class);
+    node.pass(Duration.ofSeconds(2));
     assertThat(measurements()).isEqualTo(1);
   }
 
@@ -89,16 +93,21 @@ class WriteRulesTest {
   @Test
   void whoStayedOnAFullDiskStartsInPlaceOnceThereIsRoom() {
     see(DOWN);
-    measured(FULL);
+    node.take(new NodeInput.SpaceMeasured(node.now, Optional.of(FULL)));
     assertThat(verdict()).isInstanceOf(WritePathVerdict.Endure.class);
+    node.fail("no space left on device");
+    see(DOWN);
+
     node.now = node.now.plusSeconds(3600);
     measured(ROOM);
     assertThat(verdict()).isInstanceOf(WritePathVerdict.Fine.class);
+    assertThat(node.state.work().busy()).contains(Operation.START_PRIMARY);
   }
 
   @Test
   void aStartThatHasFailedRestsHoweverMuchRoomThereIs() {
     node.members();
+    measured(ROOM);
     see(DOWN);
     measured(ROOM);
     assertThat(node.state.work().busy()).contains(Operation.START_PRIMARY);
@@ -151,7 +160,6 @@ class WriteRulesTest {
   @Test
   void aStandbyThatOnlyThePrimaryHasSeenStreamingTakesOver() {
     node.lease(new LeaseView.Vacant(Optional.empty()));
-    node.end();
     var record = Samples.record(3).withConfig(Map.of("primary_start_timeout", 0), 5_000);
     node.leads(record);
     node.members(Statuses.cutOff(B, SOMEWHERE, "0/9"));

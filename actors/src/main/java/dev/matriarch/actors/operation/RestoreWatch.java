@@ -26,7 +26,7 @@ final class RestoreWatch {
   /** The leader has the WAL that the standby needs, as a rule. */
   private static final Duration FOLLOW_PATIENCE = Duration.ofSeconds(1);
 
-  /** In synchronous mode the standby has every acnoded commit in {@code pg_wal}. */
+  /** In synchronous mode the standby has every acknowledged commit in {@code pg_wal}. */
   private static final Duration SYNCHRONOUS_PATIENCE = Duration.ofMillis(500);
 
   /** In asynchronous mode the archive may have commits that the standby did not receive. */

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 record Shutdown(PostgresHost host, NodeInbox inbox) {
   private static final Logger LOG = LoggerFactory.getLogger(Shutdown.class);
 
-  /** How long standbys may take to receive the last WAL, which holds no acnoded commit. */
+  /** How long standbys may take to receive the last WAL, which holds no acknowledged commit. */
   private static final Duration DRAIN_SYNCHRONOUS = Duration.ofSeconds(1);
 
   private static final Duration DRAIN_ASYNCHRONOUS = Duration.ofSeconds(5);

@@ -24,7 +24,7 @@ final class SyncText {
           case SyncSetting.Unset _ ->
               mode == SyncMode.OFF
                   ? "replication is asynchronous: synchronous_mode is off"
-                  : "no synchronous standby is available; commits are acnoded without"
+                  : "no synchronous standby is available; commits are acknowledged without"
                       + " replication";
           case SyncSetting.Held _ ->
               "no synchronous standby is available; commits are blocked until one connects";

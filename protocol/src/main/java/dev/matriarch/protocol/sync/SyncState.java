@@ -4,7 +4,6 @@ import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -49,13 +48,6 @@ public record SyncState(
         asked.meaning(leader),
         provenSet(leader),
         watched);
-  }
-
-  /** For the election: every setting that some process may still go by. */
-  public Set<Optional<SyncSet>> settings(Incarnation leader) {
-    return possible.stream()
-        .map(it -> it.meaning(leader).waitsFor())
-        .collect(Collectors.toUnmodifiableSet());
   }
 
   /** For the election: the set that is proven. */

@@ -13,14 +13,19 @@ import dev.matriarch.actors.postgres.os.PosixCalls;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.sync.IncarnationName;
 import dev.matriarch.protocol.sync.StandbyNames;
+import dev.matriarch.protocol.sync.SyncState;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /** A primary with the agent's configuration, and standbys that stream by name and slot. */
 final class SyncCluster implements AutoCloseable {
@@ -141,5 +146,12 @@ final class SyncCluster implements AutoCloseable {
   public void close() throws IOException {
     thaw();
     fixture.close();
+  }
+
+  /** The sets that some process may still wait for. */
+  static Set<Optional<SyncSet>> waitedFor(SyncState state, Incarnation leader) {
+    return state.possible().stream()
+        .map(it -> it.meaning(leader).waitsFor())
+        .collect(Collectors.toSet());
   }
 }

@@ -72,7 +72,7 @@ class SyncInOrderTest {
     untilProven(agent, first(B, C));
     var set = new SyncSet(Set.of(LEADER, B, C), 3);
     assertThat(agent.state().provenSet(LEADER)).contains(set);
-    assertThat(agent.state().settings(LEADER)).containsExactly(Optional.of(set));
+    assertThat(SyncCluster.waitedFor(agent.state(), LEADER)).containsExactly(Optional.of(set));
 
     cluster.freeze(SyncCluster.receiver(d));
     write();
@@ -155,13 +155,13 @@ class SyncInOrderTest {
     primary.execute("SELECT pg_reload_conf()");
     PgFixture.eventually(() -> states().equals("Bob's sync 1, c_fff sync 2, d_000 potential 3"));
     assertThat(agent.look().possible()).containsExactly(first(B, C), three);
-    assertThat(agent.look().settings(LEADER))
+    assertThat(SyncCluster.waitedFor(agent.look(), LEADER))
         .containsExactlyInAnyOrder(
             Optional.empty(), Optional.of(new SyncSet(Set.of(LEADER, B, C), 3)));
     assertThat(agent.look().proven()).isEmpty();
     inForce(agent.bring(first(B, C)));
     untilProven(agent, first(B, C));
-    assertThat(agent.look().settings(LEADER)).doesNotContain(Optional.empty());
+    assertThat(SyncCluster.waitedFor(agent.look(), LEADER)).doesNotContain(Optional.empty());
   }
 
   private static StandbyNames first(Incarnation... members) {

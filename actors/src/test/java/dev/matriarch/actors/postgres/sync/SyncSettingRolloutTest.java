@@ -74,7 +74,7 @@ class SyncSettingRolloutTest {
         .contains("commits wait", "a new connection");
     PgFixture.eventually(() -> agent.look().proven().isPresent());
     var set = new SyncSet(Set.of(LEADER, B, C), 2);
-    assertThat(agent.state().settings(LEADER)).containsExactly(Optional.of(set));
+    assertThat(SyncCluster.waitedFor(agent.state(), LEADER)).containsExactly(Optional.of(set));
     assertThat(agent.state().provenSet(LEADER)).contains(set);
 
     cluster.freeze(SyncCluster.receiver(b));
@@ -86,7 +86,7 @@ class SyncSettingRolloutTest {
     waiting.get(10, TimeUnit.SECONDS);
 
     inForce(agent.bring(StandbyNames.NONE));
-    assertThat(agent.look().settings(LEADER)).containsExactly(Optional.empty());
+    assertThat(SyncCluster.waitedFor(agent.look(), LEADER)).containsExactly(Optional.empty());
     cluster.freeze(SyncCluster.receiver(b));
     cluster.freeze(SyncCluster.receiver(c));
     write(primary).get(10, TimeUnit.SECONDS);
@@ -105,7 +105,7 @@ class SyncSettingRolloutTest {
     assertThat(primary.query("SHOW synchronous_standby_names"))
         .isEqualTo(StandbyNames.HOLD.format());
     write(primary).get(10, TimeUnit.SECONDS);
-    assertThat(agent.look().settings(LEADER)).contains(Optional.empty());
+    assertThat(SyncCluster.waitedFor(agent.look(), LEADER)).contains(Optional.empty());
     assertThat(agent.look().provenSet(LEADER)).isEmpty();
     assertThat(probes()).isEqualTo("0");
 
@@ -170,7 +170,7 @@ class SyncSettingRolloutTest {
     inForce(agent.bring(any(1, B, C)));
     cluster.freeze(cluster.sender(B));
     assertThat(notYet(agent.bring(any(1, C)))).contains("still treats");
-    assertThat(agent.look().settings(LEADER))
+    assertThat(SyncCluster.waitedFor(agent.look(), LEADER))
         .containsExactlyInAnyOrder(
             Optional.of(new SyncSet(Set.of(LEADER, B, C), 2)),
             Optional.of(new SyncSet(Set.of(LEADER, C), 2)));
@@ -255,10 +255,11 @@ class SyncSettingRolloutTest {
     PgFixture.eventually(() -> agent.look().proven().isPresent());
     primary.execute("ALTER SYSTEM SET synchronous_standby_names = ''");
     primary.execute("SELECT pg_reload_conf()");
-    PgFixture.eventually(() -> agent.look().settings(LEADER).contains(Optional.empty()));
+    PgFixture.eventually(
+        () -> SyncCluster.waitedFor(agent.look(), LEADER).contains(Optional.empty()));
     assertThat(agent.look().proven()).isEmpty();
     inForce(agent.bring(any(1, B, C)));
-    assertThat(agent.look().settings(LEADER)).doesNotContain(Optional.empty());
+    assertThat(SyncCluster.waitedFor(agent.look(), LEADER)).doesNotContain(Optional.empty());
   }
 
   private static int strayOf(Incarnation standby) throws SQLException {

@@ -138,12 +138,13 @@ final class SimulatedNode {
 
   // --- who leads --------------------------------------------------------------------------------
 
-  /** It is elected and promoted; no guardian is simulated, without which nothing is promoted. */
+  /** It is elected, and is a primary before the machine could decide on a promotion. */
   void leads() {
     var record = nextRecord();
     server.leads(record.timeline());
     hears(Statuses.streaming(DATA_OF_OTHER, ADDRESS, SimulatedServer.END.toString()));
     node.lease(new LeaseView.Mine(Ballot.NONE, now.plus(FOR_EVER), record));
+    node.see(server.look(node.state().work().epoch()));
     server.slots.create(PrimaryNeeds.slots(node.state()));
   }
 

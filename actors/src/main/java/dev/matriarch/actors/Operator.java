@@ -111,7 +111,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
 
   private final Surroundings with;
   private final TimerScheduler<Command> timers;
-  private final Map<Long, ActorRef<OperatorAnswer>> forwarded = new HashMap<>();
+  private final Map<Long, Consumer<OperatorAnswer>> waiting = new HashMap<>();
 
   /** Runs work in this actor. */
   private final Executor here;
@@ -190,7 +190,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   }
 
   private void answered(long id, OperatorAnswer answer) {
-    Optional.ofNullable(forwarded.remove(id)).ifPresent(it -> it.tell(answer));
+    Optional.ofNullable(waiting.remove(id)).ifPresent(it -> it.accept(answer));
   }
 
   private void answer(NodeId from, long id, OperatorAnswer answer) {
@@ -317,10 +317,14 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   }
 
   private long waiting(String what, ActorRef<OperatorAnswer> replyTo) {
+    return waiting(what, replyTo::tell, patience());
+  }
+
+  /** Registers a request whose outcome is reported as unknown after {@code timeout}. */
+  private long waiting(String what, Consumer<OperatorAnswer> reply, Duration timeout) {
     var id = nextId++;
-    forwarded.put(id, replyTo);
-    timers.startSingleTimer(
-        new Unanswered(id, OperatorAnswer.unknown(what, patience())), patience());
+    waiting.put(id, reply);
+    timers.startSingleTimer(new Unanswered(id, OperatorAnswer.unknown(what, patience())), timeout);
     return id;
   }
 
@@ -357,6 +361,8 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
 
   private void carryOut(
       SwitchoverRequest request, boolean elsewhere, Consumer<OperatorAnswer> reply) {
+    // The supervisor gives up on another agent after the same time, and its answer says more.
+    var id = waiting(request.kind().noun(), reply, elsewhere ? patience().plus(TICK) : patience());
     switching++;
     with.supervisor()
         .tell(
@@ -366,7 +372,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
                 answer ->
                     here.execute(() -> {
                       switching--;
-                      reply.accept(answer);
+                      answered(id, answer);
                     })));
   }
 

@@ -121,7 +121,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
         context.spawn(
             forEach(verdict -> inbox.send(now -> new NodeInput.SyncSetDecided(now, verdict))),
             "set-verdicts");
-    server = host.map(it -> new LocalServer(context, it, inbox, node, now()));
+    server = host.map(it -> new LocalServer(context, it, inbox, node, HostClock.now()));
   }
 
   static Behavior<Command> create(
@@ -149,7 +149,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
   }
 
   private Behavior<Command> on(Command command) {
-    var now = now();
+    var now = HostClock.now();
     switch (command) {
       case Input(var made) -> take(made.apply(now));
       case Leadership(var view) -> take(new NodeInput.Leadership(now, view));
@@ -264,9 +264,5 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
     var hurries = !failovers.isSettled() && POLL_DURING_FAILOVER.compareTo(pollIn) < 0;
     next.timer(hurries ? POLL_DURING_FAILOVER : pollIn, now)
         .ifPresent(it -> timers.startSingleTimer(new Poll(), it));
-  }
-
-  private static Duration now() {
-    return Duration.ofNanos(HostClock.bootNanos());
   }
 }

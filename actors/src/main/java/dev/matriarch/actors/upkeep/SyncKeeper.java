@@ -82,7 +82,7 @@ public final class SyncKeeper {
         "synchronous-setting",
         () -> {
           var problem = job.get();
-          writer.look(Duration.ofNanos(HostClock.bootNanos()));
+          writer.look(HostClock.now());
           return problem;
         },
         problem -> inbox.send(now -> ended(problem, now)),

@@ -9,10 +9,14 @@ import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.PgState;
+import java.time.Duration;
 import java.util.Optional;
 
 /** Answers an operator's restart from the results of its operations. */
 final class RestartRules {
+  /** A server that is still down after this long keeps failing for an earlier reason. */
+  private static final Duration RETRIED = Duration.ofSeconds(5);
+
   private RestartRules() {}
 
   static void asked(NodeTurn turn, NodeInput.RestartAsked asked) {
@@ -20,7 +24,8 @@ final class RestartRules {
     var started = turn.postgres.status().map(InstanceStatus::startedAt);
     turn.restart =
         Optional.of(
-            new Restart(asked.id(), turn.now.plus(asked.timeout()), started, Optional.empty()));
+            new Restart(
+                asked.id(), turn.now, turn.now.plus(asked.timeout()), started, Optional.empty()));
     OperationRules.asked(turn, NodeTask.RESTART);
   }
 
@@ -43,7 +48,8 @@ final class RestartRules {
       return Optional.of(new OperatorAnswer(OperatorAnswer.Result.DONE, "restarted successfully"));
     }
     var instance = turn.instance();
-    var failure = turn.failures.last().filter(_ -> restart.failed().isPresent());
+    var hasWaited = turn.work.isIdle() && turn.hasCome(restart.askedAt().plus(RETRIED));
+    var failure = turn.failures.last().filter(_ -> restart.failed().isPresent() || hasWaited);
     if (restart.failed().equals(Optional.of(Operation.STOP))) {
       return failed("could not restart PostgreSQL: " + failure.orElse("shutdown failed"));
     }

@@ -80,7 +80,7 @@ final class SwitchoverRules {
             turn.node().term(),
             turn.now,
             asked.stopTimeout());
-    new SwitchoverRules(turn, new Switchover(plan, 0, turn.now, false, false)).begin();
+    new SwitchoverRules(turn, new Switchover(plan, 0, turn.now, false)).begin();
   }
 
   static void checkpointEnded(NodeTurn turn, boolean done) {
@@ -99,16 +99,6 @@ final class SwitchoverRules {
   static void advance(NodeTurn turn) {
     turn.switchover.ifPresent(it -> new SwitchoverRules(turn, it).check());
     turn.switchover.ifPresent(it -> new SwitchoverRules(turn, it).cancelIfHopeless());
-    var patience = OperatorAnswer.patience(turn.dynamic.loopWait());
-    turn.switchover
-        .filter(it -> !it.answered() && turn.hasCome(it.plan().begunAt().plus(patience)))
-        .ifPresent(it -> {
-          turn.switchover = Optional.of(it.withAnswer());
-          turn.emitLast(
-              new NodeEffect.Answer(
-                  it.plan().id(),
-                  OperatorAnswer.unknown(it.plan().request().kind().noun(), patience)));
-        });
   }
 
   private void begin() {
@@ -143,7 +133,9 @@ final class SwitchoverRules {
     switch (current.step()) {
       case CHECKPOINT, STEP_DOWN, FORCE_ELECTION -> {}
       case MOVE_STANDBYS -> {
-        if (notMoved().isEmpty() || hasLasted(STANDBYS_TIMEOUT)) {
+        // After a reload the primary has to be observed before it can be judged.
+        if (turn.postgres.observed().isPresent()
+            && (notMoved().isEmpty() || hasLasted(STANDBYS_TIMEOUT))) {
           proceedUnlessRefused();
         }
       }
@@ -246,9 +238,7 @@ final class SwitchoverRules {
   private void end(OperatorAnswer answer) {
     turn.info("%s: %s".formatted(plan.request().kind().noun(), answer.text()));
     turn.switchover = Optional.empty();
-    if (!current.answered()) {
-      turn.emitLast(new NodeEffect.Answer(plan.id(), answer));
-    }
+    turn.emitLast(new NodeEffect.Answer(plan.id(), answer));
   }
 
   private boolean hasLasted(Duration timeout) {

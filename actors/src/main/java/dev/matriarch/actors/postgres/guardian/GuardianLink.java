@@ -117,7 +117,8 @@ public final class GuardianLink {
   private boolean isListening(Guardian it) {
     // One that is ending PostgreSQL at its deadline reads no more, and is not to be disturbed.
     var ending =
-        told instanceof Told.Deadline(var until) && now().compareTo(until.minus(MARGIN)) >= 0;
+        told instanceof Told.Deadline(var until)
+            && HostClock.now().compareTo(until.minus(MARGIN)) >= 0;
     if (!ending && it.isDeaf()) {
       LOG.warn("the guardian (process {}) is not reading its input", it.process().pid());
       return false;
@@ -131,11 +132,7 @@ public final class GuardianLink {
   }
 
   private boolean isThereAfterSilence(Guardian it) {
-    return now().minus(spokenAt).compareTo(SILENCE) < 0 || delivered(it.ping(), told);
-  }
-
-  private static Duration now() {
-    return Duration.ofNanos(HostClock.bootNanos());
+    return HostClock.now().minus(spokenAt).compareTo(SILENCE) < 0 || delivered(it.ping(), told);
   }
 
   private boolean isNews(Duration until) {
@@ -145,7 +142,7 @@ public final class GuardianLink {
   }
 
   private boolean delivered(Guardian.Told result, Told line) {
-    spokenAt = now();
+    spokenAt = HostClock.now();
     return switch (result) {
       case DELIVERED -> {
         told = line;

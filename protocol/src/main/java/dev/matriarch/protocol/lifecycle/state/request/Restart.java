@@ -12,8 +12,12 @@ import java.util.Optional;
  * @param failed the last operation that failed since the request
  */
 public record Restart(
-    long id, Duration until, Optional<Instant> startedBefore, Optional<Operation> failed) {
+    long id,
+    Duration askedAt,
+    Duration until,
+    Optional<Instant> startedBefore,
+    Optional<Operation> failed) {
   public Restart failed(Operation operation) {
-    return new Restart(id, until, startedBefore, Optional.of(operation));
+    return new Restart(id, askedAt, until, startedBefore, Optional.of(operation));
   }
 }

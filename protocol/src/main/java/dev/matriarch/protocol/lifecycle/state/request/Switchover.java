@@ -10,10 +10,9 @@ import java.util.List;
  *
  * @param index of the current step in the plan
  * @param since when the current step began
- * @param answered the operator was told that the outcome is not known yet
  * @param elected the successor has held the lease, though perhaps not been promoted
  */
-public record Switchover(Plan plan, int index, Duration since, boolean answered, boolean elected) {
+public record Switchover(Plan plan, int index, Duration since, boolean elected) {
   /**
    * What was decided at the request.
    *
@@ -35,14 +34,10 @@ public record Switchover(Plan plan, int index, Duration since, boolean answered,
   }
 
   public Switchover next(Duration now) {
-    return new Switchover(plan, index + 1, now, answered, elected);
-  }
-
-  public Switchover withAnswer() {
-    return new Switchover(plan, index, since, true, elected);
+    return new Switchover(plan, index + 1, now, elected);
   }
 
   public Switchover withSuccessorElected() {
-    return new Switchover(plan, index, since, answered, true);
+    return new Switchover(plan, index, since, true);
   }
 }

@@ -6,7 +6,7 @@ import dev.matriarch.actors.SimulatedServer.Disk;
 import dev.matriarch.actors.SimulatedServer.State;
 import dev.matriarch.actors.upkeep.SlotKeeper;
 import dev.matriarch.protocol.election.state.LeaseView;
-import dev.matriarch.protocol.lifecycle.PrimaryNeeds;
+import dev.matriarch.protocol.lifecycle.StandbyProvisions;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
@@ -145,7 +145,7 @@ final class SimulatedNode {
     hears(Statuses.streaming(DATA_OF_OTHER, ADDRESS, SimulatedServer.END.toString()));
     node.lease(new LeaseView.Mine(Ballot.NONE, now.plus(FOR_EVER), record));
     node.see(server.look(node.state().work().epoch()));
-    server.slots.create(PrimaryNeeds.slots(node.state()));
+    server.slots.create(StandbyProvisions.slots(node.state()));
   }
 
   /** It has just been elected: the other one has room, and does not stream from here yet. */

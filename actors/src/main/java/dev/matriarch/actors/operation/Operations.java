@@ -9,7 +9,7 @@ import dev.matriarch.actors.postgres.os.Latest;
 import dev.matriarch.actors.postgres.os.NodeInbox;
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
-import dev.matriarch.protocol.lifecycle.PrimaryNeeds;
+import dev.matriarch.protocol.lifecycle.StandbyProvisions;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
@@ -96,13 +96,13 @@ public final class Operations {
       Decision decision, NodeState node, Optional<ArchiveBacklog> backlog) {
     copied.set(Rebuilding.Amount.UNKNOWN);
     var dynamic = node.dynamic();
-    var names = PrimaryNeeds.standbyNames(node);
+    var names = StandbyProvisions.standbyNames(node);
     return switch (decision) {
       case Decision.Initialise _ ->
           plain(Operation.INITIALISE, () -> host.initialise(dynamic, deadlineMs::get, watching));
       case Decision.Restore _ -> plain(Operation.RESTORE, () -> host.restore(dynamic));
       case Decision.StartPrimary _ -> {
-        var atRestart = PrimaryNeeds.atRestart(node);
+        var atRestart = StandbyProvisions.atRestart(node);
         yield plain(
             Operation.START_PRIMARY,
             () -> {
@@ -118,7 +118,7 @@ public final class Operations {
         yield plain(Operation.START_STANDBY, () -> host.startStandby(dynamic, source, watching));
       }
       case Decision.Promote promote -> {
-        var slots = PrimaryNeeds.slots(node);
+        var slots = StandbyProvisions.slots(node);
         var synchronous = node.isSynchronous();
 
         Supplier<Promote.Result> run =

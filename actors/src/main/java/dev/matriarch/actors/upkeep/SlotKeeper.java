@@ -1,7 +1,7 @@
 package dev.matriarch.actors.upkeep;
 
 import dev.matriarch.protocol.election.state.LeaseView;
-import dev.matriarch.protocol.lifecycle.PrimaryNeeds;
+import dev.matriarch.protocol.lifecycle.StandbyProvisions;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.slot.SlotPlan;
@@ -115,7 +115,7 @@ public final class SlotKeeper {
     var plan =
         SlotPlan.of(
             new SlotPlan.View(
-                PrimaryNeeds.slotMembers(node),
+                StandbyProvisions.slotMembers(node),
                 place,
                 dynamic.useSlots(),
                 dynamic.memberSlotsTtl(),

@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.actors.TestHost;
 import dev.matriarch.actors.postgres.sync.SyncSettingRollout;
 import dev.matriarch.protocol.election.state.ElectionEffect;
-import dev.matriarch.protocol.lifecycle.PrimaryNeeds;
+import dev.matriarch.protocol.lifecycle.StandbyProvisions;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.sync.SyncSetting;
@@ -237,7 +237,7 @@ class SyncKeeperTest {
     assertThat(keeper.asked()).isEmpty();
     assertThat(keeper.host.site().synchrony().isOurs()).isFalse();
     var theirs = new StandbyNames(false, 1, List.of("their tool"));
-    assertThat(PrimaryNeeds.atRestart(keeper.node.state()).apply(theirs)).isEqualTo(theirs);
+    assertThat(StandbyProvisions.atRestart(keeper.node.state()).apply(theirs)).isEqualTo(theirs);
   }
 
   // --- leaders that come and go -----------------------------------------------------------------
@@ -246,7 +246,7 @@ class SyncKeeperTest {
   void aNewPrimaryHoldsCommitsUntilTheSetIsKnown() throws Exception {
     scene.stopStandby();
     var keeper = leader(QUORUM);
-    scene.restartPrimary(keeper.host, PrimaryNeeds.standbyNames(keeper.node.state()));
+    scene.restartPrimary(keeper.host, StandbyProvisions.standbyNames(keeper.node.state()));
     keeper.see();
     assertThat(scene.shown()).isEqualTo(HOLDS);
     var commit = scene.write();

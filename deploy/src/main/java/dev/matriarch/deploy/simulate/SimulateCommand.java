@@ -22,8 +22,9 @@ import picocli.CommandLine.Spec;
       "",
       "Each seed simulates one cluster of 3 or 5 members for 40 seconds of crashes, network"
           + " partitions, frozen agents, lost voter state and operator requests, followed by"
-          + " recovery. The election code is the agent's own; PostgreSQL, the network and the"
-          + " clocks are modeled. The same seed always gives the same run.",
+          + " recovery. The election and all decisions about PostgreSQL are the agent's own code;"
+          + " PostgreSQL, the network and the clocks are modeled. The same seed always gives the"
+          + " same run.",
       ""
     },
     footer = {

@@ -167,7 +167,7 @@ public final class SyncRules {
     if (pace.working() || !node.isSynchronous() || !turn.hasCome(pace.notBefore())) {
       return;
     }
-    var goal = PrimaryNeeds.standbyNames(node);
+    var goal = StandbyProvisions.standbyNames(node);
     var state = node.readings().sync().state();
     if (!state.asked().sameAs(goal) || state.possible().size() > 1) {
       work(turn, new NodeEffect.PrepareStandbyNames(goal));

@@ -5,11 +5,11 @@ import dev.matriarch.protocol.postgres.Instance.Shutdown;
 import java.util.Optional;
 
 /**
- * What was seen of the local PostgreSQL in one look.
+ * One observation of the local PostgreSQL.
  *
  * @param epoch how many operations had begun or ended before the look; an older one is out of date
  * @param postmaster the running server process
- * @param ending the postmaster was told to shut down, and lets nobody in any more
+ * @param ending the postmaster is shutting down, and rejects connections
  * @param incarnation the number in the data directory; 0: data without one; absent: no data
  */
 public record Observation(
@@ -31,8 +31,8 @@ public record Observation(
   }
 
   /**
-   * The same, with the WAL that this standby was known to have already: a look takes a while, and
-   * {@link #received} may have come in between.
+   * Keeps a standby's position from going back: {@link #received} may have come in while this
+   * observation was in progress.
    */
   public Observation notBehind(Observation before) {
     return epoch == before.epoch()
@@ -59,10 +59,10 @@ public record Observation(
     return seen instanceof Seen.Up(_, var tooSmall) && tooSmall;
   }
 
-  /** What there was to see. */
+  /** The state of the server and its data directory. */
   public sealed interface Seen {
     /**
-     * Nothing, or nothing that counts.
+     * No usable data.
      *
      * @param toRestore and {@code hasBackup}: see {@link
      *     dev.matriarch.protocol.postgres.Instance.Empty}
@@ -83,7 +83,7 @@ public record Observation(
      */
     record Down(String systemIdentifier, Position newest, Shutdown shutdown) implements Seen {}
 
-    /** What is left was killed, and is held by the kernel. */
+    /** The server was killed, but its processes are stuck in the kernel. */
     record Killed() implements Seen {}
 
     /** A postmaster that accepts no connections yet, or any more. */
@@ -103,7 +103,7 @@ public record Observation(
     /**
      * A postmaster that does not answer.
      *
-     * @param asPrimary nothing makes it a standby
+     * @param asPrimary it has no {@code standby.signal}
      */
     record Silent(Optional<String> systemIdentifier, String why, boolean asPrimary)
         implements Seen {}

@@ -180,21 +180,13 @@ class SwitchoverRulesTest {
   }
 
   @Test
-  void aLongCheckpointIsAnsweredInTimeAndOnlyOnce() {
+  void aLongCheckpointIsWaitedFor() {
     ask(TO_B, false);
-    node.pass(PATIENCE.minusMillis(1));
+    node.pass(PATIENCE.plus(STOP_TIMEOUT));
     assertThat(node.answers()).isEmpty();
-    node.pass(Duration.ofMillis(1));
-    node.pass(Duration.ofMillis(25));
-    assertThat(node.answers())
-        .containsExactly(
-            new OperatorAnswer(
-                Result.UNKNOWN,
-                "Switchover status unknown after 20 seconds; operation may still be in progress"));
-    assertThat(node.state.switchover()).as("the checkpoint goes on").isPresent();
 
     checkpointEnds(false);
-    assertOver();
+    assertOver(failed("could not run a checkpoint. See the leader's log."));
     assertUndisturbed();
   }
 
@@ -207,9 +199,9 @@ class SwitchoverRulesTest {
   void withoutANewPrimaryTheSwitchoverEndsAfterTheStopTimeout() {
     releases();
     node.pass(PATIENCE);
-    assertThat(node.answers()).extracting(OperatorAnswer::result).containsExactly(Result.UNKNOWN);
+    assertThat(node.answers()).isEmpty();
     node.pass(STOP_TIMEOUT);
-    assertOver();
+    assertOver(failed("no member was promoted in time"));
   }
 
   @Test

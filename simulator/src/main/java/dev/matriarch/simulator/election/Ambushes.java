@@ -7,6 +7,7 @@ import dev.matriarch.protocol.election.state.ElectionStep;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.simulator.basis.Dice;
 import dev.matriarch.simulator.mutation.Mutation;
 import java.util.Collection;
@@ -48,6 +49,18 @@ final class Ambushes {
       faults.soon(dice.between(1, 20_000), () -> faults.hangAndCutOff(host));
     }
     switch (step.state().standing()) {
+      case ElectionRole.Leading now
+          when was instanceof ElectionRole.Accepting
+              && dice.hits(world.mutation.needsHandOvers() ? 0.5 : likely / 8) -> {
+        // It hands the lease back before it was promoted.
+        var history = now.chosen().record().history();
+        var predecessor =
+            history.stream()
+                .map(HistoryEntry::leader)
+                .filter(it -> !it.equals(host.id))
+                .reduce((_, last) -> last);
+        faults.soon(1, () -> faults.stepDown(host, predecessor));
+      }
       case ElectionRole.Leading _ when was instanceof ElectionRole.Accepting && dice.hits(likely) ->
           faults.soon(1, () -> faults.hangAndCutOff(host));
       case ElectionRole.Leading now

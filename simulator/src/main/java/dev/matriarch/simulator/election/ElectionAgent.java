@@ -17,6 +17,7 @@ import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.sync.SyncState;
 import dev.matriarch.simulator.basis.Program;
+import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.mutation.MutantRules;
 import dev.matriarch.simulator.world.Gossip;
@@ -116,7 +117,11 @@ final class ElectionAgent extends Program implements Leadership {
     var old = parts.orElseThrow();
     old.supervisor()
         .stop(
-            _ -> successor,
+            it -> {
+              var end = it.upTo().or(() -> host.postgres.wal.map(Wal::position));
+              return new NodeEffect.ReleaseLease(
+                  successor, end, it.because(), it.occasion(), it.stopTook());
+            },
             () -> {
               var next = new Supervisor(host, this, world.members());
               parts = Optional.of(new Parts(next, old.gossip(), old.driver()));

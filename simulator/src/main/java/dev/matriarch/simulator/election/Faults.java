@@ -60,8 +60,8 @@ final class Faults {
     fault(0.5, this::failDisk);
     fault(0.5, losses::removeVoter);
     fault(3, this::configure);
-    fault(1.5, this::switchOver);
-    fault(1, this::stopAgent);
+    fault(2.5, this::switchOver);
+    fault(world.mutation.needsHandOvers() ? 8 : 1, this::stopAgent);
     fault(0.5, this::restartPostgres);
     fault(0.3, this::hangCommits);
     total = faults.stream().mapToDouble(Fault::weight).sum();
@@ -384,12 +384,18 @@ final class Faults {
     if (host.agent.isUp() && !host.agent.supervisor().node().stop().asked()) {
       world.marks.reached(Mark.AGENT_STOPPED);
       if (host.lease().isPresent() && dice.hits(0.7)) {
-        note(host, "hands over to " + named);
-        host.agent.stepDown(named);
+        stepDown(host, named);
       } else {
         note(host, "an operator restarts the agent and PostgreSQL");
         host.agent.supervisor().stop(it -> it, () -> host.restartAgent(forUs));
       }
+    }
+  }
+
+  void stepDown(ElectionHost host, Optional<NodeId> successor) {
+    if (host.agent.isUp() && !host.agent.supervisor().node().stop().asked()) {
+      note(host, "hands over to " + successor);
+      host.agent.stepDown(successor);
     }
   }
 

@@ -2,7 +2,7 @@ package dev.matriarch.simulator.world;
 
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
-import dev.matriarch.protocol.lifecycle.PrimaryNeeds;
+import dev.matriarch.protocol.lifecycle.StandbyProvisions;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
@@ -83,13 +83,14 @@ final class Operations {
   private void begin(Decision decision, NodeState node) {
     switch (decision) {
       case Decision.Initialise _ ->
-          after(400_000, () -> initialize(PrimaryNeeds.standbyNames(node)));
+          after(400_000, () -> initialize(StandbyProvisions.standbyNames(node)));
       case Decision.StartPrimary(var timeline, _) ->
           after(
               20_000,
               () ->
                   startPrimary(
-                      timeline, PrimaryNeeds.atRestart(node).apply(replication.inForce.names())));
+                      timeline,
+                      StandbyProvisions.atRestart(node).apply(replication.inForce.names())));
       case Decision.Promote(_, var timeline, _) ->
           in(
               world.delayUs(3_000, world.conditions.lateLines(), 1_500_000),
@@ -167,7 +168,7 @@ final class Operations {
         timeline,
         world.mutation == Mutation.PROMOTED_WITHOUT_THE_SETTING
             ? StandbyNames.NONE
-            : PrimaryNeeds.standbyNames(node));
+            : StandbyProvisions.standbyNames(node));
     await(
         () -> postgres.phase != Postgres.Phase.PROMOTING,
         () -> {

@@ -65,7 +65,7 @@ public final class Supervisor {
   private long syncChange;
   private List<?> published = List.of();
   private Runnable afterStop = () -> {};
-  private UnaryOperator<Optional<NodeId>> successor = UnaryOperator.identity();
+  private UnaryOperator<NodeEffect.ReleaseLease> release = UnaryOperator.identity();
 
   public Supervisor(Host host, Leadership leadership, Set<NodeId> members) {
     this.host = host;
@@ -131,10 +131,10 @@ public final class Supervisor {
   /**
    * Shuts this supervisor down in order.
    *
-   * @param named replaces the successor that a leader chooses, to test the election with bad ones
+   * @param change alters a leader's release, to test the election with ones that no agent sends
    */
-  public void stop(UnaryOperator<Optional<NodeId>> named, Runnable then) {
-    successor = named;
+  public void stop(UnaryOperator<NodeEffect.ReleaseLease> change, Runnable then) {
+    release = change;
     afterStop = then;
     later(0, NodeInput.StopAsked::new);
   }
@@ -248,11 +248,10 @@ public final class Supervisor {
           probe.fork(timeline).ifPresent(it -> toElection.send(() -> leadership.propose(it)));
       case NodeEffect.ChangeSyncSet(var set) ->
           toElection.send(() -> syncChange = leadership.propose(new RecordChange.Synchronise(set)));
-      case NodeEffect.ReleaseLease(var chosen, var upTo, var because, var occasion, var took) -> {
-        var release =
-            new NodeEffect.ReleaseLease(successor.apply(chosen), upTo, because, occasion, took);
-        because.ifPresent(_ -> world.marks.reached(Mark.LEFT_UNABLE_TO_COMMIT));
-        toElection.send(() -> leadership.release(release));
+      case NodeEffect.ReleaseLease made -> {
+        made.because().ifPresent(_ -> world.marks.reached(Mark.LEFT_UNABLE_TO_COMMIT));
+        var sent = release.apply(made);
+        toElection.send(() -> leadership.release(sent));
       }
       case NodeEffect.Resign() -> toElection.send(leadership::resign);
       case NodeEffect.ForceElection(var reason) -> toElection.send(() -> leadership.force(reason));

@@ -16,14 +16,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What the other members say of themselves.
+ * What the other members report about themselves.
  *
- * @param all those that are heard
- * @param witnesses who has told that it has no PostgreSQL, also if it is silent now
- * @param addresses where each one's PostgreSQL was said to listen last; that outlives its silence
- * @param atLook what the leader had told when the local PostgreSQL was looked at last; empty: it
- *     had told nothing, or there was none
- * @param beforeLook the same, of the look before, which had ended when the last one began
+ * @param all the members that are reachable
+ * @param witnesses members without PostgreSQL, reachable or not
+ * @param addresses the last known PostgreSQL address of each member, reachable or not
+ * @param atLook the leader's status when the last local observation ended
+ * @param beforeLook the same for the observation before
  */
 public record HeardMembers(
     SortedMap<NodeId, MemberStatus> all,
@@ -49,21 +48,20 @@ public record HeardMembers(
     return new HeardMembers(now, without, at, atLook, beforeLook);
   }
 
-  /** PostgreSQL was looked at; that began after the last look had ended. */
+  /** A local observation has ended. Observations do not overlap. */
   public HeardMembers looked(Optional<MemberStatus> leader) {
     return new HeardMembers(all, witnesses, addresses, leader, atLook);
   }
 
   /**
-   * The end of the leader's WAL as it had told it before the local PostgreSQL was looked at. What
-   * it has told since is newer than the positions that were seen, and a standby would seem to lack
-   * all that was written in between. Empty as well: it comes from another leader.
+   * The end of the leader's WAL as reported before the last observation began. Against a newer one,
+   * a standby would seem to lack what was written in between.
    */
   public Optional<Lsn> endOf(NodeId leader) {
     return beforeLook.filter(it -> it.node().equals(leader)).flatMap(MemberStatus::newest);
   }
 
-  /** Whether a majority is heard, with this node, and no member knows of a cluster. */
+  /** Whether a majority is reachable, counting this node, and no member knows of a cluster. */
   public boolean knowNoCluster(NodeId self, Set<NodeId> configured) {
     var heard = new HashSet<>(all.keySet());
     heard.add(self);

@@ -8,10 +8,10 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Who has answered this node's beats as leader.
+ * The members that answer this leader's heartbeats.
  *
- * @param nodes those that have answered the last beats; whoever is slow may be missing a moment
- * @param before when those that are missing now were there last
+ * @param nodes those that answered recently; a slow one can be absent for a moment
+ * @param before when each member was last present
  */
 public record Present(Set<NodeId> nodes, Map<NodeId, Duration> before) {
   static final Present NOBODY = new Present(Set.of(), Map.of());

@@ -18,32 +18,32 @@ public record OperationResult(Operation operation, Outcome outcome, Learned lear
     record Nothing() implements Learned {}
 
     /**
-     * How to get back behind a leader.
+     * How the data directory can follow a leader.
      *
-     * @param obstacle why the data cannot follow as they are, for people; empty: they can
+     * @param obstacle why the data cannot follow as they are, for operators; empty if it can
      */
     record Judged(Rejoin rejoin, Against against, Optional<String> obstacle) implements Learned {}
 
-    /** WAL may come in. */
+    /** WAL may arrive. */
     record Open() implements Learned {}
 
-    /** Nothing comes in any more; how much is there is not known yet. */
+    /** No WAL can arrive, and the end of the local WAL is not known yet. */
     record Closed() implements Learned {}
 
     /**
-     * All the WAL that a standby has from which all sources were taken.
+     * The end of the WAL of a fenced standby.
      *
-     * @param whole whether not even a part of another record is there behind it
+     * @param whole whether no partial record follows that position
      */
     record Measured(Position position, boolean whole) implements Learned {}
 
-    /** What is left of PostgreSQL was killed, and is held by the kernel. */
+    /** PostgreSQL was killed, but its processes are stuck in the kernel. */
     record Held() implements Learned {}
 
-    /** The operator's program does not want this node to be promoted; {@code why} is for people. */
+    /** The script {@code pre_promote} has rejected the promotion. */
     record Refused(String why) implements Learned {}
 
-    /** The number of the incarnation that is in the directory now. */
+    /** The ID that is in the data directory now. */
     record Numbered(long incarnation) implements Learned {}
   }
 
@@ -55,7 +55,7 @@ public record OperationResult(Operation operation, Outcome outcome, Learned lear
     return new Outcome.Failed("%s has not reported its PostgreSQL address".formatted(leader));
   }
 
-  /** A bug in an operation must not lose the supervisor its answer. */
+  /** An operation that throws must still report a result. */
   public static OperationResult broken(Operation operation, Throwable failure) {
     return of(operation, new Outcome.Failed("unexpected error: " + failure));
   }

@@ -14,9 +14,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 
-/** What this node's PostgreSQL needs for the other members when it is primary. */
-public final class PrimaryNeeds {
-  private PrimaryNeeds() {}
+/** The synchronous standby names and the slots that this node provides as primary. */
+public final class StandbyProvisions {
+  private StandbyProvisions() {}
 
   /** The standbys for which commits wait under the record. */
   public static StandbyNames standbyNames(NodeState node) {
@@ -24,7 +24,7 @@ public final class PrimaryNeeds {
     return StandbyNames.of(node.dynamic().synchronous().settingFor(set), node.self());
   }
 
-  /** Those of a PostgreSQL that starts again, by those for which its files have commits wait. */
+  /** The value for a restarted primary, given the one in its configuration files. */
   public static UnaryOperator<StandbyNames> atRestart(NodeState node) {
     var otherwise = standbyNames(node);
     var set = node.syncSet();
@@ -42,7 +42,7 @@ public final class PrimaryNeeds {
             .orElse(otherwise);
   }
 
-  /** Commits of numbered data wait for numbered data, unless somebody else had them wait. */
+  /** An agent whose data has an ID names standbys by ID, so a plain name is the operator's. */
   private static boolean isOperators(SyncSetting setting, Incarnation me) {
     return !me.isOfMember()
         && setting
@@ -56,11 +56,11 @@ public final class PrimaryNeeds {
     return SlotPlan.ofPrimary(slotMembers(node), node.dynamic().useSlots());
   }
 
-  /** By the names of their slots. */
+  /** The other members, by the names of their slots. */
   public static SortedMap<String, SlotPlan.Member> slotMembers(NodeState node) {
     var others = new TreeMap<String, SlotPlan.Member>();
     var members = new TreeSet<>(node.member().configured());
-    members.addAll(node.members().addresses().keySet()); // where a store knows them
+    members.addAll(node.members().addresses().keySet()); // with etcd, the file names none
     for (var member : members) {
       if (!member.equals(node.self())) {
         others.put(SlotNames.of(member), known(node, member));
@@ -68,7 +68,7 @@ public final class PrimaryNeeds {
     }
     var own = SlotNames.of(node.self());
     node.dynamic().permanentSlots().stream()
-        .filter(it -> !it.equals(own)) // nobody would use it
+        .filter(it -> !it.equals(own)) // no standby would use it
         .forEach(it -> others.put(it, SlotPlan.Member.OUTSIDER));
     return others;
   }

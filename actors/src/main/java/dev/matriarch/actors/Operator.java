@@ -2,12 +2,8 @@ package dev.matriarch.actors;
 
 import dev.matriarch.actors.link.Peers;
 import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.file.AgentDirectory;
-import dev.matriarch.actors.postgres.file.ScheduledRestartFile;
 import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.actors.postgres.os.Latest;
-import dev.matriarch.actors.schedule.RestartClock;
-import dev.matriarch.actors.schedule.SwitchoverClock;
 import dev.matriarch.protocol.election.state.ElectionEffect.Verdict;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
@@ -28,7 +24,6 @@ import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -41,19 +36,14 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * What operators ask of the cluster. Any agent takes a request; the leader's carries it out, or the
- * candidate's where nobody leads, and the answer goes back the same way.
+ * Routes operators' requests. Any agent accepts one, and forwards it to the leader's agent, or to
+ * the candidate's if there is no leader. The answer returns the same way.
  */
 public final class Operator extends AbstractBehavior<Operator.Command> {
-  /** Of what the actor's context logs only warnings are shown. */
-  private static final Logger LOG = LoggerFactory.getLogger(Operator.class);
 
   private static final Duration TICK = Duration.ofSeconds(1);
-  private static final InstantSource WALL = InstantSource.system();
 
   /** What this actor reacts to; the private commands are its notes to itself. */
   public sealed interface Command {}
@@ -78,9 +68,6 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
 
   /** The answer to a request that this agent has forwarded. */
   public record Answered(long id, OperatorAnswer answer) implements Command, WireMessage {}
-
-  private record Removed(NodeId member, Optional<Verdict> verdict, Consumer<OperatorAnswer> reply)
-      implements Command {}
 
   private record Unanswered(long id, OperatorAnswer answer) implements Command {}
 
@@ -116,8 +103,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   /** Runs work in this actor. */
   private final Executor here;
 
-  private final SwitchoverClock switchovers;
-  private final Optional<RestartClock> restarts;
+  private final Schedules schedules;
   private final ServerRequests server;
 
   /** Switchovers that the supervisor has not answered yet. */
@@ -136,11 +122,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
     var self = context.getSelf();
     here = work -> self.tell(new GoOn(work));
     server = new ServerRequests(with.host(), with.supervisor());
-    switchovers = new SwitchoverClock(this::propose);
-    restarts =
-        with.host()
-            .map(it -> new ScheduledRestartFile(AgentDirectory.control(it.agentDir())))
-            .map(it -> new RestartClock(it, with.scheduled(), here));
+    schedules = new Schedules(with, this::propose, here);
     timers.startTimerWithFixedDelay(new Tick(), TICK);
   }
 
@@ -160,9 +142,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
       case Ask(SettingsRequest request, var replyTo) -> ask(request, replyTo);
       case Ask(SwitchoverSchedule request, var replyTo) -> ask(request, replyTo);
       case Ask(RestartRequest request, var replyTo) -> restart(request, replyTo::tell);
-      case Ask(RestartSchedule request, var replyTo) ->
-          restarts.ifPresentOrElse(
-              it -> it.change(request, replyTo::tell), () -> replyTo.tell(witness()));
+      case Ask(RestartSchedule request, var replyTo) -> schedules.change(request, replyTo::tell);
       case Ask(RebuildRequest request, var replyTo) ->
           view()
               .ifPresentOrElse(
@@ -181,9 +161,12 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
           carryOut(request, false, answer -> answer(from, id, answer));
       case Answered(var id, var answer) -> answered(id, answer);
       case Unanswered(var id, var answer) -> answered(id, answer);
-      case Removed(var member, var verdict, var reply) -> reply.accept(removed(member, verdict));
 
-      case Tick() -> carryOutWhatIsDue();
+      case Tick() ->
+          view()
+              .ifPresent(it ->
+                  schedules.beginWhatIsDue(
+                      it, (due, reply) -> carryOut(due, false, reply), this::restart));
       case GoOn(var work) -> work.run();
     }
     return this;
@@ -195,11 +178,6 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
 
   private void answer(NodeId from, long id, OperatorAnswer answer) {
     with.peers().of(from).ifPresent(it -> it.tell(new Answered(id, answer)));
-  }
-
-  private static OperatorAnswer witness() {
-    return new OperatorAnswer(
-        OperatorAnswer.Result.FAILED, "this member is a witness without PostgreSQL");
   }
 
   private static OperatorAnswer notYet() {
@@ -251,8 +229,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
 
   private void schedule(SwitchoverSchedule request, Consumer<OperatorAnswer> reply) {
     view()
-        .ifPresentOrElse(
-            it -> switchovers.change(request, it, reply), () -> reply.accept(notYet()));
+        .ifPresentOrElse(it -> schedules.change(request, it, reply), () -> reply.accept(notYet()));
   }
 
   private void propose(RecordChange change, Consumer<Verdict> then) {
@@ -264,19 +241,6 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
                   return Behaviors.stopped();
                 }));
     with.election().tell(new Election.Change(change, end));
-  }
-
-  private void carryOutWhatIsDue() {
-    view().filter(NodeView::holdsLease).ifPresent(it -> switchovers.look(it, WALL, this::begin));
-    view().ifPresent(it -> restarts.ifPresent(own -> own.look(it.pause(), WALL, this::begin)));
-  }
-
-  private void begin(SwitchoverRequest due) {
-    carryOut(due, false, it -> LOG.info("scheduled switchover: {}", it.text()));
-  }
-
-  private void begin(RestartRequest due) {
-    restart(due, it -> LOG.info("scheduled restart: {}", it.text()));
   }
 
   private void configure(SettingsRequest request, Consumer<OperatorAnswer> reply) {
@@ -294,37 +258,22 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
       reply.accept(obstacle.get());
       return;
     }
-    getContext()
-        .ask(
-            Verdict.class,
-            with.election(),
-            patience(),
-            me -> new Election.Change(new RecordChange.Disenfranchise(member), me),
-            (verdict, _) -> new Removed(member, Optional.ofNullable(verdict), reply));
-  }
-
-  private static OperatorAnswer removed(NodeId member, Optional<Verdict> verdict) {
-    return switch (verdict.orElseGet(() -> new Verdict.Unknown("no response"))) {
-      case Verdict.Chosen _ ->
-          new OperatorAnswer(
-              Result.DONE, "%s was removed from the voting members".formatted(member));
-      case Verdict.Refused(var why) ->
-          OperatorAnswer.notPossible("could not remove %s: %s".formatted(member, why));
-      case Verdict.Unknown(var why) ->
-          new OperatorAnswer(
-              Result.UNKNOWN, "could not confirm the removal of %s: %s".formatted(member, why));
-    };
+    var late = RemovalPolicy.answer(member, new Verdict.Unknown("no response"));
+    var id = waiting(reply, late, patience());
+    propose(
+        new RecordChange.Disenfranchise(member),
+        it -> answered(id, RemovalPolicy.answer(member, it)));
   }
 
   private long waiting(String what, ActorRef<OperatorAnswer> replyTo) {
-    return waiting(what, replyTo::tell, patience());
+    return waiting(replyTo::tell, OperatorAnswer.unknown(what, patience()), patience());
   }
 
-  /** Registers a request whose outcome is reported as unknown after {@code timeout}. */
-  private long waiting(String what, Consumer<OperatorAnswer> reply, Duration timeout) {
+  /** Registers a request that gets the answer {@code late} after {@code timeout}. */
+  private long waiting(Consumer<OperatorAnswer> reply, OperatorAnswer late, Duration timeout) {
     var id = nextId++;
     waiting.put(id, reply);
-    timers.startSingleTimer(new Unanswered(id, OperatorAnswer.unknown(what, patience())), timeout);
+    timers.startSingleTimer(new Unanswered(id, late), timeout);
     return id;
   }
 
@@ -362,7 +311,8 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   private void carryOut(
       SwitchoverRequest request, boolean elsewhere, Consumer<OperatorAnswer> reply) {
     // The supervisor gives up on another agent after the same time, and its answer says more.
-    var id = waiting(request.kind().noun(), reply, elsewhere ? patience().plus(TICK) : patience());
+    var late = OperatorAnswer.unknown(request.kind().noun(), patience());
+    var id = waiting(reply, late, elsewhere ? patience().plus(TICK) : patience());
     switching++;
     with.supervisor()
         .tell(

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.operator;
 
+import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.NodeView;
@@ -28,5 +29,21 @@ public final class RemovalPolicy {
                 "the agent of %s is running. Stop it first, or the member rejoins automatically."
                     .formatted(member)))
         : Optional.empty();
+  }
+
+  /** What the operator is told once the election has decided. */
+  public static OperatorAnswer answer(NodeId member, ElectionEffect.Verdict verdict) {
+    return switch (verdict) {
+      case ElectionEffect.Verdict.Chosen _ ->
+          new OperatorAnswer(
+              OperatorAnswer.Result.DONE,
+              "%s was removed from the voting members".formatted(member));
+      case ElectionEffect.Verdict.Refused(var why) ->
+          OperatorAnswer.notPossible("could not remove %s: %s".formatted(member, why));
+      case ElectionEffect.Verdict.Unknown(var why) ->
+          new OperatorAnswer(
+              OperatorAnswer.Result.UNKNOWN,
+              "could not confirm the removal of %s: %s".formatted(member, why));
+    };
   }
 }

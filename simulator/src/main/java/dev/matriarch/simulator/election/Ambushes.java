@@ -51,7 +51,10 @@ final class Ambushes {
     switch (step.state().standing()) {
       case ElectionRole.Leading now
           when was instanceof ElectionRole.Accepting
-              && dice.hits(world.mutation.needsHandOvers() ? 0.5 : likely / 8) -> {
+              && dice.hits(
+                  world.mutation == Mutation.INHERITS_FROM_ONE_THAT_WROTE_NOTHING
+                      ? 0.5
+                      : likely / 8) -> {
         // It hands the lease back before it was promoted.
         var history = now.chosen().record().history();
         var predecessor =

@@ -61,7 +61,8 @@ final class Faults {
     fault(0.5, losses::removeVoter);
     fault(3, this::configure);
     fault(2.5, this::switchOver);
-    fault(world.mutation.needsHandOvers() ? 8 : 1, this::stopAgent);
+    fault(1, this::stopAgent);
+    fault(0.5, this::stall);
     fault(0.5, this::restartPostgres);
     fault(0.3, this::hangCommits);
     total = faults.stream().mapToDouble(Fault::weight).sum();
@@ -131,6 +132,7 @@ final class Faults {
         host.restartAgent(1_000);
       }
       host.commitsHang = false;
+      host.stalled = false;
       host.tag(
           "nofailover",
           !host.tags().mayLead() && host.id.equals(world.members().first()) && othersMayLead(host));
@@ -411,6 +413,23 @@ final class Faults {
             }
           });
     }
+  }
+
+  /** A standby falls behind, and may then be named as the successor. */
+  private void stall() {
+    var host = anybody();
+    var forUs = dice.between(500_000, 4_000_000);
+    note(host, "receives no WAL");
+    host.stalled = true;
+    world.time.after(forUs, () -> host.stalled = false);
+    soon(
+        forUs * 3 / 4,
+        () -> {
+          var leader = leaderOrAnybody();
+          if (leader != host && leader.lease().isPresent()) {
+            stepDown(leader, Optional.of(host.id));
+          }
+        });
   }
 
   private void hangCommits() {

@@ -97,7 +97,7 @@ final class StoreFaults {
   }
 
   private void strike(StoreHost host) {
-    switch ((int) dice.between(0, 18)) {
+    switch ((int) dice.between(0, 19)) {
       case 0, 1, 2 -> hangs(host);
       case 3, 4, 5 -> {
         if (host.agent instanceof StoreAgent) {
@@ -124,6 +124,7 @@ final class StoreFaults {
           wish(host.id);
         }
       }
+      case 15 -> isolateLeader();
       default -> operate(host);
     }
   }
@@ -135,6 +136,18 @@ final class StoreFaults {
       host.note(() -> "the agent hangs for %d ms".formatted(lasting / 1000));
       host.agent.pause(lasting);
     }
+  }
+
+  /** From etcd and from the other members. */
+  private void isolateLeader() {
+    var lasting = dice.between(SECOND_US, 15 * SECOND_US);
+    world.hosts().stream()
+        .filter(it -> it.agent.leads())
+        .forEach(host -> {
+          cutOff(host, lasting);
+          host.alone = true;
+          world.time.after(lasting, () -> host.alone = false);
+        });
   }
 
   private void cutOff(StoreHost host, long lasting) {

@@ -41,8 +41,8 @@ public final class StoreWorld extends World<StoreHost> {
     super(dice, setup.conditions(), Mutation.NONE, Optional.empty());
     this.off = off;
     this.setup = setup;
-    failsafe = Math.floorMod(seed, 3) == 0;
-    leaves = seed % 3 == 0 && setup.patroni() == 0;
+    failsafe = off.map(StoreRule::needsFailsafeMode).orElse(seed % 3 == 0);
+    leaves = off.map(StoreRule::needsLeaving).orElse(seed % 3 == 0) && setup.patroni() == 0;
     fills =
         setup.patroni() == 0
             && off.map(it -> it == StoreRule.WAIT_AFTER_FULL).orElse(seed % 5 == 2);

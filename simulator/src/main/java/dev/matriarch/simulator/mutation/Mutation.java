@@ -371,11 +371,6 @@ public enum Mutation {
     return needs == Needs.EITHER ? Optional.empty() : Optional.of(needs != Needs.ASYNCHRONOUS);
   }
 
-  /** Whether its absence shows only when a leader names its successor. */
-  public boolean needsHandOvers() {
-    return this == INHERITS_WITH_LESS_WAL || this == INHERITS_FROM_ONE_THAT_WROTE_NOTHING;
-  }
-
   /** Whether its absence shows as a failover in a cluster where nothing has failed. */
   public boolean causesNeedlessFailovers() {
     return needs == Needs.DISTURBANCES;

@@ -29,21 +29,22 @@ public record StoreSetup(
   /**
    * Draws one.
    *
+   * @param harsh without Patroni, and with the worst clocks and delays: for a disabled rule
    * @param mode where no member is Patroni's
    */
-  public static StoreSetup drawn(Dice dice, boolean pure, SyncMode mode, Duration raceBackoff) {
-    var patroni = !pure && dice.hits(0.2) ? (int) dice.between(1, 2) : 0;
+  public static StoreSetup drawn(Dice dice, boolean harsh, SyncMode mode, Duration raceBackoff) {
+    var patroni = !harsh && dice.hits(0.2) ? (int) dice.between(1, 2) : 0;
     return new StoreSetup(
         3,
         patroni,
         new StoreTiming(
             Duration.ofSeconds((long) dice.of(3, 5)),
             Duration.ofSeconds(1),
-            dice.of(0.01, 0.2),
+            harsh ? 0.2 : dice.of(0.01, 0.2),
             patroni == 0 ? mode : SyncMode.OFF,
             raceBackoff),
         dice.of(0, 0.02, 0.1),
-        dice.of(0, 0.02, 0.1),
+        harsh ? 0.1 : dice.of(0, 0.02, 0.1),
         dice.of(0, 0.02, 0.1),
         (long) dice.of(1_000_000, 2_500_000),
         (long) dice.of(500, 1_000_000),

@@ -54,6 +54,18 @@ public enum StoreRule {
     };
   }
 
+  public boolean needsFailsafeMode() {
+    return this == ALL_AGREE || this == HEARD_WITHOUT_STORE;
+  }
+
+  /** Whether it matters only while the cluster leaves etcd. */
+  public boolean needsLeaving() {
+    return this == EARLIER_OF_BOTH
+        || this == MARK_STAYS
+        || this == KNOWS_IT_LEFT
+        || this == OWN_ATTEMPT;
+  }
+
   public String text() {
     return text;
   }

@@ -1,0 +1,72 @@
+package dev.matriarch.actors;
+
+import dev.matriarch.actors.postgres.file.AgentDirectory;
+import dev.matriarch.actors.postgres.file.ScheduledRestartFile;
+import dev.matriarch.actors.schedule.RestartClock;
+import dev.matriarch.actors.schedule.SwitchoverClock;
+import dev.matriarch.protocol.election.state.ElectionEffect;
+import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.operator.request.RestartRequest;
+import dev.matriarch.protocol.operator.request.RestartSchedule;
+import dev.matriarch.protocol.operator.request.SwitchoverRequest;
+import dev.matriarch.protocol.operator.request.SwitchoverSchedule;
+import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.status.NodeView;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Switchovers and restarts that operators have scheduled. Runs in the {@link Operator}. */
+final class Schedules {
+  private static final Logger LOG = LoggerFactory.getLogger(Schedules.class);
+  private static final InstantSource WALL = InstantSource.system();
+
+  private final SwitchoverClock switchovers;
+  private final Optional<RestartClock> restarts;
+
+  /** {@code here} runs work in the actor. */
+  Schedules(
+      Operator.Surroundings with,
+      BiConsumer<RecordChange, Consumer<ElectionEffect.Verdict>> propose,
+      Executor here) {
+    switchovers = new SwitchoverClock(propose::accept);
+    restarts =
+        with.host()
+            .map(it -> new ScheduledRestartFile(AgentDirectory.control(it.agentDir())))
+            .map(it -> new RestartClock(it, with.scheduled(), here));
+  }
+
+  void change(SwitchoverSchedule request, NodeView view, Consumer<OperatorAnswer> reply) {
+    switchovers.change(request, view, reply);
+  }
+
+  void change(RestartSchedule request, Consumer<OperatorAnswer> reply) {
+    restarts.ifPresentOrElse(
+        it -> it.change(request, reply),
+        () ->
+            reply.accept(
+                new OperatorAnswer(
+                    OperatorAnswer.Result.FAILED, "this member is a witness without PostgreSQL")));
+  }
+
+  void beginWhatIsDue(
+      NodeView view,
+      BiConsumer<SwitchoverRequest, Consumer<OperatorAnswer>> switchover,
+      BiConsumer<RestartRequest, Consumer<OperatorAnswer>> restart) {
+    if (view.holdsLease()) {
+      switchovers.look(
+          view,
+          WALL,
+          due -> switchover.accept(due, it -> LOG.info("scheduled switchover: {}", it.text())));
+    }
+    restarts.ifPresent(own ->
+        own.look(
+            view.pause(),
+            WALL,
+            due -> restart.accept(due, it -> LOG.info("scheduled restart: {}", it.text()))));
+  }
+}

@@ -394,9 +394,15 @@ final class Referee {
     var sets = new ArrayList<SyncSet>();
     adoptable().values().forEach(it -> it.sync().ifPresent(sets::add));
     world.hosts().forEach(it -> sets.addAll(it.agent.changingSets()));
-    return sets.stream()
-        .map(world.wish::leastOf)
-        .allMatch(it -> it.members().stream().filter(intact::contains).count() >= it.readQuorum());
+    for (var set : sets.stream().map(world.wish::leastOf).toList()) {
+      // A leader may still add the host from an old observation, which raises the read quorum.
+      var needed =
+          set.members().contains(host.disk.incarnation()) ? set.readQuorum() : set.members().size();
+      if (set.members().stream().filter(intact::contains).count() < needed) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /** Its store is new, and nobody has looked at the data that tell so. */

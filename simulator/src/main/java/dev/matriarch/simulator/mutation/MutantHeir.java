@@ -14,9 +14,14 @@ import java.util.Optional;
 final class MutantHeir {
   private MutantHeir() {}
 
-  /** As if the leader that goes had been promoted. */
+  /**
+   * As if the leader that goes had been promoted. One that was not names no end of its WAL, so a
+   * node that is still the primary before it assumes its own.
+   */
   static ElectionMessage.Release asIfItHadWritten(ElectionMessage.Release it, ElectionState state) {
-    return endingAt(it, it.upTo().map(end -> onNewestTimeline(end, state)));
+    var local = state.local();
+    var upTo = it.upTo().or(() -> local.primaryOn().flatMap(_ -> local.position()));
+    return endingAt(it, upTo.map(end -> onNewestTimeline(end, state)));
   }
 
   static ElectionMessage.Release endingAt(ElectionMessage.Release it, Optional<Position> end) {

@@ -348,7 +348,7 @@ class MutationSceneTest {
     return scene.state.standing() instanceof ElectionRole.Leading;
   }
 
-  /** Bugs that real processes have shown; {@link ScenarioTest} plays the files with all rules. */
+  /** {@link ScenarioTest} plays the same files with all rules. */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -356,6 +356,7 @@ class MutationSceneTest {
           """
           FOLLOWS_UNMEASURED          | synchronous-diverged-member-returns         | was acknowledged
           RESTORED_PAST_THE_FORK      | synchronous-old-leader-fills-the-archive    | was acknowledged
+          PRIMARY_RUNS_ON_WHEN_FENCED | synchronous-primary-is-fenced               | was acknowledged
           INHERITS_FROM_ONE_THAT_WROTE_NOTHING | successor-is-still-the-primary-before | goes back
           END_OF_THE_LEADER_IGNORED   | leader-tells-its-end-and-is-gone            | no leader
           STREAMED_TIMELINE_FORGOTTEN | synchronous-leader-dies-after-it-stood-again | but nobody leads

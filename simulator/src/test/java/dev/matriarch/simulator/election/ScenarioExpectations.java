@@ -35,16 +35,20 @@ final class ScenarioExpectations {
     Pattern pattern() {
       return Pattern.compile(
           form.replaceAll("\\b(NODES|WHAT)\\b", "(.+)")
-              .replaceAll("\\b(NODE|TIME|COPIES|NUMBER)\\b", "(\\\\S+)"));
+              .replaceAll("\\b(NODE|OTHER|TIME|COPIES|NUMBER)\\b", "(\\\\S+)"));
     }
   }
 
   private record Open(String text, boolean lasts, long beganUs, long untilUs, Look look) {}
 
+  /** A command that waits for a state which lasts too briefly to be hit by a fixed time. */
+  private record Trigger(String text, Look look, String command) {}
+
   private final ElectionWorld world;
   private final ScenarioVerbs verbs;
   private final List<Kind> kinds;
   private final List<Open> open = new ArrayList<>();
+  private final List<Trigger> triggers = new ArrayList<>();
   private Optional<Narration> narration = Optional.empty();
   private Optional<Wal> remembered = Optional.empty();
 
@@ -56,11 +60,13 @@ final class ScenarioExpectations {
             new Kind("no leader", _ -> () -> leader().map(it -> it.id + " leads")),
             new Kind("no leader but NODE", it -> others(host(it))),
             new Kind("leader NODE", it -> leads(host(it))),
+            new Kind("NODE is elected", it -> () -> elected(host(it))),
             new Kind("no election", _ -> noElection()),
             new Kind("primary NODE", it -> () -> runs(host(it), true)),
             new Kind("no primary NODE", it -> () -> runs(host(it), false)),
             new Kind("timeline NUMBER", it -> () -> timeline(Integer.parseInt(it.group(1)))),
             new Kind("standby NODE", it -> () -> follows(host(it))),
+            new Kind("NODE follows OTHER", it -> () -> upstream(it)),
             new Kind("all follow", _ -> this::allFollow),
             new Kind("fence NODE", it -> () -> fence(host(it), true)),
             new Kind("no fence NODE", it -> () -> fence(host(it), false)),
@@ -87,31 +93,41 @@ final class ScenarioExpectations {
   void expect(String what) {
     var form = FORM.matcher(what);
     ScenarioText.check(form.matches(), "nothing is expected");
-    var look =
-        look(form.group(1))
-            .orElseThrow(() ->
-                new IllegalArgumentException(
-                    "'expect %s' is none of %s"
-                        .formatted(what, kinds.stream().map(Kind::form).toList())));
+    var look = look(form.group(1));
     var now = world.time.nowUs();
     var until = form.group(3) == null ? now : now + ScenarioText.timeUs(form.group(3));
     open.add(new Open(what, "for".equals(form.group(2)), now, until, look));
     check();
   }
 
-  private Optional<Look> look(String what) {
+  /** Takes {@code STATE: COMMAND}, and performs the command once, as soon as the state holds. */
+  void when(String what) {
+    var parts = what.split(": ", 2);
+    ScenarioText.check(parts.length == 2, "'when %s' has no command".formatted(what));
+    triggers.add(new Trigger("when " + what, look(parts[0]), parts[1]));
+    check();
+  }
+
+  private Look look(String what) {
     for (var kind : kinds) {
       var found = kind.pattern().matcher(what);
       if (found.matches()) {
-        return Optional.of(kind.look().apply(found.toMatchResult()));
+        return kind.look().apply(found.toMatchResult());
       }
     }
-    return Optional.empty();
+    throw new IllegalArgumentException(
+        "'expect %s' is none of %s".formatted(what, kinds.stream().map(Kind::form).toList()));
   }
 
   /** After every event. */
   void check() {
     open.removeIf(this::isDecided);
+    var due = triggers.stream().filter(it -> it.look().get().isEmpty()).toList();
+    triggers.removeAll(due);
+    for (var trigger : due) {
+      narration.ifPresent(told -> told.say(">>>", trigger.command()));
+      verbs.perform(trigger.command());
+    }
   }
 
   private boolean isDecided(Open it) {
@@ -139,6 +155,9 @@ final class ScenarioExpectations {
   /** At the end of the script. */
   void ended() {
     check();
+    ScenarioText.check(
+        triggers.isEmpty(),
+        "the script ends before this happens: " + triggers.stream().map(Trigger::text).toList());
     var rest = open.stream().filter(it -> it.untilUs() > world.time.nowUs()).toList();
     ScenarioText.check(
         rest.isEmpty(),
@@ -169,6 +188,12 @@ final class ScenarioExpectations {
 
   private Look others(ElectionHost host) {
     return () -> leader().filter(it -> it != host).map(it -> it.id + " leads");
+  }
+
+  private Optional<String> elected(ElectionHost host) {
+    return leader().equals(Optional.of(host))
+        ? Optional.empty()
+        : Optional.of(host.id + " does not lead");
   }
 
   private Look leads(ElectionHost host) {
@@ -224,6 +249,13 @@ final class ScenarioExpectations {
             && its.timeline() == leader.get().postgres.timeline()
             && its.replication.follows(leader.get());
     return streams ? Optional.empty() : Optional.of(host.id + " does not stream from it");
+  }
+
+  /** The configured upstream, which need not be a primary. */
+  private Optional<String> upstream(MatchResult found) {
+    return host(found).postgres.replication.follows(verbs.host(new NodeId(found.group(2))))
+        ? Optional.empty()
+        : Optional.of(node(found) + " does not follow it");
   }
 
   private Optional<String> allFollow() {

@@ -119,6 +119,8 @@ class ScenarioTest {
           expect no primary a              | but PostgreSQL: primary on timeline 2
           expect timeline 7                | but the timeline is 2
           expect standby a                 | but a does not stream from it
+          expect b is elected              | but b does not lead
+          expect b follows c               | but b does not follow it
           expect fence b                   | but b is not fenced
           expect sync 2 of a b             | but the set is Optional.empty
           expect setting 2 of a b at a     | but PostgreSQL goes by Optional.empty
@@ -168,6 +170,8 @@ class ScenarioTest {
           ""          | 0s expect a miracle   | 'expect a miracle' is none of
           ""          | 0s expect leader z    | z is no member
           ""          | 0s expect leader a for 9s | the script ends before it is known
+          ""          | 0s when leader a      | has no command
+          ""          | 0s when leader b: crash b | the script ends before this happens
           ""          | 2s crash a            | comes after something later
           """)
   void aFileThatCannotBePlayedIsExplained(String setting, String event, String message) {

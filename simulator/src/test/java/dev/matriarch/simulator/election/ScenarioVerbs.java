@@ -3,6 +3,7 @@ package dev.matriarch.simulator.election;
 import dev.matriarch.protocol.election.state.ElectionInput;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.record.RecordChange;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -40,7 +41,7 @@ final class ScenarioVerbs {
             new Verb("restart agent NODE after TIME", it -> host(it).restartAgent(time(it, 2))),
             new Verb("pause NODE for TIME", it -> host(it).agent.pause(time(it, 2))),
             new Verb("kill postgres NODE", it -> host(it).postgres.died()),
-            new Verb("wipe data NODE", it -> wipe(host(it))),
+            new Verb("wipe data NODE", it -> host(it).postgres.wiped()),
             new Verb("lose store NODE", it -> exchange(host(it), host(it)::loseStore)),
             new Verb("find store NODE", it -> exchange(host(it), host(it)::findStore)),
             new Verb("write BYTES at NODE", it -> host(it, 2).postgres.write(number(it, 1))),
@@ -55,6 +56,7 @@ final class ScenarioVerbs {
             new Verb("unmute NODE", it -> world.network.unmute(host(it).id)),
             new Verb("hand over NODE to OTHER", it -> handOver(host(it), Optional.of(host(it, 2)))),
             new Verb("hand over NODE", it -> handOver(host(it), Optional.empty())),
+            new Verb("switch over NODE to OTHER", it -> switchOver(host(it), host(it, 2).id)),
             new Verb("resign NODE", it -> host(it).agent.handle(ElectionInput.Resign::new)),
             new Verb("set ttl TIME at NODE", it -> setTtl(host(it, 2), time(it, 1) / 1000)),
             new Verb("remove NODE at OTHER", it -> remove(host(it, 2), host(it).id)),
@@ -135,11 +137,6 @@ final class ScenarioVerbs {
     host.start();
   }
 
-  private static void wipe(ElectionHost host) {
-
-    host.postgres.wiped();
-  }
-
   private static void exchange(ElectionHost host, Runnable stores) {
     host.crash(STORE_EXCHANGE_US);
     stores.run();
@@ -147,6 +144,15 @@ final class ScenarioVerbs {
 
   private static void handOver(ElectionHost host, Optional<ElectionHost> successor) {
     host.agent.stepDown(successor.map(it -> it.id));
+  }
+
+  private static void switchOver(ElectionHost host, NodeId successor) {
+    var request =
+        new SwitchoverRequest(
+            SwitchoverRequest.Kind.SWITCHOVER, Optional.of(host.id), Optional.of(successor));
+    host.agent
+        .supervisor()
+        .switchOver(request, answer -> host.note(() -> "answers the operator: " + answer.text()));
   }
 
   private void setTtl(ElectionHost host, long ttlMs) {

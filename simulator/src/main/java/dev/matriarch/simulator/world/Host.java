@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.function.Supplier;
 
 /** One machine: a clock, a PostgreSQL server and its guardian. A subclass adds the agent. */
+@SuppressWarnings("this-escape") // Its parts use the host only once the world runs.
 public abstract class Host {
   public final NodeId id;
   public final boolean witness;

@@ -173,7 +173,7 @@ public final class Replication {
   }
 
   public boolean follows(Host from) {
-    return upstream.isPresent() && upstream.get() == from;
+    return upstream.equals(Optional.of(from));
   }
 
   /** At a clean shutdown. During the faults, a standby may miss the last WAL. */

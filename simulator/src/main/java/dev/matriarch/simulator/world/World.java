@@ -22,6 +22,7 @@ import java.util.function.Consumer;
  * One cluster and everything that happens to it. A subclass adds what decides on leadership, with
  * the faults and invariants that belong to it.
  */
+@SuppressWarnings("this-escape") // The archive and the machine use the world only once it runs.
 public abstract class World<H extends Host> {
   public final Dice dice;
   public final Conditions conditions;

@@ -32,16 +32,15 @@ class StoreSimulationTest {
 
   private static final Map<StoreRule, Long> NOTICED_LAST_BY =
       Map.of(
-          StoreRule.RENEWAL_CONFIRMED, 480L,
-          StoreRule.DRIFT, 3067L,
-          StoreRule.HEIRS_WAIT, 46L,
-          StoreRule.STATUS_UNCHANGED, 7736L,
-          StoreRule.TOLD_TIMELINE, 243L,
-          StoreRule.ALL_AGREE, 3000L,
-          StoreRule.HEARD_WITHOUT_STORE, 435L,
-          StoreRule.WAIT_AFTER_FULL, 134L,
-          StoreRule.OWN_LEADERSHIP, 57L,
-          StoreRule.SET_OF_HEIR, 85L);
+          StoreRule.RENEWAL_CONFIRMED, 130L,
+          StoreRule.DRIFT, 2937L,
+          StoreRule.HEIRS_WAIT, 31L,
+          StoreRule.FIRST_READING, 35L,
+          StoreRule.STATUS_UNCHANGED, 2546L,
+          StoreRule.TOLD_TIMELINE, 150L,
+          StoreRule.ALL_AGREE, 103L,
+          StoreRule.HEARD_WITHOUT_STORE, 356L,
+          StoreRule.WAIT_AFTER_FULL, 624L);
 
   /**
    * Walks hardly ever need the others: {@code LeadershipTest}, {@code LeavingMachineTest}, {@code

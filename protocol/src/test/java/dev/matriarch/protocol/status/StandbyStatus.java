@@ -31,23 +31,6 @@ public final class StandbyStatus {
         ready,
         earlyFollowers,
         ability,
-        false,
-        PgRole.REPLICA,
-        1);
-  }
-
-  /** Of one that knows that the cluster is paused. */
-  public static MemberStatus inPause(NodeId node) {
-    return of(
-        node,
-        Optional.empty(),
-        100,
-        Tags.NONE,
-        Optional.empty(),
-        false,
-        Optional.empty(),
-        Optional.empty(),
-        true,
         PgRole.REPLICA,
         1);
   }
@@ -64,7 +47,6 @@ public final class StandbyStatus {
         ready,
         earlyFollowers,
         Optional.empty(),
-        false,
         PgRole.PRIMARY,
         timeline);
   }
@@ -91,7 +73,6 @@ public final class StandbyStatus {
       boolean ready,
       Optional<EarlyFollowers> earlyFollowers,
       Optional<Ability> ability,
-      boolean paused,
       PgRole role,
       int timeline) {
     return new MemberStatus(
@@ -112,7 +93,7 @@ public final class StandbyStatus {
         Optional.of(150_000),
         tags,
         false,
-        paused,
+        false,
         ready,
         "",
         Set.of(),

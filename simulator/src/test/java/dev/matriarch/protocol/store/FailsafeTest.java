@@ -8,9 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.election.state.ElectionEffect.Verdict;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.record.RecordChange;
-import dev.matriarch.protocol.status.StandbyStatus;
 import dev.matriarch.protocol.store.key.MemberKey;
 import dev.matriarch.protocol.store.key.StoreChange;
 import dev.matriarch.protocol.store.key.StoreWrite;
@@ -18,7 +16,6 @@ import dev.matriarch.protocol.store.state.FailsafeAnswer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -176,16 +173,7 @@ class FailsafeTest {
   /** Members of Patroni wait as long as the settings say, and would lead too early. */
   @Test
   void besideMembersOfPatroniOnlyTheLeaderCutsTheTtl() {
-    var status =
-        StandbyStatus.of(
-            new NodeId("p"),
-            Optional.empty(),
-            90,
-            Tags.NONE,
-            Optional.empty(),
-            false,
-            Optional.empty(),
-            Optional.empty());
+    var status = ReplicaStatus.of(new NodeId("p"), 90);
     var lease = bench.store.grant(Duration.ofMinutes(1), bench.now).id();
     assertThat(bench.store.announce(new MemberKey(status, false, lease))).isTrue();
     bench.passes(SECOND);

@@ -9,7 +9,6 @@ import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.ResumePolicy;
 import dev.matriarch.protocol.record.RecordChange;
-import dev.matriarch.protocol.status.StandbyStatus;
 import dev.matriarch.protocol.store.key.StoreWrite;
 import dev.matriarch.protocol.store.state.StoreInput;
 import java.time.Duration;
@@ -44,7 +43,7 @@ class PauseTest {
   }
 
   private void knowsOfIt(StoreBench.Node node) {
-    node.takes(new StoreInput.Announce(bench.now, StandbyStatus.inPause(node.id)));
+    node.takes(new StoreInput.Announce(bench.now, ReplicaStatus.paused(node.id)));
     bench.passes(SECOND.multipliedBy(3)); // a member's key is written with the renewals
   }
 

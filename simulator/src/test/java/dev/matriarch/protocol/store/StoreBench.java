@@ -10,7 +10,6 @@ import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.record.BootstrapConfig;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.protocol.status.StandbyStatus;
 import dev.matriarch.protocol.store.key.StoreChange;
 import dev.matriarch.protocol.store.key.StoreWrite;
 import dev.matriarch.protocol.store.state.FailsafeAnswer;
@@ -160,15 +159,7 @@ final class StoreBench {
     }
 
     private MemberStatus status() {
-      return StandbyStatus.of(
-          id,
-          Optional.empty(),
-          local.position().map(it -> it.lsn().bytes()).orElse(0L),
-          Tags.NONE,
-          Optional.empty(),
-          false,
-          Optional.empty(),
-          Optional.empty());
+      return ReplicaStatus.of(id, local.position().map(it -> it.lsn().bytes()).orElse(0L));
     }
 
     void reports(LocalPostgres newest) {

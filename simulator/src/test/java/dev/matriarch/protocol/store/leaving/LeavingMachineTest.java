@@ -10,7 +10,6 @@ import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
-import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
@@ -20,7 +19,7 @@ import dev.matriarch.protocol.record.Voter;
 import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.Rebuilding;
-import dev.matriarch.protocol.status.StandbyStatus;
+import dev.matriarch.protocol.store.ReplicaStatus;
 import dev.matriarch.protocol.store.key.FailoverKey;
 import dev.matriarch.protocol.store.key.LeaderKey;
 import dev.matriarch.protocol.store.key.LeavingKey;
@@ -77,16 +76,7 @@ class LeavingMachineTest {
   }
 
   private static MemberStatus status(NodeId node, Optional<Rebuilding> rebuilding) {
-    var it =
-        StandbyStatus.of(
-            node,
-            Optional.empty(),
-            0,
-            Tags.NONE,
-            Optional.empty(),
-            false,
-            Optional.empty(),
-            Optional.empty());
+    var it = ReplicaStatus.of(node, 0);
     return new MemberStatus(
         node,
         it.version(),

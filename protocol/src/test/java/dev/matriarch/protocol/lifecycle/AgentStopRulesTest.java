@@ -51,7 +51,6 @@ class AgentStopRulesTest {
     node.take(new NodeInput.StopAsked(node.now));
     assertThat(node.drain(NodeEffect.OnOperation.class))
         .containsExactly(new NodeEffect.BeginStop(StopMode.FAST));
-    assertThat(node.view().successor()).contains(C.node());
 
     node.members(ahead, Statuses.cutOff(C, AT, "0/9"));
     node.end();

@@ -378,8 +378,12 @@ final class Referee {
         world.hosts().stream()
             .filter(it -> it != host)
             .filter(it -> !it.postgres.foreign)
-            .filter(it -> identifier.equals(it.postgres.wal.map(Wal::systemIdentifier)));
-    if (identifier.isEmpty() || held.count() < 2) {
+            .filter(it -> identifier.equals(it.postgres.wal.map(Wal::systemIdentifier)))
+            .toList();
+    // A member that has lost its record does not start PostgreSQL until it hears from a leader.
+    if (identifier.isEmpty()
+        || held.size() < 2
+        || held.stream().allMatch(it -> it.disk.record().isEmpty())) {
       return false;
     }
     var intact = new HashSet<Incarnation>();

@@ -43,6 +43,9 @@ final class LeadershipRules {
     if (!config(node).equals(config(before))) {
       turn.dynamic = turn.machine.settings().apply(config(node));
     }
+    if (before.record().isEmpty() && node.record().isPresent()) {
+      ObservationRules.recordKnown(turn);
+    }
     turn.handover = turn.handover.filter(_ -> node.holdsLease());
     if (!before.leader().equals(node.leader())) {
       turn.eligibility = turn.eligibility.withCrashes(0);

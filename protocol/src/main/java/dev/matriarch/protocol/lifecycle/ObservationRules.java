@@ -56,6 +56,20 @@ final class ObservationRules {
     }
   }
 
+  /**
+   * Only the record shows that a stopped directory was promoted manually. An observation without it
+   * must not lead to a start, which would remove the evidence.
+   */
+  static void recordKnown(NodeTurn turn) {
+    if (turn.work.isIdle()) {
+      turn.work = turn.work.nextEpoch();
+      turn.postgres =
+          turn.postgres.with(
+              turn.postgres.observed().filter(it -> !(it.seen() instanceof Observation.Seen.Down)));
+      turn.observe();
+    }
+  }
+
   private static Observation.Seen running(NodeState node, Observation.Seen seen) {
     return switch (seen) {
       case Observation.Seen.Down _, Observation.Seen.NoData _, Observation.Seen.Unusable _ ->

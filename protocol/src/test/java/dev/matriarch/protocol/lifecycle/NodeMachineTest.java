@@ -265,8 +265,8 @@ class NodeMachineTest {
   void aPrimaryThatHasShutDownTellsWhatItHoldsAndDoesNotStand() {
     var end = new Position(TIMELINE, new Lsn(8));
     for (var how : Instance.Shutdown.values()) {
-      node.see(new Seen.Down(ID, new Position(TIMELINE, new Lsn(7)), how));
       node.lease(new LeaseView.Vacant(Optional.of(record(TIMELINE))));
+      node.see(new Seen.Down(ID, new Position(TIMELINE, new Lsn(7)), how));
       assertThat(node.report().position()).as("asynchronous, %s", how).isEmpty();
       var sync = new SyncSet(Set.of(new Incarnation(ME, 1), new Incarnation(OTHER, 2)), 2);
       node.lease(new LeaseView.Vacant(Optional.of(record(TIMELINE).withSync(Optional.of(sync)))));
@@ -415,5 +415,21 @@ class NodeMachineTest {
         OperationResult.of(
             Operation.CRASH_RECOVERY,
             succeeds ? new Outcome.Done("") : new Outcome.Failed("test")));
+  }
+
+  @Test
+  void aStoppedServerIsObservedAgainOnceTheRecordIsKnown() {
+    var node = new DrivenNode();
+    node.see(Samples.down(Instance.Shutdown.PRIMARY_CLEAN));
+    node.drain(NodeEffect.Observe.class);
+
+    node.lease(new LeaseView.Vacant(Optional.of(Samples.record(3))));
+    assertThat(node.drain(NodeEffect.OnOperation.class))
+        .as("a start would hide a manual promotion")
+        .isEmpty();
+    assertThat(node.drain(NodeEffect.Observe.class)).isNotEmpty();
+
+    node.see(Samples.down(Instance.Shutdown.PRIMARY_CLEAN));
+    assertThat(node.state.work().busy()).contains(Operation.START_STANDBY);
   }
 }

@@ -1,0 +1,90 @@
+package dev.matriarch.actors;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.actors.postgres.TestPlace;
+import dev.matriarch.actors.postgres.file.RebuildMark;
+import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.HistoryEntry;
+import dev.matriarch.protocol.record.RecordChange;
+import java.util.List;
+import java.util.Optional;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The agent tells its own promotion from a manual one, even if it was down in between. */
+class PromotionTest {
+  private static final NodeId A = new NodeId("a");
+  private static final NodeId B = new NodeId("b");
+
+  private ActorTestKit kit;
+  private TestAgent.Hub hub;
+  private TestHost hostA;
+  private TestHost hostB;
+  private TestAgent b;
+  private ClusterRecord first;
+
+  @BeforeEach
+  void start() throws Exception {
+    kit = TestSystem.create();
+    hub = new TestAgent.Hub(kit);
+    hostA = new TestHost("a");
+    hostB =
+        new TestHost(
+            "b",
+            TestPlace.directory("matriarch-actors"),
+            ", recovery_end_command: \"cp matriarch.promoted seen\"");
+    var a = new TestAgent(kit, hostA, hub);
+    a.leads(a.record(1, A, 1, Optional.empty()));
+    var identifier =
+        a.told(
+            "identify",
+            it ->
+                it instanceof Election.Change(RecordChange.Identify(var id, _), _)
+                    ? Optional.of(id)
+                    : Optional.empty());
+    var founded =
+        new HistoryEntry(1, 1, new Lsn(0), A, Optional.empty(), "a new cluster", Optional.empty());
+    first = a.record(1, A, 1, Optional.of(identifier)).withHistory(List.of(founded));
+    a.leads(first);
+    a.isReady();
+    b = new TestAgent(kit, hostB, hub);
+    b.hears(new LeaseView.Theirs(A, first));
+    b.streams();
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    kit.shutdownTestKit();
+    hostA.close();
+    hostB.close();
+  }
+
+  @Test
+  void theTimelineIsNotedBeforeTheServerBecomesPrimary() throws Exception {
+    b.leads(b.record(2, B, 2, first.systemIdentifier()));
+    b.isReady();
+
+    assertThat(hostB.dataDir().resolve("seen")).hasContent("2 b");
+  }
+
+  @Test
+  void aManualPromotionIsFoundByAnAgentThatObservesBeforeItHasTheRecord() throws Exception {
+    kit.stop(b.supervisor);
+    hostB.execute("SELECT pg_promote()");
+    hostB.postgres.stop(false);
+
+    var again = new TestAgent(kit, hostB, hub);
+    again.toldLocal("its data", it -> it.systemIdentifier().isPresent());
+    again.hears(new LeaseView.Vacant(Optional.of(first)));
+
+    TestHost.eventually(
+        "the data directory is to be replaced",
+        () -> hostB.postgres.site().mark().isOf(RebuildMark.Work.DISOWNED));
+  }
+}

@@ -66,13 +66,9 @@ record Promotion(PostgresHost host) {
         if (Archiver.settings(connection).isOn()) {
           takeOverArchiving(backlog);
         }
-        var result =
-            new Promote(host.site().numbers(), slots)
-                .run(connection, order.from(), order.timeline(), host.settings().pgCtlTimeout());
-        if (result instanceof Promote.Result.Promoted) {
-          note(order.timeline());
-        }
-        return result;
+        note(order.timeline());
+        return new Promote(host.site().numbers(), slots)
+            .run(connection, order.from(), order.timeline(), host.settings().pgCtlTimeout());
       } finally {
         PgConnection.closeLater(connection);
       }
@@ -95,7 +91,10 @@ record Promotion(PostgresHost host) {
     }
   }
 
-  /** Without it only the record tells that this was no promotion by hand. */
+  /**
+   * Before the promotion. If the agent dies during it, nothing else may show that it was not
+   * manual: with etcd, the history gets its entry only afterwards.
+   */
   private void note(int timeline) {
     if (host.promotionFile().write(timeline) instanceof Outcome.Failed(var reason)) {
       LOG.warn("{}", reason);

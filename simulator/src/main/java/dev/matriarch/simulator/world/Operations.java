@@ -164,6 +164,7 @@ final class Operations {
       end(false);
       return;
     }
+    postgres.promotedTo = Optional.of(timeline);
     postgres.promote(
         timeline,
         world.mutation == Mutation.PROMOTED_WITHOUT_THE_SETTING
@@ -171,10 +172,7 @@ final class Operations {
             : StandbyProvisions.standbyNames(node));
     await(
         () -> postgres.phase != Postgres.Phase.PROMOTING,
-        () -> {
-          postgres.promotedTo = postgres.primaryOnDisk;
-          end(postgres.phase == Postgres.Phase.PRIMARY);
-        });
+        () -> end(postgres.phase == Postgres.Phase.PRIMARY));
   }
 
   private void startStandby(Optional<NodeId> upstream, NodeState node) {

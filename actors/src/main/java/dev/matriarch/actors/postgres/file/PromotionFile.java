@@ -30,7 +30,7 @@ public record PromotionFile(Path dataDir, NodeId node) {
     }
   }
 
-  /** After a promotion; it is durable when the call returns. */
+  /** Before a promotion; it is durable when the call returns. */
   public Outcome write(int timeline) {
     try {
       OwnedFile.replace(file(), line(timeline).getBytes(StandardCharsets.UTF_8), dataDir);

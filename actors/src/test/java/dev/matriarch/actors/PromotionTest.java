@@ -86,5 +86,7 @@ class PromotionTest {
     TestHost.eventually(
         "the data directory is to be replaced",
         () -> hostB.postgres.site().mark().isOf(RebuildMark.Work.DISOWNED));
+    kit.stop(again.supervisor);
+    assertThat(hostB.dataDir().resolve("standby.signal")).as("it was not started").doesNotExist();
   }
 }

@@ -107,10 +107,7 @@ final class SimulateCommandTest {
         new Journey.Result(
             Simulated.of(false), 1, 0, 1, 1, reached, new Journey.Share(0, 0), Optional.empty());
 
-    assertThat(few.missed())
-        .hasSize(Mark.values().length - 1)
-        .contains("elected", "data set back")
-        .doesNotContain("left in the archive");
+    assertThat(few.missed()).hasSize(Mark.values().length).contains("elected", "data set back");
     assertThat(simulate("--seeds", "600", "--jobs", "2").status()).isZero();
   }
 

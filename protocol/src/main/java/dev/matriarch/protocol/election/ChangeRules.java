@@ -19,12 +19,15 @@ final class ChangeRules {
         : PauseRules.whyNot(turn, change);
   }
 
-  /** A synchronous set is what the primary's PostgreSQL does; voters are counted by who answers. */
+  /**
+   * A synchronous set is what the primary's PostgreSQL does; voters are counted by who answers. A
+   * deposed leader's system identifier could replace that of its successor.
+   */
   private static boolean needsLeader(RecordChange change) {
     return switch (change) {
-      case RecordChange.Synchronise _, RecordChange.Disenfranchise _ -> true;
-      case RecordChange.Identify _,
-          RecordChange.Forked _,
+      case RecordChange.Synchronise _, RecordChange.Disenfranchise _, RecordChange.Identify _ ->
+          true;
+      case RecordChange.Forked _,
           RecordChange.Measured _,
           RecordChange.Configure _,
           RecordChange.Enfranchise _,

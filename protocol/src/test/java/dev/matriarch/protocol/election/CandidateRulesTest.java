@@ -262,6 +262,19 @@ class CandidateRulesTest {
   }
 
   @Test
+  void aCaretakerDoesNotRecordASystemIdentifier() {
+    node.takes(
+        new ElectionInput.Propose(node.now.plusSeconds(30), 7, new RecordChange.Identify("x")));
+
+    assertThat(node.decided())
+        .containsExactly(
+            new ElectionEffect.Decided(
+                7,
+                new ElectionEffect.Verdict.Refused(
+                    "this change requires a leader, and the cluster has none")));
+  }
+
+  @Test
   void aFollowerRefusesAChangeWhileItHearsItsLeader() {
     node.hears(beat(ballot(5, B), 1));
     node.takes(new ElectionInput.Propose(node.now, 7, new RecordChange.Identify("x")));

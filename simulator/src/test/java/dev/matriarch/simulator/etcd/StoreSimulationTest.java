@@ -32,15 +32,14 @@ class StoreSimulationTest {
 
   private static final Map<StoreRule, Long> NOTICED_LAST_BY =
       Map.of(
-          StoreRule.RENEWAL_CONFIRMED, 130L,
-          StoreRule.DRIFT, 2937L,
-          StoreRule.HEIRS_WAIT, 31L,
-          StoreRule.FIRST_READING, 35L,
-          StoreRule.STATUS_UNCHANGED, 2546L,
-          StoreRule.TOLD_TIMELINE, 150L,
-          StoreRule.ALL_AGREE, 103L,
-          StoreRule.HEARD_WITHOUT_STORE, 356L,
-          StoreRule.WAIT_AFTER_FULL, 624L);
+          StoreRule.DRIFT, 172L,
+          StoreRule.STATUS_UNCHANGED, 2332L,
+          StoreRule.RENEWAL_CONFIRMED, 258L,
+          StoreRule.HEIRS_WAIT, 153L,
+          StoreRule.FIRST_READING, 1087L,
+          StoreRule.ALL_AGREE, 117L,
+          StoreRule.HEARD_WITHOUT_STORE, 222L,
+          StoreRule.WAIT_AFTER_FULL, 240L);
 
   /**
    * Walks hardly ever need the others: {@code LeadershipTest}, {@code LeavingMachineTest}, {@code

@@ -42,6 +42,7 @@ class ElectionTest {
   private static final Ballot OTHERS = new Ballot(5, B, new StoreId("store-of-b"));
   private static final ElectionView VACANT = outlook(new LeaseView.Vacant(Optional.empty()));
   private static final Duration TICK = Duration.ofMillis(50);
+  private static final RecordChange CHANGE = new RecordChange.Configure(Map.of("n", 1), 2_000);
   private ActorTestKit kit;
   private ManualTime time;
   private TestProbe<VoterStore.Command> store;
@@ -106,11 +107,11 @@ class ElectionTest {
     watcher.expectMessage(VACANT);
     election.tell(prepare(OTHERS));
     var save = save();
-    election.tell(new Election.Change(new RecordChange.Identify("7"), verdicts.ref()));
+    election.tell(new Election.Change(CHANGE, verdicts.ref()));
     save.replyTo().tell(new VoterStore.Broken("no space left"));
     watcher.expectMessage(outlook(new LeaseView.Mute(Optional.empty())));
     election.tell(prepare(new Ballot(9, B, OTHERS.store())));
-    election.tell(new Election.Change(new RecordChange.Identify("7"), verdicts.ref()));
+    election.tell(new Election.Change(CHANGE, verdicts.ref()));
     assertThat(verdicts.receiveMessage()).isInstanceOf(ElectionEffect.Verdict.Unknown.class);
     store.expectNoMessage(Duration.ZERO);
     b.expectNoMessage(Duration.ZERO);
@@ -119,7 +120,7 @@ class ElectionTest {
   @Test
   void whoWaitsForAnAnswerGetsOneFromAFailedDisk() {
     var election = loaded(List.of(A, B, C));
-    election.tell(new Election.Change(new RecordChange.Identify("7"), verdicts.ref()));
+    election.tell(new Election.Change(CHANGE, verdicts.ref()));
     // With nobody leading, this node stands to make the change itself.
     save().replyTo().tell(new VoterStore.Broken("no space left"));
     assertThat(verdicts.receiveMessage()).isInstanceOf(ElectionEffect.Verdict.Unknown.class);
@@ -142,7 +143,7 @@ class ElectionTest {
     for (var i = 0; i < 2_000; i++) {
       election.tell(prepare(new Ballot(1, B, OTHERS.store())));
     }
-    election.tell(new Election.Change(new RecordChange.Identify("7"), verdicts.ref()));
+    election.tell(new Election.Change(CHANGE, verdicts.ref()));
     saved(save);
     save().replyTo().tell(new VoterStore.Broken("the test is over"));
     assertThat(verdicts.receiveMessage()).isInstanceOf(ElectionEffect.Verdict.Unknown.class);

@@ -3,6 +3,7 @@ package dev.matriarch.simulator.election;
 import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.timeline.TimelineOwnership;
+import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.world.Postgres;
 import java.util.List;
@@ -53,6 +54,11 @@ final class HandPromotions {
   private boolean mayBe(ElectionHost host) {
     var isMissed = !world.setup.synchronous() && world.setup.lagMaxBytes() < MISSED_BYTES;
     var history = host.disk.record().map(ClusterRecord::history).orElse(List.of());
+    var ofAnotherCluster =
+        !host.postgres
+            .wal
+            .map(Wal::systemIdentifier)
+            .equals(host.disk.record().flatMap(ClusterRecord::systemIdentifier));
     return !isMissed
         && host.postgres.phase == Postgres.Phase.STANDBY
         && !host.postgres.stopping
@@ -61,6 +67,8 @@ final class HandPromotions {
         && host.agent.state.standing() instanceof ElectionRole.Idle
         && !TimelineOwnership.isGiven(
             host.id, host.postgres.timeline() + 1, host.postgres.promotedTo, history)
+        // Another cluster's primary is never stopped, and its member does not vote while it runs.
+        && (!ofAnotherCluster || world.referee.canSpareVote(host))
         && world.referee.canSpareData(host);
   }
 }

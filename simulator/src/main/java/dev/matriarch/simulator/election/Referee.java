@@ -337,12 +337,16 @@ final class Referee {
     if (chosen.isEmpty() || chosen.lastEntry().getValue().systemIdentifier().isEmpty()) {
       return false;
     }
-    var intact =
-        world.hosts().stream().filter(it -> it != host).map(it -> it.disk.voter()).toList();
     return canSpareData(host)
         && host.postgres.foreign == host.postgres.disowned
         && foundsNothing(host)
-        && adoptable().values().stream().allMatch(it -> it.isQuorum(intact));
+        && canSpareVote(host);
+  }
+
+  boolean canSpareVote(ElectionHost host) {
+    var others =
+        world.hosts().stream().filter(it -> it != host).map(it -> it.disk.voter()).toList();
+    return adoptable().values().stream().allMatch(it -> it.isQuorum(others));
   }
 
   /**

@@ -57,8 +57,12 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
         node.orders().guardFor().filter(_ -> primaryOn.isEmpty() || endsWithLease()));
   }
 
+  /**
+   * Only a leader has given the deadline itself. A restarted agent assumes one, also in a pause.
+   */
   private boolean endsWithLease() {
-    return node.readings().guardian().deadline() instanceof HaView.GuardianDeadline.In(var left)
+    return node.holdsLease()
+        && node.readings().guardian().deadline() instanceof HaView.GuardianDeadline.In(var left)
         && left.isPositive();
   }
 

@@ -2,6 +2,7 @@ package dev.matriarch.protocol.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
@@ -47,5 +48,17 @@ class GuardianWatchRulesTest {
     node.take(new NodeInput.AdoptionEnded(node.now));
     node.pass(Duration.ofMillis(100));
     assertThat(node.drain(NodeEffect.Adopt.class)).as("the first attempt failed").hasSize(1);
+  }
+
+  @Test
+  void aDeadlineCountsForTheEndOfAPauseOnlyUnderTheLease() {
+    node.lease(new LeaseView.Vacant(Optional.of(Samples.record(3))));
+    node.orders(
+        new ElectionOrders(Optional.empty(), Optional.empty(), Optional.empty(), Optional.of(0L)));
+    node.see(Samples.primary());
+    assertThat(node.report().guardedFor()).as("a restarted agent only assumes it").isEmpty();
+
+    node.leads(Samples.record(3));
+    assertThat(node.report().guardedFor()).contains(0L);
   }
 }

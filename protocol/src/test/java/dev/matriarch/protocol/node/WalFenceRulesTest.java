@@ -146,6 +146,17 @@ class WalFenceRulesTest extends HaPolicySpace {
   }
 
   @Test
+  void aFencedStandbyGetsItsNumberSoThatItCanStand() {
+    var standby = standby(OURS, THERE, Optional.empty(), Duration.ZERO);
+    var view = view(standby, new LeaseView.Vacant(Optional.of(record(Optional.of(OURS)))), HELD);
+    view.orders = new ElectionOrders(Optional.of(BALLOT), Optional.empty(), Optional.of(42L));
+    view.sealed = HaView.Seal.OPEN;
+    assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Fence.class);
+    view.sealed = HaView.Seal.MEASURED;
+    assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.TakeIncarnation.class);
+  }
+
+  @Test
   void nobodyIsFollowedBeforeTheElectionKnowsTheNumberOfTheData() {
     for (var instance : INSTANCES) {
       for (var lease : LEASES) {

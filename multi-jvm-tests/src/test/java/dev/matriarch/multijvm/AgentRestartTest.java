@@ -43,18 +43,21 @@ class AgentRestartTest {
   }
 
   @Test
-  void restartAgentKeepsThePrimaryAlsoIfTheLeaseIsTooShort() {
+  void restartAgentKeepsThePrimaryAlsoIfAFailoverWouldStartFirst() {
     var leader = CLUSTER.awaitWhole();
     var pid = leader.agentPid();
     try {
-      assertThat(leader.rest().patch("/config", "{\"ttl\": 5}", ANSWER).status()).isEqualTo(200);
+      // A lower ttl would apply only after the current lease.
+      assertThat(leader.rest().patch("/config", "{\"primary_race_backoff\": 4}", ANSWER).status())
+          .isEqualTo(200);
       goesOnAfter(() ->
           assertThat(leader.operate("restart-agent", leader.name(), "--force"))
               .contains("The cluster is paused until the agent is back", "Success"));
       assertThat(leader.operate("show-config")).doesNotContain("pause");
       assertThat(leader.agentPid()).isEqualTo(pid);
     } finally {
-      var _ = CLUSTER.awaitWhole().rest().patch("/config", "{\"ttl\": 25}", ANSWER);
+      var _ =
+          CLUSTER.awaitWhole().rest().patch("/config", "{\"primary_race_backoff\": null}", ANSWER);
     }
     var standby = CLUSTER.others(leader).getFirst();
     assertThat(leader.operate("restart-agent", standby.name(), "--force"))

@@ -144,7 +144,7 @@ final class Faults {
     return world.setup.lagMaxBytes() >= 1_000_000
         && host.postgres.wal.isPresent()
         && world.hosts().stream()
-            .filter(it -> it != host)
+            .filter(it -> it != host && it.disk.record().isPresent())
             .flatMap(it -> it.postgres.wal.stream())
             .anyMatch(it -> it.isPrefixOf(host.postgres.wal.get()));
   }

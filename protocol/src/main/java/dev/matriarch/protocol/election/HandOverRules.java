@@ -89,6 +89,8 @@ final class HandOverRules {
   private static boolean isFree(Transition turn, HandOver word) {
     var timeline = turn.voter.record().map(ClusterRecord::timeline);
     return word.upTo().map(Position::timeline).equals(timeline)
+        // A primary with that timeline number was promoted manually, and has other WAL.
+        && !turn.local.primaryOn().equals(timeline)
         && word.last()
             .filter(it -> it.equals(turn.voter.version()))
             .filter(it -> it.ballot().term() + 1 == CandidateRules.nextBallot(turn).term())

@@ -7,7 +7,6 @@ import dev.matriarch.actors.postgres.TestPlace;
 import dev.matriarch.actors.postgres.TestPrograms;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.MemberStatus;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,13 +44,7 @@ class ArchiveAfterFailoverTest {
     var hub = new TestAgent.Hub(kit);
     a = new TestAgent(kit, hostA, hub);
     a.leads(a.record(1, A, 1, Optional.empty()));
-    identifier =
-        a.told(
-            "identify",
-            it ->
-                it instanceof Election.Change(RecordChange.Identify(var id, _), _)
-                    ? Optional.of(id)
-                    : Optional.empty());
+    identifier = a.systemIdentifier();
     var first = a.record(1, A, 1, Optional.of(identifier));
     a.leads(first);
     a.isReady();

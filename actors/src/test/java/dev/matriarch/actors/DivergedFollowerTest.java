@@ -11,7 +11,6 @@ import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
-import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import java.nio.file.Files;
@@ -124,13 +123,7 @@ class DivergedFollowerTest {
     a.hears(new LeaseView.Vacant(Optional.empty()));
     a.decides("the data directory is empty; unless a member has data");
     a.leads(a.record(1, A, 1, Optional.empty()));
-    var made =
-        a.told(
-            "identify",
-            it ->
-                it instanceof Election.Change(RecordChange.Identify(var id, _), _)
-                    ? Optional.of(id)
-                    : Optional.empty());
+    var made = a.systemIdentifier();
     var first = a.record(1, A, 1, Optional.of(made));
     a.leads(first);
     a.isReady();

@@ -9,7 +9,6 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.record.Incarnation;
-import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.nio.file.Files;
@@ -101,13 +100,7 @@ class OldPrimaryArchivesTest {
   private String superseded() throws Exception {
     var a = new TestAgent(kit, hostA, hub);
     a.leads(a.record(1, A, 1, Optional.empty()));
-    var identifier =
-        a.told(
-            "identify",
-            it ->
-                it instanceof Election.Change(RecordChange.Identify(var id, _), _)
-                    ? Optional.of(id)
-                    : Optional.empty());
+    var identifier = a.systemIdentifier();
     var first = a.record(1, A, 1, Optional.of(identifier));
     a.leads(first);
     a.isReady();

@@ -9,7 +9,6 @@ import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.HistoryEntry;
-import dev.matriarch.protocol.record.RecordChange;
 import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -41,13 +40,7 @@ class PromotionTest {
             ", recovery_end_command: \"cp matriarch.promoted seen\"");
     var a = new TestAgent(kit, hostA, hub);
     a.leads(a.record(1, A, 1, Optional.empty()));
-    var identifier =
-        a.told(
-            "identify",
-            it ->
-                it instanceof Election.Change(RecordChange.Identify(var id, _), _)
-                    ? Optional.of(id)
-                    : Optional.empty());
+    var identifier = a.systemIdentifier();
     var founded =
         new HistoryEntry(1, 1, new Lsn(0), A, Optional.empty(), "a new cluster", Optional.empty());
     first = a.record(1, A, 1, Optional.of(identifier)).withHistory(List.of(founded));

@@ -13,7 +13,6 @@ import dev.matriarch.config.SettingsResult;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
-import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.Rehearsal;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,13 +54,7 @@ class RehearsalTest {
     a.hears(new LeaseView.Vacant(Optional.empty()));
     a.decides("the data directory is empty; unless a member has data");
     a.leads(a.record(1, A, 1, Optional.empty()));
-    var identifier =
-        a.told(
-            "identify",
-            it ->
-                it instanceof Election.Change(RecordChange.Identify(var id, _), _)
-                    ? Optional.of(id)
-                    : Optional.empty());
+    var identifier = a.systemIdentifier();
     record = a.record(1, A, 1, Optional.of(identifier));
     a.leads(record);
     a.isReady();

@@ -8,7 +8,6 @@ import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
-import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.Failover;
 import dev.matriarch.protocol.status.FailoverPhase;
 import java.io.IOException;
@@ -289,13 +288,7 @@ class SupervisorTest {
     a.decides("the data directory is empty; unless a member has data");
     a.leads(a.record(1, A, 1, Optional.empty()));
     assertThat(a.toldLocal("becoming", it -> it.primaryOn().isPresent()).position()).isEmpty();
-    var identifier =
-        a.told(
-            "identify",
-            it ->
-                it instanceof Election.Change(RecordChange.Identify(var id, _), _)
-                    ? Optional.of(id)
-                    : Optional.empty());
+    var identifier = a.systemIdentifier();
     assertThat(hostA.query("SHOW max_connections"))
         .as("bootstrap.dcs reaches the first primary")
         .isEqualTo("50");

@@ -11,7 +11,6 @@ import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
-import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.EarlyFollowers;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -49,13 +48,7 @@ class SwitchoverStopTest {
     a.hears(new LeaseView.Vacant(Optional.empty()));
     a.decides("the data directory is empty; unless a member has data");
     a.leads(a.record(1, A, 1, Optional.empty()));
-    var identifier =
-        a.told(
-            "identify",
-            it ->
-                it instanceof Election.Change(RecordChange.Identify(var id, _), _)
-                    ? Optional.of(id)
-                    : Optional.empty());
+    var identifier = a.systemIdentifier();
     record = a.record(1, A, 1, Optional.of(identifier));
     a.leads(record, Set.of(A, B));
     a.decides("I am (a), the leader with the lock");

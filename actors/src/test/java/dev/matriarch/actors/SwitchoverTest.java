@@ -12,7 +12,6 @@ import dev.matriarch.protocol.operator.OperatorAnswer.Result;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
-import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.MemberStatus;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -64,13 +63,7 @@ class SwitchoverTest {
     a.hears(new LeaseView.Vacant(Optional.empty()));
     a.decides("the data directory is empty; unless a member has data");
     a.leads(record(1, A, Optional.empty()));
-    var identifier =
-        a.told(
-            "identify",
-            it ->
-                it instanceof Election.Change(RecordChange.Identify(var id, _), _)
-                    ? Optional.of(id)
-                    : Optional.empty());
+    var identifier = a.systemIdentifier();
     record = record(1, A, Optional.of(identifier));
     a.leads(record, Set.of(A, B));
     a.decides("I am (a), the leader with the lock");

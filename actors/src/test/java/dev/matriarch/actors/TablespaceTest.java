@@ -6,7 +6,6 @@ import dev.matriarch.actors.postgres.TestPlace;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.NodeTask;
-import dev.matriarch.protocol.record.RecordChange;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,13 +57,7 @@ class TablespaceTest {
     a.hears(new LeaseView.Vacant(Optional.empty()));
     a.decides("the data directory is empty; unless a member has data");
     a.leads(a.record(1, A, 1, Optional.empty()));
-    var identifier =
-        a.told(
-            "identify",
-            it ->
-                it instanceof Election.Change(RecordChange.Identify(var id, _), _)
-                    ? Optional.of(id)
-                    : Optional.empty());
+    var identifier = a.systemIdentifier();
     a.leads(a.record(1, A, 1, Optional.of(identifier)));
     a.isReady();
     for (var root : List.of(hostA.root(), hostB.root())) {

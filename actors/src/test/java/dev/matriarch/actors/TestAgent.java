@@ -16,6 +16,7 @@ import dev.matriarch.protocol.operator.request.ScheduledRestart;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.status.Failover;
@@ -184,6 +185,16 @@ public final class TestAgent {
                         : FishingOutcomes.continueAndIgnore())
             .getLast();
     return wanted.apply(last).orElseThrow();
+  }
+
+  /** Waits until this agent proposes the system identifier of a new cluster. */
+  public String systemIdentifier() {
+    return told(
+        "the system identifier",
+        it ->
+            it instanceof Election.Change(RecordChange.Identify(var id, _), _)
+                ? Optional.of(id)
+                : Optional.empty());
   }
 
   /** What was told so far does not count any more. */

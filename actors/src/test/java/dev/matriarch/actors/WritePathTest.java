@@ -49,13 +49,7 @@ class WritePathTest {
     a.hears(NOBODY);
     a.decides("the data directory is empty;");
     a.leads(record(Optional.empty()));
-    var identifier =
-        a.told(
-            "an identity",
-            it ->
-                it instanceof Election.Change(RecordChange.Identify(var found, _), _)
-                    ? Optional.of(found)
-                    : Optional.empty());
+    var identifier = a.systemIdentifier();
     record = record(Optional.of(identifier));
     a.leads(record);
     a.isReady();

@@ -11,7 +11,6 @@ import dev.matriarch.actors.postgres.TestPlace;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
-import dev.matriarch.protocol.record.RecordChange;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,13 +53,7 @@ class ScriptsTest {
     a.hears(new LeaseView.Vacant(Optional.empty()));
     a.decides("the data directory is empty; unless a member has data");
     a.leads(a.record(1, A, 1, Optional.empty()));
-    identifier =
-        a.told(
-            "identify",
-            it ->
-                it instanceof Election.Change(RecordChange.Identify(var id, _), _)
-                    ? Optional.of(id)
-                    : Optional.empty());
+    identifier = a.systemIdentifier();
     a.leads(record(1));
     a.isReady();
   }

@@ -2,6 +2,7 @@ package dev.matriarch.config.section;
 
 import dev.matriarch.config.yaml.Findings;
 import dev.matriarch.config.yaml.ListenAddress;
+import dev.matriarch.config.yaml.Section;
 import dev.matriarch.protocol.model.Endpoint;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -99,5 +100,21 @@ public record AddressRules(
         && (one.host().equals(other.host())
             || ListenAddress.isWildcard(one.host())
             || ListenAddress.isWildcard(other.host()));
+  }
+
+  /** Reads {@code connect_address}, which is required unless the listen address is reachable. */
+  static Optional<Endpoint> connectAddress(
+      Section section, Optional<Endpoint> listen, int defaultPort) {
+    if (section.value("connect_address").isPresent()) {
+      return section.reachable("connect_address", defaultPort);
+    }
+    var same = listen.filter(at -> !ListenAddress.isWildcard(at.host()));
+    if (same.isEmpty()) {
+      section.missing(
+          "connect_address",
+          "Specify the host and port that the other members connect to, such as '10.0.0.1:%d'."
+              .formatted(defaultPort));
+    }
+    return same;
   }
 }

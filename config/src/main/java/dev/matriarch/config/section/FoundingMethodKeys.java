@@ -90,7 +90,7 @@ record FoundingMethodKeys(
         section.problem("command", ScriptKeys.WORDS);
       }
     }
-    var parameters = section.arguments(OF_METHOD);
+    var parameters = ScriptKeys.arguments(section, OF_METHOD);
     var keeps = section.flag("keep_existing_recovery_conf").orElse(false);
     return new FoundingMethod.Command(
         name,

@@ -48,7 +48,8 @@ public final class PostgresSection {
 
   public PostgresSection(Section section, Findings findings) {
     listen = section.addresses("listen", PORT, LISTEN);
-    connectAddress = section.connectAddress(listen.flatMap(ListenAddress::reachable), PORT);
+    connectAddress =
+        AddressRules.connectAddress(section, listen.flatMap(ListenAddress::reachable), PORT);
     var hasDataDir =
         section.required(
             "data_dir",

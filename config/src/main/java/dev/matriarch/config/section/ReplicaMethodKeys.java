@@ -55,7 +55,7 @@ final class ReplicaMethodKeys {
               .formatted(name, METHODS));
       return Optional.empty();
     }
-    var parameters = section.arguments(OF_METHOD);
+    var parameters = ScriptKeys.arguments(section, OF_METHOD);
     var needsLeader = !section.flag("no_leader").or(() -> section.flag("no_master")).orElse(false);
     return ScriptKeys.words(section, "command")
         .map(words ->

@@ -43,7 +43,7 @@ public final class RestApiSection {
           "Specify the listen address of the REST API, such as '10.0.0.1:8008' or '*:8008'.");
     }
     listen = section.listen("listen", PORT);
-    connectAddress = section.connectAddress(listen, PORT);
+    connectAddress = AddressRules.connectAddress(section, listen, PORT);
     authentication = section.section("authentication").flatMap(RestApiSection::login);
     allowlist =
         new Allowlist(allowed(section), section.flag("allowlist_include_members").orElse(false));

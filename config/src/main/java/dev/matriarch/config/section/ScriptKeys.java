@@ -8,6 +8,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** Reads the keys that name programs of the operator. */
 public final class ScriptKeys {
@@ -43,5 +44,13 @@ public final class ScriptKeys {
       section.problem(key, WORDS);
     }
     return words;
+  }
+
+  /** The single values of a section as {@code --key=value}, for a script. */
+  static List<String> arguments(Section section, Set<String> except) {
+    return section.keys().stream()
+        .filter(key -> !except.contains(key))
+        .flatMap(key -> section.textAt(key).map(it -> "--%s=%s".formatted(key, it)).stream())
+        .toList();
   }
 }

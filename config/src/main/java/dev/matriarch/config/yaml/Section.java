@@ -307,31 +307,6 @@ public final class Section {
         .flatMap(it -> it instanceof Scalar scalar ? Optional.of(scalar.text()) : Optional.empty());
   }
 
-  /** The single values of this section as {@code --key=value}, for a script. */
-  public List<String> arguments(Set<String> except) {
-    return keys().stream()
-        .filter(key -> !except.contains(key))
-        .flatMap(key -> textAt(key).map(it -> "--%s=%s".formatted(key, it)).stream())
-        .toList();
-  }
-
-  /**
-   * The key {@code connect_address}, which is required unless there is a reachable listen address.
-   */
-  public Optional<Endpoint> connectAddress(Optional<Endpoint> listen, int defaultPort) {
-    if (value("connect_address").isPresent()) {
-      return reachable("connect_address", defaultPort);
-    }
-    var same = listen.filter(at -> !ListenAddress.isWildcard(at.host()));
-    if (same.isEmpty()) {
-      missing(
-          "connect_address",
-          "Specify the host and port that the other members connect to, such as '10.0.0.1:%d'."
-              .formatted(defaultPort));
-    }
-    return same;
-  }
-
   /** Reports the keys that nobody asked for. */
   public void finish(Map<String, String> withoutEffect) {
     for (var key : keys()) {

@@ -72,9 +72,4 @@ public enum Mark implements Situation {
   RESTARTED_ON_REQUEST,
   AGENT_STOPPED,
   LEFT_UNABLE_TO_COMMIT;
-
-  @Override
-  public boolean isRare() {
-    return false;
-  }
 }

@@ -5,5 +5,7 @@ public interface Situation {
   String name();
 
   /** Whether only one run in thousands reaches it, so that a short series may miss it. */
-  boolean isRare();
+  default boolean isRare() {
+    return false;
+  }
 }

@@ -1,6 +1,5 @@
 package dev.matriarch.simulator.world;
 
-import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.StandbyProvisions;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
@@ -12,24 +11,16 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
-import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.sync.IncarnationName;
 import dev.matriarch.protocol.sync.StandbyNames;
-import dev.matriarch.protocol.timeline.Divergence;
-import dev.matriarch.protocol.timeline.Rejoin;
-import dev.matriarch.protocol.timeline.RestoreLimit;
-import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.mutation.Mutation;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 
 /** Carries out the node machine's operations on the simulated PostgreSQL, one at a time. */
 final class Operations {
-  private static final long LOOK_EVERY_US = 10_000;
 
   private final Host host;
   private final World<?> world;
@@ -37,10 +28,9 @@ final class Operations {
   private final Replication replication;
   private final Supervisor supervisor;
   private final GuardianLink guardian;
-  private Operation current = Operation.STOP;
-  private long number;
-  private boolean ended;
-  private Consumer<Boolean> mayFollow = _ -> {};
+  private final CurrentOperation current;
+  private final Fencing fencing;
+  private final Rejoining rejoining;
 
   /** The end of the last lease that this agent has known. */
   private Duration leaseUntil = Duration.ZERO;
@@ -52,25 +42,26 @@ final class Operations {
     world = host.world;
     postgres = host.postgres;
     replication = postgres.replication;
+    current = new CurrentOperation(host, supervisor);
+    fencing = new Fencing(host, supervisor, current);
+    rejoining = new Rejoining(host, supervisor, current);
   }
 
   void perform(NodeEffect.OnOperation effect) {
     var node = supervisor.node();
     switch (effect) {
       case NodeEffect.Begin(var decision) -> {
-        ended = false;
-        current = node.work().busy().orElseThrow();
+        current.begin(node.work().busy().orElseThrow());
         leaseUntil = leaseUntil();
         begin(decision, node);
       }
       case NodeEffect.BeginStop(var mode) -> {
-        ended = false;
-        current = Operation.STOP;
+        current.begin(Operation.STOP);
         stop(mode);
       }
       case NodeEffect.Cancel() -> cancel();
       case NodeEffect.StopNow(var immediate) -> postgres.stop(!immediate);
-      case NodeEffect.MayFollow(var allowed) -> mayFollow.accept(allowed);
+      case NodeEffect.MayFollow(var allowed) -> rejoining.mayFollow(allowed);
       // Every simulated server has a guardian, so this one has exited since it was observed.
       case NodeEffect.Adopt _ -> supervisor.later(1_000, NodeInput.AdoptionEnded::new);
       case NodeEffect.RunCheckpoint() ->
@@ -83,48 +74,51 @@ final class Operations {
   private void begin(Decision decision, NodeState node) {
     switch (decision) {
       case Decision.Initialise _ ->
-          after(400_000, () -> initialize(StandbyProvisions.standbyNames(node)));
+          current.after(400_000, () -> initialize(StandbyProvisions.standbyNames(node)));
       case Decision.StartPrimary(var timeline, _) ->
-          after(
+          current.after(
               20_000,
               () ->
                   startPrimary(
                       timeline,
                       StandbyProvisions.atRestart(node).apply(replication.inForce.names())));
       case Decision.Promote(_, var timeline, _) ->
-          in(
+          current.in(
               world.delayUs(3_000, world.conditions.lateLines(), 1_500_000),
               () -> promote(timeline, node));
       case Decision.StartStandby(var upstream, _) ->
-          after(30_000, () -> startStandby(upstream, node));
+          current.after(30_000, () -> startStandby(upstream, node));
       case Decision.Follow(var upstream, _) ->
-          after(
+          current.after(
               10_000,
               () -> {
                 if (!node.leader().equals(Optional.of(upstream))) {
                   world.marks.reached(Mark.FOLLOWED_THE_SUCCESSOR);
                 }
-                follow(upstream, name(node), node);
-                end(postgres.phase == Postgres.Phase.STANDBY);
+                rejoining.follow(upstream, name(node), node);
+                current.end(postgres.phase == Postgres.Phase.STANDBY);
               });
       case Decision.Fence _ ->
-          in(Math.max(host.fenceMinUs, world.delayUs(20_000, 0.2, 600_000)), this::fence);
-      case Decision.Fetch(var fetch, _) -> fetch(fetch);
-      case Decision.RecoverCrash _ -> after(100_000, () -> end(postgres.recoverCrash()));
-      case Decision.Judge(var leader, _) -> after(20_000, () -> judge(world.host(leader), node));
-      case Decision.Rewind(var leader, _) -> copy(world.host(leader), node);
+          current.in(
+              Math.max(host.fenceMinUs, world.delayUs(20_000, 0.2, 600_000)), fencing::fence);
+      case Decision.Fetch(var fetch, _) -> fencing.fetch(fetch);
+      case Decision.RecoverCrash _ ->
+          current.after(100_000, () -> current.end(postgres.recoverCrash()));
+      case Decision.Judge(var leader, _) ->
+          current.after(20_000, () -> rejoining.judge(world.host(leader), node));
+      case Decision.Rewind(var leader, _) -> rejoining.copy(world.host(leader), node);
       case Decision.Clone(var leader, _, _) -> {
         postgres.wiped();
-        copy(world.host(leader), node);
+        rejoining.copy(world.host(leader), node);
       }
       case Decision.TakeIncarnation(var id, _) ->
-          after(
+          current.after(
               3_000,
               () -> {
                 postgres.numbered(id);
-                end(true, new OperationResult.Learned.Numbered(id));
+                current.end(true, new OperationResult.Learned.Numbered(id));
               });
-      case Decision.Configure _ -> after(10_000, () -> end(true));
+      case Decision.Configure _ -> current.after(10_000, () -> current.end(true));
       case Decision.Restore _,
           Decision.CloneFromBackup _,
           Decision.Stop _,
@@ -144,14 +138,14 @@ final class Operations {
 
   private void startPrimary(int timeline, StandbyNames names) {
     if (postgres.phase == Postgres.Phase.STOPPED && guardian.startsPrimary(leaseUntil())) {
-      if (current == Operation.START_PRIMARY) {
+      if (current.operation() == Operation.START_PRIMARY) {
         world.marks.reached(Mark.PRIMARY_RESTARTED_IN_PLACE);
       }
       postgres.promote(timeline, names);
     }
-    await(
+    current.await(
         () -> postgres.phase != Postgres.Phase.PROMOTING,
-        () -> end(postgres.phase == Postgres.Phase.PRIMARY));
+        () -> current.end(postgres.phase == Postgres.Phase.PRIMARY));
   }
 
   private Duration leaseUntil() {
@@ -161,7 +155,7 @@ final class Operations {
   /** The signal is sent whatever the time. If it is late, the guardian has stopped the standby. */
   private void promote(int timeline, NodeState node) {
     if (postgres.phase != Postgres.Phase.STANDBY || postgres.timeline() >= timeline) {
-      end(false);
+      current.end(false);
       return;
     }
     postgres.promotedTo = Optional.of(timeline);
@@ -170,189 +164,28 @@ final class Operations {
         world.mutation == Mutation.PROMOTED_WITHOUT_THE_SETTING
             ? StandbyNames.NONE
             : StandbyProvisions.standbyNames(node));
-    await(
+    current.await(
         () -> postgres.phase != Postgres.Phase.PROMOTING,
-        () -> end(postgres.phase == Postgres.Phase.PRIMARY));
+        () -> current.end(postgres.phase == Postgres.Phase.PRIMARY));
   }
 
   private void startStandby(Optional<NodeId> upstream, NodeState node) {
     if (postgres.phase != Postgres.Phase.STOPPED) {
-      end(false);
+      current.end(false);
       return;
     }
     postgres.startStandby();
-    upstream.ifPresent(it -> follow(it, name(node), node));
+    upstream.ifPresent(it -> rejoining.follow(it, name(node), node));
     if (upstream.isEmpty() && node.isSynchronous()) {
-      measure();
+      fencing.measure();
     } else {
-      end(true);
+      current.end(true);
     }
   }
 
   private String name(NodeState node) {
     return IncarnationName.ofStandby(
         host.id, node.dynamic().synchronous().mode(), Optional.of(replication.incarnation));
-  }
-
-  private void follow(NodeId upstream, String name, NodeState node) {
-    var limit =
-        world.mutation == Mutation.RESTORED_PAST_THE_FORK
-            ? RestoreLimit.NONE
-            : RestoreLimit.behind(node.record());
-    replication.follow(world.host(upstream), name, limit);
-  }
-
-  private void fence() {
-    world.marks.reached(Mark.FENCED);
-    if (world.mutation != Mutation.FENCED_WITHOUT_STOPPING_THE_STREAM) {
-      replication.cutOff();
-    }
-    measure();
-  }
-
-  private void measure() {
-    var awaitsReplay = world.mutation != Mutation.FULL_REPLAY_NOT_AWAITED;
-    await(() -> !postgres.runs() || postgres.hasReplayed() || !awaitsReplay, () -> measured(true));
-  }
-
-  private void measured(boolean done) {
-    if (postgres.phase == Postgres.Phase.STANDBY) {
-      end(done, new OperationResult.Learned.Measured(postgres.position(), world.dice.hits(0.8)));
-    } else {
-      end(false, new OperationResult.Learned.Open());
-    }
-  }
-
-  /** By streaming from another fenced standby, as long as the election orders it. */
-  private void fetch(ElectionOrders.Fetch fetch) {
-    var from = world.host(fetch.from());
-    if (world.mutation == Mutation.FETCHED_UNDER_A_NEWER_PROMISE) {
-      var fetched = from.postgres.wal;
-      host.agent()
-          .later(
-              world.dice.between(5_000, 2_000_000),
-              () ->
-                  postgres.wal =
-                      postgres.phase == Postgres.Phase.STANDBY
-                          ? fetched.or(() -> postgres.wal)
-                          : postgres.wal);
-    }
-    after(
-        200_000,
-        () -> {
-          var fetches =
-              supervisor.node().orders().fetch().equals(Optional.of(fetch))
-                  && postgres.phase == Postgres.Phase.STANDBY
-                  && from.postgres.phase == Postgres.Phase.STANDBY
-                  && replication.canStreamFrom(from);
-          if (fetches) {
-            world.marks.reached(Mark.FETCHED);
-            postgres.wal = from.postgres.wal;
-          }
-          measured(fetches);
-        });
-  }
-
-  private boolean isReachable(Host leader, NodeState node) {
-    return leader.postgres.phase == Postgres.Phase.PRIMARY
-        && leader.postgres.timeline() == node.timeline()
-        && !leader.postgres.foreign
-        && world.linked(leader.id, host.id);
-  }
-
-  private void judge(Host leader, NodeState node) {
-    if (!isReachable(leader, node) || postgres.wal.isEmpty()) {
-      end(false);
-      return;
-    }
-    var theirs = leader.postgres.wal.orElseThrow();
-    var origin =
-        switch (postgres.shutdown()) {
-          case STANDBY -> Divergence.Origin.REPLICA;
-          case PRIMARY_CLEAN -> Divergence.Origin.STOPPED_PRIMARY;
-          case PRIMARY_UNCLEAN -> Divergence.Origin.CRASHED_PRIMARY;
-        };
-    var judged =
-        Divergence.judge(
-            new Divergence.LocalWal(origin, postgres.checkpoint()),
-            new Divergence.LeaderWal(theirs.timeline(), theirs.history()));
-    switch (judged) {
-      case Divergence.Same _, Divergence.Behind _ -> {
-        var own = postgres.wal.orElseThrow();
-        var follows = own.isPrefixOf(theirs);
-        Violation.require(
-            follows || postgres.foreign || !world.numbersTimelines(),
-            () -> "%s would follow with %s behind %s".formatted(host.id, own, theirs));
-        judged(follows || world.numbersTimelines() ? Rejoin.FOLLOW : Rejoin.REWIND, leader, node);
-      }
-      case Divergence.Diverged _, Divergence.RewindDecides _ -> {
-        world.marks.reached(Mark.DIVERGED);
-        var ignores =
-            world.mutation == Mutation.FOLLOWS_UNMEASURED && origin == Divergence.Origin.REPLICA;
-        judged(ignores ? Rejoin.FOLLOW : Rejoin.REWIND, leader, node);
-      }
-      case Divergence.Unknown _ -> end(false);
-    }
-  }
-
-  private void judged(Rejoin rejoin, Host leader, NodeState node) {
-    end(
-        true,
-        new OperationResult.Learned.Judged(
-            rejoin, new OperationResult.Against(leader.id, node.term()), Optional.empty()));
-  }
-
-  /** A rewind or a clone, which fails if its source stops or cannot be reached. */
-  private void copy(Host leader, NodeState node) {
-    var run = leader.postgres.run();
-    after(
-        600_000,
-        () -> {
-          if (!isReachable(leader, node) || leader.postgres.run() != run || postgres.runs()) {
-            interruptCopy();
-            return;
-          }
-          var theirs = leader.postgres.wal.orElseThrow();
-          if (postgres.wal.filter(it -> it.isPrefixOf(theirs)).isPresent()) {
-            judged(Rejoin.FOLLOW, leader, node);
-            return;
-          }
-          world.marks.reached(Mark.REWOUND);
-          postgres
-              .wal
-              .filter(_ -> world.numbersTimelines())
-              .ifPresent(own ->
-                  Violation.require(
-                      own.asNumbered().commonWith(theirs.asNumbered()).end()
-                          == own.commonWith(theirs).end(),
-                      () ->
-                          "%s would be rewound to the wrong place with %s behind %s"
-                              .formatted(host.id, own, theirs)));
-          postgres.copied(theirs);
-          var mine = number;
-          mayFollow =
-              allowed -> {
-                if (number != mine) {
-                  return;
-                }
-                if (postgres.phase == Postgres.Phase.STOPPED) {
-                  postgres.startStandby();
-                  if (allowed) {
-                    follow(leader.id, host.id.value(), node);
-                  }
-                }
-                end(postgres.runs());
-              };
-          supervisor.take(NodeInput.AboutToFollow::new);
-        });
-  }
-
-  /** Half a rewind leaves no data. If the cluster needs that data, the rewind had not begun. */
-  private void interruptCopy() {
-    if (postgres.phase == Postgres.Phase.STOPPED && world.canSpareData(host)) {
-      postgres.wiped();
-    }
-    end(false);
   }
 
   private void stop(StopMode mode) {
@@ -366,11 +199,11 @@ final class Operations {
             ? world.mutation == Mutation.PRIMARY_RUNS_ON_WHEN_FENCED
             : host.isStubborn() && !node.holdsLease();
     if (runsOn && postgres.phase == Postgres.Phase.PRIMARY) {
-      in(5 * LOOK_EVERY_US, () -> stop(mode));
+      current.in(5 * CurrentOperation.LOOK_EVERY_US, () -> stop(mode));
       return;
     }
     postgres.stop(mode != StopMode.IMMEDIATE);
-    await(
+    current.await(
         () -> !postgres.runs(),
         () -> {
           var handsOver =
@@ -380,63 +213,25 @@ final class Operations {
             var checkpoint = postgres.checkpoint();
             supervisor.take(now -> new NodeInput.ShutDown(now, id, checkpoint));
           }
-          after(5_000, () -> end(true));
+          current.after(5_000, () -> current.end(true));
         });
   }
 
   /** The operation cleans up. What it may have started as a primary is stopped. */
   private void cancel() {
-    if (ended) {
+    if (current.hasEnded()) {
       return;
     }
-    number++;
-    if (current.makesPrimary() || current == Operation.STOP) {
+    current.cancel();
+    var operation = current.operation();
+    if (operation.makesPrimary() || operation == Operation.STOP) {
       postgres.stop(false);
     }
-    var operation = current;
-    in(
+    current.in(
         1_000,
         () ->
-            await(
+            current.await(
                 () -> !postgres.stopping,
-                operation.remakesData() ? this::interruptCopy : () -> end(false)));
-  }
-
-  private void after(long maxUs, Runnable step) {
-    in(world.dice.between(500, maxUs), step);
-  }
-
-  private void in(long delayUs, Runnable step) {
-    var mine = number;
-    host.agent()
-        .later(
-            delayUs,
-            () -> {
-              if (number == mine) {
-                step.run();
-              }
-            });
-  }
-
-  private void await(BooleanSupplier condition, Runnable then) {
-    if (condition.getAsBoolean()) {
-      then.run();
-    } else {
-      in(LOOK_EVERY_US, () -> await(condition, then));
-    }
-  }
-
-  private void end(boolean done) {
-    end(done, new OperationResult.Learned.Nothing());
-  }
-
-  private void end(boolean done, OperationResult.Learned learned) {
-    var result =
-        new OperationResult(
-            current,
-            done ? new Outcome.Done("") : new Outcome.Failed("it did not succeed"),
-            learned);
-    ended = true;
-    supervisor.later(0, now -> new NodeInput.OperationEnded(now, result, postgres.runs()));
+                operation.remakesData() ? rejoining::interruptCopy : () -> current.end(false)));
   }
 }

@@ -1,0 +1,77 @@
+package dev.matriarch.simulator.world;
+
+import dev.matriarch.protocol.election.state.ElectionOrders;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
+import dev.matriarch.simulator.mark.Mark;
+import dev.matriarch.simulator.mutation.Mutation;
+import java.util.Optional;
+
+/** Cuts a simulated standby off from its source, measures its WAL, and fetches what it lacks. */
+final class Fencing {
+  private final Host host;
+  private final World<?> world;
+  private final Postgres postgres;
+  private final Supervisor supervisor;
+  private final CurrentOperation current;
+
+  Fencing(Host host, Supervisor supervisor, CurrentOperation current) {
+    this.host = host;
+    this.supervisor = supervisor;
+    this.current = current;
+    world = host.world;
+    postgres = host.postgres;
+  }
+
+  void fence() {
+    world.marks.reached(Mark.FENCED);
+    if (world.mutation != Mutation.FENCED_WITHOUT_STOPPING_THE_STREAM) {
+      postgres.replication.cutOff();
+    }
+    measure();
+  }
+
+  void measure() {
+    var awaitsReplay = world.mutation != Mutation.FULL_REPLAY_NOT_AWAITED;
+    current.await(
+        () -> !postgres.runs() || postgres.hasReplayed() || !awaitsReplay, () -> measured(true));
+  }
+
+  private void measured(boolean done) {
+    if (postgres.phase == Postgres.Phase.STANDBY) {
+      current.end(
+          done, new OperationResult.Learned.Measured(postgres.position(), world.dice.hits(0.8)));
+    } else {
+      current.end(false, new OperationResult.Learned.Open());
+    }
+  }
+
+  /** By streaming from another fenced standby, as long as the election orders it. */
+  void fetch(ElectionOrders.Fetch fetch) {
+    var from = world.host(fetch.from());
+    if (world.mutation == Mutation.FETCHED_UNDER_A_NEWER_PROMISE) {
+      var fetched = from.postgres.wal;
+      host.agent()
+          .later(
+              world.dice.between(5_000, 2_000_000),
+              () ->
+                  postgres.wal =
+                      postgres.phase == Postgres.Phase.STANDBY
+                          ? fetched.or(() -> postgres.wal)
+                          : postgres.wal);
+    }
+    current.after(
+        200_000,
+        () -> {
+          var fetches =
+              supervisor.node().orders().fetch().equals(Optional.of(fetch))
+                  && postgres.phase == Postgres.Phase.STANDBY
+                  && from.postgres.phase == Postgres.Phase.STANDBY
+                  && postgres.replication.canStreamFrom(from);
+          if (fetches) {
+            world.marks.reached(Mark.FETCHED);
+            postgres.wal = from.postgres.wal;
+          }
+          measured(fetches);
+        });
+  }
+}

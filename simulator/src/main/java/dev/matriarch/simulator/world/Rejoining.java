@@ -1,0 +1,146 @@
+package dev.matriarch.simulator.world;
+
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.timeline.Divergence;
+import dev.matriarch.protocol.timeline.Rejoin;
+import dev.matriarch.protocol.timeline.RestoreLimit;
+import dev.matriarch.simulator.basis.Violation;
+import dev.matriarch.simulator.mark.Mark;
+import dev.matriarch.simulator.mutation.Mutation;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** Makes a simulated server a standby of another: by following, by a rewind or by a clone. */
+final class Rejoining {
+  private final Host host;
+  private final World<?> world;
+  private final Postgres postgres;
+  private final Supervisor supervisor;
+  private final CurrentOperation current;
+  private Consumer<Boolean> mayFollow = _ -> {};
+
+  Rejoining(Host host, Supervisor supervisor, CurrentOperation current) {
+    this.host = host;
+    this.supervisor = supervisor;
+    this.current = current;
+    world = host.world;
+    postgres = host.postgres;
+  }
+
+  void follow(NodeId upstream, String name, NodeState node) {
+    var limit =
+        world.mutation == Mutation.RESTORED_PAST_THE_FORK
+            ? RestoreLimit.NONE
+            : RestoreLimit.behind(node.record());
+    postgres.replication.follow(world.host(upstream), name, limit);
+  }
+
+  private boolean isReachable(Host leader, NodeState node) {
+    return leader.postgres.phase == Postgres.Phase.PRIMARY
+        && leader.postgres.timeline() == node.timeline()
+        && !leader.postgres.foreign
+        && world.linked(leader.id, host.id);
+  }
+
+  void judge(Host leader, NodeState node) {
+    if (!isReachable(leader, node) || postgres.wal.isEmpty()) {
+      current.end(false);
+      return;
+    }
+    var theirs = leader.postgres.wal.orElseThrow();
+    var origin =
+        switch (postgres.shutdown()) {
+          case STANDBY -> Divergence.Origin.REPLICA;
+          case PRIMARY_CLEAN -> Divergence.Origin.STOPPED_PRIMARY;
+          case PRIMARY_UNCLEAN -> Divergence.Origin.CRASHED_PRIMARY;
+        };
+    var judged =
+        Divergence.judge(
+            new Divergence.LocalWal(origin, postgres.checkpoint()),
+            new Divergence.LeaderWal(theirs.timeline(), theirs.history()));
+    switch (judged) {
+      case Divergence.Same _, Divergence.Behind _ -> {
+        var own = postgres.wal.orElseThrow();
+        var follows = own.isPrefixOf(theirs);
+        Violation.require(
+            follows || postgres.foreign || !world.numbersTimelines(),
+            () -> "%s would follow with %s behind %s".formatted(host.id, own, theirs));
+        judged(follows || world.numbersTimelines() ? Rejoin.FOLLOW : Rejoin.REWIND, leader, node);
+      }
+      case Divergence.Diverged _, Divergence.RewindDecides _ -> {
+        world.marks.reached(Mark.DIVERGED);
+        var ignores =
+            world.mutation == Mutation.FOLLOWS_UNMEASURED && origin == Divergence.Origin.REPLICA;
+        judged(ignores ? Rejoin.FOLLOW : Rejoin.REWIND, leader, node);
+      }
+      case Divergence.Unknown _ -> current.end(false);
+    }
+  }
+
+  private void judged(Rejoin rejoin, Host leader, NodeState node) {
+    current.end(
+        true,
+        new OperationResult.Learned.Judged(
+            rejoin, new OperationResult.Against(leader.id, node.term()), Optional.empty()));
+  }
+
+  /** A rewind or a clone, which fails if its source stops or cannot be reached. */
+  void copy(Host leader, NodeState node) {
+    var run = leader.postgres.run();
+    current.after(
+        600_000,
+        () -> {
+          if (!isReachable(leader, node) || leader.postgres.run() != run || postgres.runs()) {
+            interruptCopy();
+            return;
+          }
+          var theirs = leader.postgres.wal.orElseThrow();
+          if (postgres.wal.filter(it -> it.isPrefixOf(theirs)).isPresent()) {
+            judged(Rejoin.FOLLOW, leader, node);
+            return;
+          }
+          world.marks.reached(Mark.REWOUND);
+          postgres
+              .wal
+              .filter(_ -> world.numbersTimelines())
+              .ifPresent(own ->
+                  Violation.require(
+                      own.asNumbered().commonWith(theirs.asNumbered()).end()
+                          == own.commonWith(theirs).end(),
+                      () ->
+                          "%s would be rewound to the wrong place with %s behind %s"
+                              .formatted(host.id, own, theirs)));
+          postgres.copied(theirs);
+          var wanted = current.isWanted();
+          mayFollow =
+              allowed -> {
+                if (!wanted.getAsBoolean()) {
+                  return;
+                }
+                if (postgres.phase == Postgres.Phase.STOPPED) {
+                  postgres.startStandby();
+                  if (allowed) {
+                    follow(leader.id, host.id.value(), node);
+                  }
+                }
+                current.end(postgres.runs());
+              };
+          supervisor.take(NodeInput.AboutToFollow::new);
+        });
+  }
+
+  /** Half a rewind leaves no data. If the cluster needs that data, the rewind had not begun. */
+  void interruptCopy() {
+    if (postgres.phase == Postgres.Phase.STOPPED && world.canSpareData(host)) {
+      postgres.wiped();
+    }
+    current.end(false);
+  }
+
+  void mayFollow(boolean allowed) {
+    mayFollow.accept(allowed);
+  }
+}

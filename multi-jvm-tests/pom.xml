@@ -12,11 +12,11 @@
   <name>Matriarch: real JVMs, real PostgreSQL</name>
 
   <properties>
-    <!-- One cluster at a time: the tests assert on time, and agents that start would take the CPUs from another cluster. -->
-    <forkCount>1</forkCount>
+    <!-- A cluster needs about one CPU. With more clusters than CPUs, the tests that measure time would fail. -->
+    <forkCount>2</forkCount>
     <!-- The long verification excludes none. -->
     <tests.excluded>long</tests.excluded>
-    <!-- They take 25 minutes, and the CPUs of a virtual machine may be half as fast. -->
+    <!-- The CPUs of a virtual machine may be half as fast as usual. -->
     <tests.hang.seconds>3600</tests.hang.seconds>
     <!-- The same order on every machine. -->
     <surefire.runOrder>reversealphabetical</surefire.runOrder>

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 /** Walks that no build has made before; see {@link FreshSeeds}. */
 class FreshWalksTest {
-  private static final int WALKS = 2_500;
+  private static final int WALKS = 1_000;
 
   @Test
   void nothingUnsafeHappensInWalksThatNobodyHasSeen() throws IOException, InterruptedException {

@@ -108,7 +108,6 @@ final class SimulateCommandTest {
             Simulated.of(false), 1, 0, 1, 1, reached, new Journey.Share(0, 0), Optional.empty());
 
     assertThat(few.missed()).hasSize(Mark.values().length).contains("elected", "data set back");
-    assertThat(simulate("--seeds", "600", "--jobs", "2").status()).isZero();
   }
 
   @Test

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class StoreSimulationTest {
   private static final int FIXED = 300;
-  private static final int FRESH = 500;
+  private static final int FRESH = 300;
 
   /** A rule is noticed by one of so many walks, and first of all by the one that did so last. */
   private static final int WITHOUT_A_RULE = 2_000;

@@ -65,7 +65,7 @@ prerequisites_no_java25() {
 }
 
 # prerequisites_install NAME... installs what is absent of: postgresql (any supported version), postgresql-NN, haproxy, iproute2,
-# procps, nftables, faketime, maven, java (any, which Maven runs on), debootstrap, passt, etcd, patroni, pgbackrest, chromium,
+# procps, nftables, faketime, wirefilter, maven, java (any, which Maven runs on), debootstrap, passt, etcd, patroni, pgbackrest, chromium,
 # promtool.
 prerequisites_install() {
   local name packages=()
@@ -83,6 +83,7 @@ prerequisites_install() {
       procps) prerequisites_on_path ps || packages+=(procps) ;;
       nftables) prerequisites_on_path nft || packages+=(nftables) ;;
       faketime) prerequisites_on_path faketime || packages+=(faketime) ;;
+      wirefilter) prerequisites_on_path wirefilter || packages+=(vde-wirefilter vdeplug) ;;
       maven) prerequisites_on_path mvn || packages+=(maven) ;;
       debootstrap) prerequisites_on_path debootstrap || packages+=(debootstrap) ;;
       passt) prerequisites_on_path pasta || packages+=(passt) ;;

@@ -19,6 +19,4 @@ postgresql:
   authentication:
     replication: {username: replicator, password: hidden-word}
 tags:
-  clonefrom: true
-  nostream: true
   replicatefrom: node2

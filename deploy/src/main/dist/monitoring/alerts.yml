@@ -45,7 +45,7 @@ groups:
           summary: "{{ $labels.scope }}: no leader is known to {{ $labels.name }}"
           manual: operation/troubleshooting.md#no-leader
       - alert: MatriarchReplicaDoesNotStream
-        expr: patroni_replica == 1 and patroni_postgres_streaming == 0
+        expr: patroni_replica == 1 and patroni_postgres_streaming == 0 unless matriarch_replicating == 1
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -65,6 +65,13 @@ groups:
         annotations:
           summary: "{{ $labels.scope }}: {{ $value | humanize1024 }}B of WAL would be lost if the leader failed now"
           manual: production/replication-modes.md#failure-tolerance
+      - alert: MatriarchSecondSiteMissing
+        expr: max by (scope) (matriarch_second_site_missing) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.scope }}: no synchronous standby is on a second site"
+          manual: production/sites.md#when-a-site-is-lost
       - alert: MatriarchPaused
         expr: max by (scope) (patroni_is_paused) > 0
         for: 1h

@@ -8,9 +8,11 @@ import dev.matriarch.actors.postgres.process.PostgresInstallation;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.config.dynamic.SettingsReview;
+import dev.matriarch.config.dynamic.SynchronousKeys;
 import dev.matriarch.protocol.election.state.ElectionEffect.Verdict;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
+import dev.matriarch.protocol.operator.SitePolicy;
 import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
 import dev.matriarch.protocol.operator.request.SettingsRequest;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -75,7 +77,15 @@ record SettingsWork(
       case SettingsChange.Wrong(var why) -> new OperatorAnswer(Result.WRONG, why);
       case SettingsChange.Outdated(var why) -> new OperatorAnswer(Result.BUSY, why);
       case SettingsChange.Proposed proposed -> {
-        var refused = host.map(it -> refused(it, record.config(), proposed)).orElseGet(List::of);
+        var members = view.get().map(it -> it.members().values()).orElse(List.of());
+        var refused =
+            SitePolicy.refusal(
+                    SynchronousKeys.policy(record.config()),
+                    proposed.settings().synchronous(),
+                    members)
+                .map(List::of)
+                .or(() -> host.map(it -> refused(it, record.config(), proposed)))
+                .orElseGet(List::of);
         if (!refused.isEmpty()) {
           yield new OperatorAnswer(Result.WRONG, SettingsChange.Wrong.of(refused).why());
         }

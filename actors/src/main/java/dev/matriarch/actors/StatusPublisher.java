@@ -1,6 +1,7 @@
 package dev.matriarch.actors;
 
 import dev.matriarch.actors.postgres.os.Latest;
+import dev.matriarch.config.dynamic.EffectiveTags;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.election.state.LocalPostgres;
@@ -14,6 +15,7 @@ import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.operator.request.ScheduledRestart;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.ReplicationRow;
+import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.FailoverLog;
 import dev.matriarch.protocol.status.InstanceDetail;
 import dev.matriarch.protocol.status.MemberStatus;
@@ -32,6 +34,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /** Publishes the node's state to the other members and to the REST API. */
@@ -75,8 +78,8 @@ final class StatusPublisher {
     this.scheduled = scheduled;
   }
 
-  Tags tags() {
-    return settings.get().tags();
+  Tags tags(DynamicSettings dynamic) {
+    return EffectiveTags.of(settings.get(), dynamic).tags();
   }
 
   Optional<String> storeFailure() {
@@ -110,7 +113,10 @@ final class StatusPublisher {
             scheduled.get().map(ScheduledRestart::json),
             upkeep.rehearsal(),
             failovers.heartbeats().replacedAlive(),
-            upkeep.problems(),
+            Stream.concat(
+                    upkeep.problems().stream(),
+                    EffectiveTags.of(agent, node.dynamic()).problem().stream())
+                .toList(),
             upkeep.archiveBacklog());
     var status = MemberReport.of(node, details, now);
     if (!toldMembers.equals(Optional.of(status))) {

@@ -233,7 +233,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
             .map(it -> it.guardian().tell(order, node.dynamic().ttl(), now))
             .orElse(Readings.Guardian.ABSENT),
         server.map(it -> it.sync().read(node)).orElse(Readings.Sync.UNKNOWN),
-        publisher.tags(),
+        publisher.tags(node.dynamic()),
         server.filter(it -> it.writes().isConnected()).isPresent(),
         publisher.storeFailure());
   }

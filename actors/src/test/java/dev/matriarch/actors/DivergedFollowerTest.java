@@ -106,7 +106,7 @@ class DivergedFollowerTest {
         new Rebuild(hostC.postgres, _ -> {})
             .rewind(
                 hostC.dynamic(),
-                new Upstream(B, hostB.endpoint(), RestoreLimit.NONE),
+                new Upstream(B, hostB.endpoint(), RestoreLimit.NONE, true),
                 2,
                 () -> Optional.of(B),
                 () -> true,

@@ -32,6 +32,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Reads an agent's configuration: Patroni's keys, and {@code cluster} for the agents among
@@ -119,6 +120,8 @@ public final class SettingsLoader {
         new BootstrapSection(root, postgres.flatMap(it -> it.dataDir), byEtcd, findings);
     var scripts = ScriptKeys.read(root);
     var tags = TagsSection.read(root, findings);
+    name.ifPresent(
+        it -> TagsSection.checkSource(tags, it, byEtcd ? Set.of() : cluster.names(), findings));
     var watchdog = WatchdogSection.read(root, findings);
     var log = LogSection.read(root);
     if (root.at("consul.register_service").flatMap(YamlValue::toJson).equals(Optional.of(true))) {

@@ -183,7 +183,8 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
                       host.agent().name().value() + " copy",
                       // A standby has no slots for members.
                       Optional.of(SlotNames.of(host.agent().name()))
-                          .filter(_ -> dynamic.useSlots() && from.equals(leader))),
+                          .filter(
+                              _ -> dynamic.useSlots() && from.equals(leader) && from.streams())),
                   watch);
       case ReplicaMethod.Script script ->
           new ReplicaScript(

@@ -54,7 +54,8 @@ final class RestoreWatch {
             .isPresent();
     var streams =
         node.instance(now) instanceof Instance.Standby standby && standby.source().isPresent();
-    var wanted = leaderRuns && !streams && !node.dynamic().pause();
+    var wanted =
+        leaderRuns && !streams && !node.readings().tags().noStream() && !node.dynamic().pause();
     followUntil = System.nanoTime() + (wanted ? RENEWED_FOR.toNanos() : 0);
     if (wanted && following.filter(Thread::isAlive).isEmpty()) {
       following = Optional.of(Thread.ofVirtual().name("restore-watch").start(this::follow));

@@ -33,6 +33,7 @@ record WalComparison(PostgresHost host) {
     var against = new OperationResult.Against(leader, node.term());
     var measured = node.walFence().measured();
     var isNewCopy = node.rejoining().isNewCopy();
+    var isPassive = node.readings().tags().isPassive();
     var running =
         node.postgres()
             .standby()
@@ -50,7 +51,7 @@ record WalComparison(PostgresHost host) {
                   && (control.walLogHints() || control.dataChecksums());
           var result =
               judged(
-                  running.orElseGet(() -> stopped(control)),
+                  running.map(it -> isPassive ? exact(it) : it).orElseGet(() -> stopped(control)),
                   upstream.get(),
                   timeline,
                   canRewind ? Rejoin.REWIND : Rejoin.CLONE,
@@ -65,6 +66,16 @@ record WalComparison(PostgresHost host) {
         }
       };
     };
+  }
+
+  /** Without a WAL receiver, the status shows a new timeline only after the next restartpoint. */
+  private LocalWal exact(LocalWal shown) {
+    try {
+      var server = new ReplicationProtocol(PgConnection.localReplication(host.settings()));
+      return new LocalWal(Origin.REPLICA, server.identifySystem().position());
+    } catch (SQLException e) {
+      return new LocalWal(Origin.REPLICA, new Position(0, shown.end().lsn())); // judged as unknown
+    }
   }
 
   private static LocalWal stopped(ControlData control) {

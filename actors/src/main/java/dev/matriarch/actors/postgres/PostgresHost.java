@@ -214,8 +214,9 @@ public record PostgresHost(Supplier<AgentSettings> source, Site site) {
     return upstream
         .<PgConf.ServerRole>map(it ->
             new PgConf.ServerRole.StandbyOf(
-                Optional.of(conninfo(it, applicationName)),
-                Optional.of(SlotNames.of(agent().name())).filter(_ -> dynamic.useSlots()),
+                Optional.of(conninfo(it, applicationName)).filter(_ -> it.streams()),
+                Optional.of(SlotNames.of(agent().name()))
+                    .filter(_ -> dynamic.useSlots() && it.streams()),
                 it.limit()))
         .orElseGet(PgConf.ServerRole.Fenced::new);
   }

@@ -10,12 +10,18 @@ import java.util.Optional;
  * A member to stream, rewind or clone from.
  *
  * @param limit of what may come from the archive besides
+ * @param streams false for a standby that replays only the archive
  */
-public record Upstream(NodeId node, Endpoint postgres, RestoreLimit limit) {
+public record Upstream(NodeId node, Endpoint postgres, RestoreLimit limit, boolean streams) {
   /** Empty if the member has not reported its address. */
   public static Optional<Upstream> of(NodeState node, NodeId member) {
     return node.members()
         .addressOf(member)
-        .map(it -> new Upstream(member, it, RestoreLimit.behind(node.record())));
+        .map(it ->
+            new Upstream(
+                member,
+                it,
+                RestoreLimit.behind(node.record()),
+                !node.readings().tags().noStream()));
   }
 }

@@ -39,6 +39,7 @@ public final class WalReceiverRetry {
               // A fenced one has no upstream, or for a moment one that must not be read again.
               .filter(_ -> node.walFence().seal() == Seal.OPEN)
               .flatMap(_ -> node.postgres().standby())
+              .filter(it -> !it.upstream().isEmpty() && !it.replayDelayed())
               .flatMap(_ -> node.postgres().postmaster())
               .map(ProcessId::of));
     }

@@ -55,7 +55,7 @@ class FirstWalFileTest {
     Files.createDirectories(host.dataDir());
     Files.writeString(host.dataDir().resolve("postgresql.conf"), "# The operator's own.\n");
     host.postgres.follow(
-        host.dynamic(), new Upstream(host.name(), host.endpoint(), RestoreLimit.NONE), true);
+        host.dynamic(), new Upstream(host.name(), host.endpoint(), RestoreLimit.NONE, true), true);
     assertThat(configuration()).contains(OFF);
     node.lease(new LeaseView.Theirs(LEADER, Samples.record(Samples.TIMELINE)));
     node.heard(

@@ -115,7 +115,7 @@ public final class SyncScene implements AutoCloseable {
   // --- the servers ------------------------------------------------------------------------------
 
   public void startStandby() throws Exception {
-    var upstream = Optional.of(new Upstream(A.node(), primary.endpoint(), RestoreLimit.NONE));
+    var upstream = Optional.of(new Upstream(A.node(), primary.endpoint(), RestoreLimit.NONE, true));
     done(
         standby.postgres.withTools(tools ->
             standby.postgres.standby(

@@ -1,10 +1,13 @@
 package dev.matriarch.config.dynamic;
 
 import dev.matriarch.config.yaml.Quantity;
+import dev.matriarch.protocol.sync.CrossSite;
 import dev.matriarch.protocol.sync.IncarnationName;
+import dev.matriarch.protocol.sync.Placement;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -30,8 +33,16 @@ public final class SynchronousKeys {
   private static final String NODE_COUNT = "synchronous_node_count";
   private static final String LAG = "maximum_lag_on_syncnode";
 
+  private static final String CROSS_SITE = "synchronous_cross_site";
+  private static final String CROSS_SITE_VALUES =
+      "any, local_only, prefer_local, balanced, prefer_remote or remote_only";
+
   private static final List<Key> KEYS =
       List.of(
+          new Key(
+              CROSS_SITE,
+              value -> crossSite(value).isPresent(),
+              "Specify " + CROSS_SITE_VALUES + "."),
           new Key(
               MODE,
               value -> mode(value).isPresent(),
@@ -76,7 +87,10 @@ public final class SynchronousKeys {
         root.flag(STRICT, false),
         root.integer(NODE_COUNT, 1, 1),
         lag.map(OptionalLong::of).orElseGet(OptionalLong::empty),
-        SyncPolicy.PATIENCE);
+        SyncPolicy.PATIENCE,
+        Placement.of(
+            root.read(CROSS_SITE, "any", CROSS_SITE_VALUES, SynchronousKeys::crossSite)
+                .orElse(CrossSite.ANY)));
   }
 
   /**
@@ -91,6 +105,12 @@ public final class SynchronousKeys {
           .ifPresent(_ -> problems.put(key.name(), key.allowed()));
     }
     return problems;
+  }
+
+  private static Optional<CrossSite> crossSite(Object json) {
+    return Arrays.stream(CrossSite.values())
+        .filter(it -> it.text().equalsIgnoreCase(json.toString().strip()))
+        .findFirst();
   }
 
   private static Optional<SyncMode> mode(Object json) {

@@ -248,4 +248,8 @@ public final class ClusterSection {
     }
     return path;
   }
+
+  public Set<NodeId> names() {
+    return members.keySet();
+  }
 }

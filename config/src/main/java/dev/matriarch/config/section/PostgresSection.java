@@ -1,5 +1,6 @@
 package dev.matriarch.config.section;
 
+import dev.matriarch.config.dynamic.EffectiveTags;
 import dev.matriarch.config.dynamic.ManagedParameters;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
@@ -139,6 +140,8 @@ public final class PostgresSection {
           }
         });
     result.putAll(section.parameters("parameters"));
+    // Feedback would hold back vacuum on the primary for as long as the delay.
+    EffectiveTags.delay(result).ifPresent(_ -> result.putIfAbsent("hot_standby_feedback", "off"));
     return ManagedParameters.kept(section.pathOf("parameters"), result, findings::warn);
   }
 

@@ -2,11 +2,11 @@ package dev.matriarch.config.section;
 
 import dev.matriarch.config.dynamic.JsonSize;
 import dev.matriarch.config.yaml.Findings;
-import dev.matriarch.config.yaml.IgnoredKeys;
 import dev.matriarch.config.yaml.Limits;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.config.yaml.Section;
 import dev.matriarch.config.yaml.YamlValue;
+import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 
 /** Reads {@code tags}: any names, of which some have a meaning. */
 public final class TagsSection {
@@ -24,11 +25,14 @@ public final class TagsSection {
   public static final SortedMap<String, String> TWINS =
       new TreeMap<>(Map.of("nofailover", "failover_priority", "nosync", "sync_priority"));
 
+  private static final Pattern SITE = Pattern.compile("[\\p{L}\\p{N}._-]{1,63}");
+
   private TagsSection() {}
 
   public static Tags read(Section root, Findings findings) {
     var section = root.sectionOrEmpty("tags");
     var values = new LinkedHashMap<String, Object>();
+    section.known("replicatefrom", "text");
     for (var key : section.keys()) {
       if (FLAGS.contains(key)) {
         section.flag(key).ifPresent(flag -> values.put(key, flag));
@@ -50,9 +54,32 @@ public final class TagsSection {
             tag.getValue().equals(false)
                 && FLAGS.contains(tag.getKey())
                 && !(TWINS.containsKey(tag.getKey()) && section.mentions(TWINS.get(tag.getKey()))));
-    IgnoredKeys.TAGS.forEach((tag, why) -> warnOfIgnoredKeys(values, tag, why, findings));
+
     checkSize(JsonSize.of(values), findings);
-    return new Tags(values);
+    return new Tags(values, site(root));
+  }
+
+  private static Optional<String> site(Section root) {
+    var site = root.text("site").map(String::strip).filter(it -> !it.isEmpty());
+    if (site.filter(it -> !SITE.matcher(it).matches()).isPresent()) {
+      root.problem(
+          "site", "Specify a name of at most 63 letters, digits, dots, hyphens and underscores.");
+    }
+    return site;
+  }
+
+  /**
+   * A wrong source is no reason to keep a member down.
+   *
+   * @param members empty with etcd, where the file names none
+   */
+  public static void checkSource(Tags tags, NodeId self, Set<NodeId> members, Findings findings) {
+    tags.replicateFrom()
+        .filter(it -> it.equals(self) || !(members.isEmpty() || members.contains(it)))
+        .ifPresent(it ->
+            findings.warn(
+                "tags.replicatefrom is '%s', which is not another member of the cluster: this member streams from the leader"
+                    .formatted(it)));
   }
 
   private static void checkSize(JsonSize size, Findings findings) {
@@ -72,14 +99,6 @@ public final class TagsSection {
       findings.warn("tags.%s is not an integer: 1 is used instead".formatted(key));
     }
     return number;
-  }
-
-  private static void warnOfIgnoredKeys(
-      Map<String, Object> values, String tag, String why, Findings findings) {
-    var value = Optional.ofNullable(values.get(tag));
-    if (value.filter(it -> !it.equals(false)).isPresent()) {
-      findings.unused("tags." + tag, why + "; the tag is only published");
-    }
   }
 
   private static void warnOfConflict(

@@ -95,6 +95,7 @@ public final class KnownVariables {
   private static SequencedMap<String, Variable> all() {
     var table = new Table();
     table.add("", Form.TEXT, "name", "scope", "namespace", "thread_pool_size", "thread_stack_size");
+    table.add("", Form.TEXT, "site");
     table.add("cluster", Form.MEMBERS, "members");
     table.add("cluster", Form.TEXT, "connect_address", "listen", "data_dir");
     table.add("cluster.tls", Form.TEXT, "certfile", "keyfile", "cafile");

@@ -3,8 +3,6 @@ package dev.matriarch.config.yaml;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
 
 /** Keys of patroni.yml that are accepted without an effect, and why nothing comes of them. */
 public final class IgnoredKeys {
@@ -60,13 +58,6 @@ public final class IgnoredKeys {
           "max_queue_size", NEEDLESS,
           "mode", "log file permissions follow the umask",
           "deduplicate_heartbeat_logs", NEEDLESS);
-
-  /** Tags that other members do not heed yet. */
-  public static final SortedMap<String, String> TAGS =
-      new TreeMap<>(
-          Map.of(
-              "replicatefrom", "every replica replicates directly from the leader",
-              "nostream", "every replica streams from the leader"));
 
   private static final String MISPLACED = "the correct location is under ";
 

@@ -46,7 +46,7 @@ public final class ExplainCommand extends ClusterCommand {
   }
 
   /**
-   * Three rows for each member.
+   * The rows of each member, and one for each site.
    *
    * @throws CliFailure when {@code node} is given and is no member
    */
@@ -58,6 +58,13 @@ public final class ExplainCommand extends ClusterCommand {
       names.add(name);
       if (node.isEmpty() || node.get().equals(name)) {
         QUESTIONS.forEach(it -> rows.add(row(name, it, member.path(it))));
+        member.optional("source").ifPresent(it -> rows.add(row(name, "source", it)));
+      }
+    }
+    if (node.isEmpty()) {
+      for (var site : explanation.path("sites")) {
+        rows.add(
+            row("site " + site.path("name").asText(), "may be lost", site.path("may_be_lost")));
       }
     }
     if (rows.isEmpty() && node.isPresent()) {

@@ -8,6 +8,7 @@ import dev.matriarch.deploy.cli.table.MemberListing;
 import dev.matriarch.deploy.cli.table.OutputFormat;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -30,6 +31,12 @@ public final class ListCommand extends ClusterCommand {
       description = "Print a timestamp before the table.")
   private boolean timestamp;
 
+  @Option(
+      names = "--site",
+      paramLabel = "NAME",
+      description = "List only the members of this site.")
+  private Optional<String> site = Optional.empty();
+
   @Parameters(
       arity = "0..*",
       paramLabel = "CLUSTER",
@@ -46,12 +53,13 @@ public final class ListCommand extends ClusterCommand {
 
   private String text(AgentClient agents) {
     var cluster = TargetCluster.cluster(agents, scopes);
+    var shown = site.map(cluster::onSite).orElse(cluster);
     var table =
         dialect().isPatroni()
                 && format.get() != OutputFormat.PRETTY
                 && format.get() != OutputFormat.TSV
-            ? MemberListing.withOldLag(cluster, extended, format.get())
-            : MemberListing.list(cluster, extended, format.get());
+            ? MemberListing.withOldLag(shown, extended, format.get())
+            : MemberListing.list(shown, extended, format.get());
     var text = new StringBuilder(table.render(format.get(), MemberListing.title(cluster)));
     if (format.get() == OutputFormat.PRETTY) {
       if (dialect().isPatroni()) {

@@ -13,7 +13,8 @@ import java.util.stream.Stream;
 
 /** A port of another host that this member has to reach. */
 record Peer(String name, Service service, Endpoint address, State state) {
-  private static final Set<String> RUNNING = Set.of("running", "streaming", "in archive recovery");
+  private static final Set<String> RUNNING =
+      Set.of("running", "streaming", "in archive recovery", "waiting");
 
   enum Service {
     AGENT("agent", "cluster.listen"),

@@ -3,6 +3,7 @@ package dev.matriarch.http.status;
 import static java.time.temporal.ChronoUnit.SECONDS;
 
 import dev.matriarch.protocol.explain.LeaderLoss;
+import dev.matriarch.protocol.explain.SiteReasons;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
@@ -49,6 +50,8 @@ final class ClusterJson {
         .flatMap(it -> ScheduledSwitchover.in(it.config()))
         .ifPresent(it -> cluster.put(ScheduledSwitchover.KEY, it.json()));
     picture.leaderLoss().ifPresent(it -> cluster.put("if_leader_lost", lossOf(it)));
+    SiteReasons.commits(picture.view(), picture.limits())
+        .ifPresent(it -> cluster.put("cross_site", ExplanationText.json(it)));
     cluster.put("scope", picture.view().scope());
     return cluster;
   }
@@ -130,6 +133,11 @@ final class ClusterJson {
     putTags(row, member);
     putWork(row, member);
     if (!leads) {
+      member
+          .tags()
+          .replicateFrom()
+          .flatMap(_ -> member.upstream())
+          .ifPresent(it -> row.put("upstream", it.value()));
       member.rehearsal().ifPresent(it -> row.put("rehearsal", stateOf(it)));
       putLag(row, "receive_lsn", "receive_lag", picture, member, member.received());
       putLag(row, "replay_lsn", "replay_lag", picture, member, member.replayed());
@@ -156,6 +164,7 @@ final class ClusterJson {
   }
 
   private static void putTags(Map<String, Object> row, MemberStatus member) {
+    member.tags().site().ifPresent(it -> row.put("site", it));
     if (!member.tags().values().isEmpty()) {
       row.put("tags", new TreeMap<>(member.tags().values()));
     }

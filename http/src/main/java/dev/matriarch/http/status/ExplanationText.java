@@ -3,6 +3,7 @@ package dev.matriarch.http.status;
 import dev.matriarch.http.exchange.Identity;
 import dev.matriarch.protocol.explain.Explanation;
 import dev.matriarch.protocol.explain.Explanation.Verdict;
+import dev.matriarch.protocol.explain.SiteReasons;
 import dev.matriarch.protocol.model.NodeId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -20,7 +21,18 @@ final class ExplanationText {
     all.put("term", explanation.term());
     explanation.leader().map(NodeId::value).ifPresent(it -> all.put("leader", it));
     all.put("members", members(explanation));
+    if (!explanation.sites().isEmpty()) {
+      all.put("sites", explanation.sites().stream().map(ExplanationText::json).toList());
+    }
     return all;
+  }
+
+  private static Map<String, Object> json(SiteReasons.Site site) {
+    var row = new LinkedHashMap<String, Object>();
+    row.put("name", site.name());
+    row.put("members", site.members().stream().map(NodeId::value).toList());
+    row.put("may_be_lost", json(site.survivable()));
+    return row;
   }
 
   static List<Map<String, Object>> members(Explanation explanation) {
@@ -33,10 +45,11 @@ final class ExplanationText {
     row.put("leader", json(member.leader()));
     row.put("candidate", json(member.candidate()));
     row.put("synchronous", json(member.synchronous()));
+    member.source().ifPresent(it -> row.put("source", json(it)));
     return row;
   }
 
-  private static Map<String, Object> json(Verdict verdict) {
+  static Map<String, Object> json(Verdict verdict) {
     var row = new LinkedHashMap<String, Object>();
     row.put("holds", verdict.holds());
     row.put("because", verdict.because());
@@ -51,15 +64,19 @@ final class ExplanationText {
     for (var member : explanation.members()) {
       lines.addAll(
           List.of(
-              line(member, "leader", member.leader()),
-              line(member, "candidate", member.candidate()),
-              line(member, "synchronous", member.synchronous())));
+              line(member.node(), "leader", member.leader()),
+              line(member.node(), "candidate", member.candidate()),
+              line(member.node(), "synchronous", member.synchronous())));
+      member.source().ifPresent(it -> lines.add(line(member.node(), "source", it)));
     }
+    explanation
+        .sites()
+        .forEach(it -> lines.add(line("site " + it.name(), "may be lost", it.survivable())));
     return String.join("\n", lines) + "\n";
   }
 
-  private static String line(Explanation.Member member, String question, Verdict verdict) {
+  private static String line(Object subject, String question, Verdict verdict) {
     return "%s %s: %s, %s"
-        .formatted(member.node(), question, verdict.holds() ? "yes" : "no", verdict.because());
+        .formatted(subject, question, verdict.holds() ? "yes" : "no", verdict.because());
   }
 }

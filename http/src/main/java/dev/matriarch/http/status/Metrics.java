@@ -3,6 +3,7 @@ package dev.matriarch.http.status;
 import dev.matriarch.http.exchange.Identity;
 import dev.matriarch.http.status.NodeSnapshot.SyncPart;
 import dev.matriarch.protocol.explain.LeaderLoss;
+import dev.matriarch.protocol.explain.SiteReasons;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.PgRole;
@@ -65,6 +66,7 @@ final class Metrics {
     metrics.addPositions();
     metrics.addCluster();
     metrics.addElection();
+    metrics.addTopology();
     metrics.addForecast();
     metrics.addFailovers();
     metrics.addCertificates(certificates);
@@ -185,6 +187,21 @@ final class Metrics {
         "patroni_failover_priority",
         "Priority among equally advanced candidates, 0 if this member is never promoted",
         it -> Optional.of((double) Math.max(0, it.view().self().tags().failoverPriority())));
+  }
+
+  private void addTopology() {
+    flag(
+        "matriarch_replicating",
+        "1 if the replica is streaming, or is not because of its nostream tag or its delay",
+        it -> it.running() && it.view().self().replicates());
+    flag(
+        "matriarch_second_site_missing",
+        "1 if synchronous_cross_site asks for commits on two sites, and no synchronous standby is"
+            + " on another site",
+        it ->
+            SiteReasons.commits(it.view(), it.limits())
+                .filter(verdict -> !verdict.holds())
+                .isPresent());
   }
 
   private void addElection() {

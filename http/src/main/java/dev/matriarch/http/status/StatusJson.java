@@ -144,6 +144,7 @@ final class StatusJson {
       status.put("cluster_unlocked", true);
     }
     view.lastQuorumContact().ifPresent(seen -> status.put("dcs_last_seen", seen.getEpochSecond()));
+    view.self().tags().site().ifPresent(it -> status.put("site", it));
     if (!view.self().tags().values().isEmpty()) {
       status.put("tags", new TreeMap<>(view.self().tags().values()));
     }

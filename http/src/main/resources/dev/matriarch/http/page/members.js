@@ -22,6 +22,9 @@ function line(member, waits) {
   if (member.progress) {
     return { kind: 'copy', text: member.state };
   }
+  if (member.state === 'waiting' || (member.tags?.nostream && member.state === 'in archive recovery')) {
+    return { kind: 'copy', text: `${member.state} · ${behind(member.replay_lag)}` };
+  }
   if (member.state !== 'streaming') {
     return { kind: 'broken', text: member.state };
   }
@@ -48,13 +51,14 @@ function reasons(member, explained) {
   if (!explained) {
     return undefined;
   }
-  const { leader, candidate, synchronous } = explained;
+  const { leader, candidate, synchronous, source } = explained;
   return el('dl', { class: 'why' },
     member.role === 'leader'
       ? why('Leader', leader)
       : why(candidate.holds ? 'Failover candidate' : 'Not a failover candidate', candidate),
     member.role !== 'leader' && member.host &&
       why(synchronous.holds ? 'Synchronous' : 'Not synchronous', synchronous),
+    source && why('WAL source', source),
     member.role === 'leader' && why('Replication', { holds: true, because: synchronous.because }));
 }
 
@@ -63,6 +67,7 @@ function facts(member) {
   const replay = member.replay_lag;
   return el('ul', { class: 'facts' },
     member.host && el('li', {}, `${member.host.includes(':') ? `[${member.host}]` : member.host}:${member.port}`),
+    member.site && el('li', {}, `site ${member.site}`),
     member.timeline && el('li', {}, `timeline ${member.timeline}`),
     member.since && el('li', {}, `last seen ${time(member.since)}`),
     typeof replay === 'number' && replay > 0 && el('li', {}, `replay lag ${bytes(replay)}`),
@@ -94,7 +99,16 @@ function orders(member, couldLead) {
     member.role !== 'leader' && button('rebuild', member, 'Reinitialize …', `Reinitialize ${name}`));
 }
 
+/** The member that it streams from, unless that is the leader or the streams form a cycle. */
+function parent(member, all) {
+  const upstream = (child) => all.find((it) => it.name === child?.upstream && it.role !== 'leader');
+  const top = all.reduce((it) => upstream(it), member);
+  return top ? undefined : upstream(member);
+}
+
 function card(member, picture) {
+  const all = picture.cluster.members;
+  const children = all.filter((it) => parent(it, all) === member);
   const explained = picture.explain.find((it) => it.name === member.name);
   const leads = member.role === 'leader';
   const wire = line(member, ['sync_standby', 'quorum_standby'].includes(member.role));
@@ -116,13 +130,14 @@ function card(member, picture) {
     member.pending_restart && pending(member),
     facts(member),
     reasons(member, explained),
-    orders(member, candidates(picture).includes(member.name))));
+    orders(member, candidates(picture).includes(member.name))),
+  children.length > 0 && el('div', { class: 'below' }, children.map((it) => card(it, picture))));
 }
 
 export function members(picture) {
   const all = picture.cluster.members;
   const leader = all.find((it) => it.role === 'leader');
-  const others = all.filter((it) => it !== leader);
+  const others = all.filter((it) => it !== leader && !parent(it, all));
   return [
     el('div', { class: 'top' },
       leader

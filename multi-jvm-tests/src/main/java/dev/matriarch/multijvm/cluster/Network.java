@@ -1,14 +1,18 @@
 package dev.matriarch.multijvm.cluster;
 
+import dev.matriarch.multijvm.os.Launch;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.Sockets;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
@@ -275,6 +279,31 @@ public final class Network implements AutoCloseable {
         List.of("tc", "-n", prefix + "sw", "qdisc", "del", "dev", port(node), "root"));
   }
 
+  /**
+   * Delays all frames from and to a node from now on. Not every kernel has netem, so they pass
+   * through VDE's wirefilter.
+   *
+   * @param ms in each direction; zero changes nothing
+   */
+  public void delay(int node, double ms) {
+    if (ms == 0) {
+      return;
+    }
+    var hub = prefix + "sw";
+    var bridge = "far" + node;
+    ip("-n", hub, "link", "add", bridge, "up", "type", "bridge");
+    ip("-n", hub, "link", "set", port(node), "master", bridge);
+    Map.of("in" + node, bridge, "out" + node, "br0")
+        .forEach((tap, master) -> {
+          ip("-n", hub, "tuntap", "add", tap, "mode", "tap");
+          ip("-n", hub, "link", "set", tap, "master", master, "up");
+        });
+    var pipe =
+        "dpipe vde_plug tap://in%1$d = wirefilter -d %2$s = vde_plug tap://out%1$d"
+            .formatted(node, ms);
+    new Launch(List.of(pipe.split(" ", -1))).inside(Optional.of(hub)).start(Path.of("/dev/null"));
+  }
+
   /** All processes of a node, whoever started them. */
   public long[] processes(int node) {
     return processesIn(namespace(node));
@@ -321,6 +350,8 @@ public final class Network implements AutoCloseable {
   /** Takes the namespaces away; what ran in them must have ended. */
   @Override
   public void close() {
+    Arrays.stream(processesIn(prefix + "sw"))
+        .forEach(it -> ProcessHandle.of(it).ifPresent(ProcessHandle::destroyForcibly)); // of delays
     for (var namespace : namespaces) {
       Sockets.forget(namespace);
       OsProcess.run(List.of("ip", "netns", "del", namespace));

@@ -32,6 +32,15 @@ public final class Trial implements AutoCloseable {
     return writes;
   }
 
+  /** Waits for a row that is sent from now on. */
+  public void awaitRow() {
+    var since = System.nanoTime();
+    cluster.await(
+        "an acknowledged row",
+        TestCluster.PATIENCE,
+        () -> writes.firstSince(cluster.nodes(), since).isPresent());
+  }
+
   /** The cluster has become whole; nothing is lost, and there never were two primaries. */
   public void judge() {
     var leader = cluster.awaitWhole();

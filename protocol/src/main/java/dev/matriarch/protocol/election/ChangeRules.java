@@ -106,7 +106,7 @@ final class ChangeRules {
     if (record.outgoing().isPresent()) {
       return Optional.of("the previous membership change is still in progress");
     }
-    if (record.sync().filter(it -> SynchronousWinRules.isMember(it, node)).isPresent()) {
+    if (record.sync().filter(it -> it.names(node)).isPresent()) {
       return Optional.of("%s is in the synchronous set".formatted(node));
     }
     return isHeard(turn, record.voters().without(node))

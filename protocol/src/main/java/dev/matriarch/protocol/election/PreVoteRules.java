@@ -7,8 +7,10 @@ import dev.matriarch.protocol.model.OrderedCopy;
 import dev.matriarch.protocol.record.ClusterRecord;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -95,7 +97,9 @@ final class PreVoteRules {
     if (wouldFound(turn)) {
       return Duration.ofMillis(turn.machine.founding().ttlMs());
     }
-    return turn.voter.record().isPresent() ? LATE_OPINIONS : turn.timing().roundTimeout();
+    return turn.voter.record().isPresent()
+        ? Collections.max(List.of(LATE_OPINIONS, turn.timing().heartbeat()))
+        : turn.timing().roundTimeout();
   }
 
   private static Set<NodeId> unheard(

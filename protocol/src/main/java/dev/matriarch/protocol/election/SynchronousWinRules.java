@@ -1,7 +1,6 @@
 package dev.matriarch.protocol.election;
 
 import dev.matriarch.protocol.election.state.ElectionMessage;
-import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.SyncSet;
@@ -86,9 +85,5 @@ final class SynchronousWinRules {
   /** Nobody else is known to hold what this node has. */
   static SyncSet alone(Transition turn) {
     return new SyncSet(Set.of(turn.voter.incarnation()), 1);
-  }
-
-  static boolean isMember(SyncSet sync, NodeId node) {
-    return sync.members().stream().anyMatch(it -> it.node().equals(node));
   }
 }

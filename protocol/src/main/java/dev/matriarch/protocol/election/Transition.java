@@ -193,7 +193,8 @@ final class Transition {
         local.primaryOn().isPresent(),
         local.position(),
         local.priority(),
-        local.replication().receives());
+        local.replication().receives(),
+        local.onLeadersSite());
   }
 
   ElectionStep end() {

@@ -130,7 +130,7 @@ final class CandidateReasons {
     return scene
         .set()
         .filter(it -> it.copies() == 1)
-        .filter(it -> it.members().stream().noneMatch(member -> member.node().equals(node)))
+        .filter(it -> !it.names(node))
         .map(it ->
             "%s has no synchronous standby, so no other member can be elected without it"
                 .formatted(ExplanationFacts.names(it.members())));
@@ -164,7 +164,7 @@ final class CandidateReasons {
     var quorum =
         "an election requires %d of the synchronous set {%s}"
             .formatted(set.readQuorum(), ExplanationFacts.names(set.members()));
-    var outside = set.members().stream().noneMatch(it -> it.node().equals(status.node()));
+    var outside = !set.names(status.node());
     return outside
         ? quorum + ", none of them with more WAL than this member, which is not in the set"
         : quorum;

@@ -17,11 +17,22 @@ import java.util.Optional;
  * @param leader whom this node takes for the leader
  * @param term of the newest record stored here; 0: there is none
  * @param members all that are configured, heard, or have a vote, by name
+ * @param sites by name; empty if no member has one
  */
-public record Explanation(Optional<NodeId> leader, long term, List<Member> members) {
+public record Explanation(
+    Optional<NodeId> leader, long term, List<Member> members, List<SiteReasons.Site> sites) {
 
-  /** One member. */
-  public record Member(NodeId node, Verdict leader, Verdict candidate, Verdict synchronous) {}
+  /**
+   * One member.
+   *
+   * @param source whether it gets its WAL where its tags say; empty without such tags
+   */
+  public record Member(
+      NodeId node,
+      Verdict leader,
+      Verdict candidate,
+      Verdict synchronous,
+      Optional<Verdict> source) {}
 
   /**
    * An answer.
@@ -65,7 +76,9 @@ public record Explanation(Optional<NodeId> leader, long term, List<Member> membe
                     it,
                     LeaderReasons.of(scene, it),
                     CandidateReasons.of(scene, it),
-                    SynchronousReasons.of(scene, it)))
-            .toList());
+                    SynchronousReasons.of(scene, it),
+                    SourceReasons.of(scene, it)))
+            .toList(),
+        SiteReasons.of(scene));
   }
 }

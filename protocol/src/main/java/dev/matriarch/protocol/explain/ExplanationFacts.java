@@ -12,6 +12,7 @@ import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.StoreReport;
+import dev.matriarch.protocol.sync.SyncPolicy;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
@@ -55,6 +56,14 @@ record ExplanationFacts(
 
   Optional<SyncSet> set() {
     return record().flatMap(ClusterRecord::sync);
+  }
+
+  /** The configured policy, with the sites as the leader sees them. */
+  SyncPolicy policy() {
+    var policy = limits.synchronous();
+    return leader
+        .map(it -> policy.with(policy.placement().around(it, SiteReasons.sites(view))))
+        .orElse(policy);
   }
 
   /** Why this node's calls to etcd fail. */

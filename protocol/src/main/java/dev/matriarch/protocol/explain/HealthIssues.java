@@ -37,6 +37,7 @@ final class HealthIssues {
     }
     scene.view().everybody().forEach(concerns::member);
     concerns.slots();
+    concerns.sites();
     scene
         .record()
         .flatMap(it -> ScheduledSwitchover.in(it.config()))
@@ -76,6 +77,22 @@ final class HealthIssues {
                     Optional.empty(),
                     it.text(),
                     Optional.empty())));
+  }
+
+  private void sites() {
+    SiteReasons.commits(scene.view(), scene.limits())
+        .filter(it -> !it.holds())
+        .ifPresent(it ->
+            add(
+                scene.limits().synchronous().requiresTwoSites() ? Weight.ALARM : Weight.WARNING,
+                it.because(),
+                "Check the other sites and the links to them"));
+    var sites = SiteReasons.of(scene);
+    for (var site : sites) {
+      if (sites.size() > 1 && !site.survivable().holds()) {
+        note("If site %s were lost, %s".formatted(site.name(), site.survivable().because()));
+      }
+    }
   }
 
   private void member(NodeId node) {
@@ -137,7 +154,7 @@ final class HealthIssues {
           status,
           "is not replicating (PostgreSQL state: %s)".formatted(status.state().text()),
           "The agent restarts PostgreSQL automatically. If that fails, check the agent's log");
-    } else if (!ExplanationFacts.streams(status)) {
+    } else if (!ExplanationFacts.streams(status) && !status.replicates()) {
       about(Weight.WARNING, status, "is not streaming", details(status));
     }
   }

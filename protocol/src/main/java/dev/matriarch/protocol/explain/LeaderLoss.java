@@ -49,7 +49,7 @@ public record LeaderLoss(NodeId leader, Optional<NodeId> successor, long atRiskB
     }
     var able =
         scene.view().members().values().stream()
-            .filter(it -> CandidateReasons.of(scene, it.node()).holds())
+            .filter(it -> scene.leads(it.node()) || CandidateReasons.of(scene, it.node()).holds())
             .toList();
     return SuccessorRules.best(leader, able, _ -> true, byWal(scene))
         .flatMap(scene::status)

@@ -36,7 +36,7 @@ final class SynchronousReasons {
   private static final String SILENT = "its agent is unreachable";
 
   private static boolean names(SyncSet set, NodeId node) {
-    return set.copies() > 1 && set.members().stream().anyMatch(it -> it.node().equals(node));
+    return set.copies() > 1 && set.names(node);
   }
 
   private static String ofLeader(ExplanationFacts scene, SyncSet set) {
@@ -79,6 +79,14 @@ final class SynchronousReasons {
       return Boolean.TRUE.equals(status.tags().values().get("nosync"))
           ? status.tags().imposedBecause().orElse("its nosync tag is set")
           : "its sync_priority tag is %d".formatted(status.tags().syncPriority());
+    }
+    if (!scene.policy().placement().admits(status.node())) {
+      return "it is on another site than the leader, and synchronous_cross_site is local_only";
+    }
+    var parent = status.tags().replicateFrom().filter(it -> !scene.leads(it));
+    if (parent.isPresent() && status.upstream().equals(parent)) {
+      return "it streams from %s, and only standbys of the leader can be synchronous"
+          .formatted(parent.get());
     }
     if (!IncarnationName.canName(status.node())) {
       return "its name cannot be used in synchronous_standby_names: the limit is %d printable ASCII characters"

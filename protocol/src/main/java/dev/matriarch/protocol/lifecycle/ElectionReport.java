@@ -34,7 +34,7 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
   private LocalPostgres local() {
     var tags = MemberReport.tags(node);
     var rebuilding = node.work().remakesData();
-    var position = rebuilding ? Optional.<Position>empty() : position();
+    var position = rebuilding || isUnfenced() ? Optional.<Position>empty() : position();
     // Data with an unknown end may be ahead of the other members or behind them.
     var able =
         tags.mayLead()
@@ -54,7 +54,19 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
         tags.failoverPriority(),
         node.dynamic().maximumLagOnFailoverBytes(),
         replication(),
-        node.orders().guardFor().filter(_ -> primaryOn.isEmpty() || endsWithLease()));
+        node.orders().guardFor().filter(_ -> primaryOn.isEmpty() || endsWithLease()),
+        node.isOnLeadersSite());
+  }
+
+  /**
+   * A passive standby has promised without a fence, which a removed tag does not change at once.
+   */
+  private boolean isUnfenced() {
+    return FeedRules.skipsFence(node, instance)
+        || (node.orders().fenceFor().isPresent()
+            && node.walFence().seal() == HaView.Seal.OPEN
+            && instance instanceof Instance.Standby
+            && before.position().isEmpty());
   }
 
   /**
@@ -82,6 +94,7 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
             .fenceFor()
             .filter(_ ->
                 node.isForeign(instance)
+                    || FeedRules.skipsFence(node, instance)
                     || WalFenceRules.isKept(instance, node.walFence().seal(), work.busy())),
         work.isIdle() && instance instanceof Instance.Standby standby
             ? standby.source()

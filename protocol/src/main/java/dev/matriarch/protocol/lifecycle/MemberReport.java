@@ -28,6 +28,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** What this member reports about itself to the other members and to operators. */
 public final class MemberReport {
@@ -73,7 +74,7 @@ public final class MemberReport {
         primary.map(InstanceStatus.Primary::flushed),
         standby.map(it -> it.position().lsn()).filter(it -> !it.equals(Lsn.ZERO)),
         standby.flatMap(InstanceStatus.Standby::replayed),
-        standby.filter(InstanceStatus.Standby::isStreaming).map(_ -> "streaming"),
+        standby.flatMap(it -> replicationState(node, it)),
         status.map(InstanceStatus::systemIdentifier),
         node.record().flatMap(ClusterRecord::systemIdentifier),
         status.map(InstanceStatus::serverVersion),
@@ -95,8 +96,20 @@ public final class MemberReport {
         agent.scheduledRestart(),
         agent.rehearsal(),
         agent.replacedAlive(),
-        Optional.of(agent.problems()).filter(it -> !it.isEmpty()),
+        Optional.of(
+                Stream.concat(agent.problems().stream(), FeedRules.problem(node).stream()).toList())
+            .filter(it -> !it.isEmpty()),
         primary.flatMap(_ -> agent.archiveBacklog()));
+  }
+
+  private static Optional<String> replicationState(NodeState node, InstanceStatus.Standby standby) {
+    if (standby.isStreaming()) {
+      return Optional.of("streaming");
+    }
+    if (standby.replayDelayed() && node.readings().tags().isDelayed()) {
+      return Optional.of(MemberStatus.WAITING);
+    }
+    return Optional.of(MemberStatus.FROM_ARCHIVE).filter(_ -> node.readings().tags().noStream());
   }
 
   /**

@@ -17,6 +17,7 @@ import dev.matriarch.protocol.lifecycle.state.request.Restart;
 import dev.matriarch.protocol.lifecycle.state.request.Switchover;
 import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
 import dev.matriarch.protocol.lifecycle.state.request.Tasks;
+import dev.matriarch.protocol.lifecycle.state.server.Cascade;
 import dev.matriarch.protocol.lifecycle.state.server.Eligibility;
 import dev.matriarch.protocol.lifecycle.state.server.Failures;
 import dev.matriarch.protocol.lifecycle.state.server.GuardianWatch;
@@ -50,6 +51,7 @@ final class NodeTurn {
   Retries retries;
   Eligibility eligibility;
   Rejoining rejoining;
+  Cascade cascade;
   Failures failures;
   WalFence walFence;
   GuardianWatch guardian;
@@ -80,6 +82,7 @@ final class NodeTurn {
     retries = state.retries();
     eligibility = state.eligibility();
     rejoining = state.rejoining();
+    cascade = state.cascade();
     failures = state.failures();
     walFence = state.walFence();
     guardian = state.guardian();
@@ -108,6 +111,7 @@ final class NodeTurn {
         retries,
         eligibility,
         rejoining,
+        cascade,
         failures,
         walFence,
         guardian,

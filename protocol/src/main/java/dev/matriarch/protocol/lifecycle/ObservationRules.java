@@ -31,7 +31,9 @@ final class ObservationRules {
     var observation = runs ? newest.with(running(node, newest.seen())) : newest;
     var streaming = streams(observation, node.timeline());
     turn.members = turn.members.looked(node.leaderStatus());
-    turn.postgres = turn.postgres.with(observation, turn.work.isIdle(), streaming, turn.now);
+    // A delayed replica connects to a new upstream only when it has replayed what it holds.
+    var isFed = streaming || (FeedRules.isPassive(node) && isDelaying(observation));
+    turn.postgres = turn.postgres.with(observation, turn.work.isIdle(), isFed, turn.now);
     if (streaming) {
       turn.failures = turn.failures.roleReached();
       turn.rejoining = turn.rejoining.streaming();
@@ -92,6 +94,14 @@ final class ObservationRules {
         && status.role() instanceof InstanceStatus.Standby standby
         && standby.isStreaming()
         && standby.walReceiver().filter(it -> it.timeline() >= timeline).isPresent();
+  }
+
+  private static boolean isDelaying(Observation observation) {
+    return observation
+        .status()
+        .filter(
+            it -> it.role() instanceof InstanceStatus.Standby standby && standby.replayDelayed())
+        .isPresent();
   }
 
   static void shutDown(NodeTurn turn, String systemIdentifier, Position checkpoint) {

@@ -61,7 +61,11 @@ final class OperationRules {
     return switch (decision) {
       case Decision.Clone(var leader, var ofLeader, _) -> {
         var source =
-            SourceRules.copied(node.self(), node.timeline(), node.members().all().values())
+            SourceRules.copied(
+                    node.self(),
+                    node.readings().tags().site(),
+                    node.timeline(),
+                    node.members().all().values())
                 .filter(it -> !ofLeader && node.members().addressOf(it).isPresent())
                 .orElse(leader);
         yield Optional.of(new Rebuilding(false, source, why, Rebuilding.Amount.UNKNOWN));

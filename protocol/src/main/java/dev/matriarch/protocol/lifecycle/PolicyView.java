@@ -27,16 +27,20 @@ final class PolicyView {
     var node = turn.node();
     var now = turn.now;
     var handover = node.handover().filter(SwitchoverOrder::isDue).map(SwitchoverOrder::successor);
+    var instance = node.instance(now);
+    var orders =
+        FeedRules.skipsFence(node, instance) ? node.orders().withoutFence() : node.orders();
     var goal =
         GoalRules.of(
             node.self(),
             node.lease(),
-            node.orders(),
+            orders,
             node.members().all(),
             node.members().addresses(),
             node.stop().mayProceed(),
-            handover);
-    var instance = node.instance(now);
+            handover,
+            FeedRules.of(node),
+            FeedRules.isPassive(node));
     // The lease is released only after the primary has stopped.
     var mayLeave = node.holdsLease() && !(instance instanceof Instance.Primary);
     var incarnation = node.postgres().incarnation();
@@ -47,14 +51,14 @@ final class PolicyView {
         instance,
         node.lease(),
         node.readings().guardian().deadline(),
-        node.orders().forData(incarnation, registered),
+        orders.forData(incarnation, registered),
         node.walFence().seal(),
         node.walFence().upstream(),
         incarnation.isPresent()
             && registered.equals(incarnation)
             && node.orders().incarnation().isEmpty(),
         node.work().busy(),
-        node.retries().waiting(goal.nextLeader().or(node::leader), now),
+        node.retries().waiting(goal.nextLeader().or(goal::parent).or(node::leader), now),
         node.leader()
             .flatMap(
                 it -> node.rejoining().against(new OperationResult.Against(it, node.term()), now)),

@@ -21,14 +21,14 @@ public final class StandbyProvisions {
   /** The standbys for which commits wait under the record. */
   public static StandbyNames standbyNames(NodeState node) {
     var set = node.syncSet();
-    return StandbyNames.of(node.dynamic().synchronous().settingFor(set), node.self());
+    return StandbyNames.of(node.syncPolicy(node.self()).settingFor(set), node.self());
   }
 
   /** The value for a restarted primary, given the one in its configuration files. */
   public static UnaryOperator<StandbyNames> atRestart(NodeState node) {
     var otherwise = standbyNames(node);
     var set = node.syncSet();
-    var policy = node.dynamic().synchronous();
+    var policy = node.syncPolicy(node.self());
     var me = node.postgres().incarnation().map(it -> new Incarnation(node.self(), it));
     var self = node.self();
     return last ->

@@ -4,6 +4,7 @@ import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
+import dev.matriarch.protocol.node.CascadeRules;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
@@ -87,8 +88,21 @@ final class StandbyRules {
   private static Tags tags(NodeState node, NodeId standby) {
     return node.members()
         .of(standby)
-        .map(it -> isStopping(it) ? NOSYNC : it.tags())
+        .map(it -> isStopping(it) ? NOSYNC : inEffect(node, it))
         .orElse(Tags.NONE);
+  }
+
+  /** A standby whose parent is not usable is an ordinary one. */
+  private static Tags inEffect(NodeState node, MemberStatus member) {
+    var tags = member.tags();
+    var isDirect =
+        tags.replicateFrom()
+            .filter(it ->
+                it.equals(node.self())
+                    || CascadeRules.obstacle(
+                            member.node(), it, node.self(), node.timeline(), node.members().all())
+                        .isPresent());
+    return isDirect.isPresent() ? tags.without("replicatefrom") : tags;
   }
 
   private static boolean isStopping(MemberStatus member) {

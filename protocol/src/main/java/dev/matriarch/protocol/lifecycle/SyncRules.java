@@ -122,7 +122,7 @@ public final class SyncRules {
     var proposed = turn.sync.proposal().isPresent();
     var view =
         new SyncView(me, set, proposed, turn.sync.waitsFor().orElseThrow(), standbys, turn.now);
-    var step = SyncPlan.next(turn.dynamic.synchronous(), view);
+    var step = SyncPlan.next(turn.node().syncPolicy(me.node()), view);
     var suspects =
         standbys.stream()
             .anyMatch(it ->

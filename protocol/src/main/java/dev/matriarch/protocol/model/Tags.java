@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.model;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -9,8 +10,14 @@ import java.util.Optional;
  * A member's {@code tags}: what it may be used for.
  *
  * @param values as configured, the known false ones left out; text, numbers and booleans
+ * @param site the data center or availability zone of the member
  */
-public record Tags(Map<String, Object> values) {
+public record Tags(
+    Map<String, Object> values,
+    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> site) {
+  /** The agent publishes this parameter of the member's own file as a tag. */
+  public static final String DELAY = "recovery_min_apply_delay";
+
   public static final Tags NONE = new Tags(Map.of());
 
   private static final String UNSUPPORTED = "unsupported_setting";
@@ -19,12 +26,43 @@ public record Tags(Map<String, Object> values) {
     values = OrderedCopy.map(values);
   }
 
+  public Tags(Map<String, Object> values) {
+    this(values, Optional.empty());
+  }
+
+  public Tags with(String key, Object value) {
+    var all = new HashMap<>(values);
+    all.put(key, value);
+    return new Tags(all, site);
+  }
+
+  public Tags without(String key) {
+    var all = new HashMap<>(values);
+    all.remove(key);
+    return new Tags(all, site);
+  }
+
+  /**
+   * Adds what {@code nostream} and a delay imply. An explicit priority overrides what a delay
+   * implies, so that a cluster in which every member has one can elect a leader.
+   */
+  public Tags withImplied() {
+    var all = this;
+    if (noStream() || (isDelayed() && !values.containsKey("failover_priority"))) {
+      all = all.with("nofailover", true);
+    }
+    if (noStream() || (isDelayed() && !values.containsKey("sync_priority"))) {
+      all = all.with("nosync", true);
+    }
+    return all;
+  }
+
   /** Of a member that operators maintain: it neither leads, nor counts for commits or readers. */
   public Tags inMaintenance() {
     var all = new HashMap<>(values);
     all.putAll(
         Map.of("nofailover", true, "nosync", true, "noloadbalance", true, "maintenance", true));
-    return new Tags(all);
+    return new Tags(all, site);
   }
 
   /**
@@ -35,7 +73,7 @@ public record Tags(Map<String, Object> values) {
   public Tags asBystander(String setting) {
     var all = new HashMap<>(values);
     all.putAll(Map.of("nofailover", true, "nosync", true, UNSUPPORTED, setting));
-    return new Tags(all);
+    return new Tags(all, site);
   }
 
   /** Why the agent itself has set {@code nofailover} and {@code nosync}; empty: it has not. */
@@ -43,6 +81,10 @@ public record Tags(Map<String, Object> values) {
   public Optional<String> imposedBecause() {
     if (!is("nofailover") || !is("nosync")) {
       return Optional.empty();
+    }
+    if (isPassive()) {
+      return Optional.of(
+          noStream() ? "it replays only the WAL archive (nostream)" : "it is a delayed replica");
     }
     return is("maintenance")
         ? Optional.of("it is in maintenance mode")
@@ -85,6 +127,30 @@ public record Tags(Map<String, Object> values) {
   @JsonIgnore
   public boolean cloneFrom() {
     return is("clonefrom");
+  }
+
+  @JsonIgnore
+  public Optional<NodeId> replicateFrom() {
+    return Optional.ofNullable(values.get("replicatefrom"))
+        .map(it -> it.toString().strip())
+        .filter(it -> !it.isEmpty())
+        .map(NodeId::new);
+  }
+
+  @JsonIgnore
+  public boolean noStream() {
+    return is("nostream");
+  }
+
+  @JsonIgnore
+  public boolean isDelayed() {
+    return values.containsKey(DELAY);
+  }
+
+  /** Whether it lags on purpose, and neither leads nor confirms commits. */
+  @JsonIgnore
+  public boolean isPassive() {
+    return (noStream() || isDelayed()) && !mayLead() && syncPriority() <= 0;
   }
 
   private boolean is(String key) {

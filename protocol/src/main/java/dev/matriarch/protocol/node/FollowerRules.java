@@ -90,7 +90,7 @@ final class FollowerRules {
       return new Decision.RecoverCrash("this former primary was not shut down cleanly");
     }
     return view.rejoin()
-        .map(it -> rejoin(view, it, goal, endIsKnown(stopped, record)))
+        .map(it -> rejoin(view, it, goal, goal.passive() || endIsKnown(stopped, record)))
         .orElseGet(() -> new Decision.Judge(source, whoLeads(goal)));
   }
 
@@ -170,8 +170,22 @@ final class FollowerRules {
     if (goal.nextLeader().isPresent() && standby.position().timeline() == record.timeline()) {
       return behindSuccessor(goal.nextLeader().get(), standby);
     }
-    if (!standby.upstream().equals(Optional.of(source))) {
+    var isCurrent = standby.position().timeline() == record.timeline();
+    if (goal.feed() instanceof Goal.Feed.Parent parent
+        && (isCurrent || standby.upstream().equals(Optional.of(parent.member())))) {
+      return behindParent(view, goal, parent, standby);
+    }
+    var isArchiveOnly = goal.feed() instanceof Goal.Feed.Archive;
+    // Only the agent's own word shows that restore_command has this leader's limit.
+    var isConfigured =
+        isArchiveOnly
+            ? standby.upstream().isEmpty() && view.told().equals(Optional.of(source))
+            : standby.upstream().equals(Optional.of(source));
+    if (!isConfigured) {
       return goal.source().addressed() ? redirected(view, goal, standby) : unaddressed(source);
+    }
+    if (isArchiveOnly && isCurrent) {
+      return Stay.asStandby(view.self(), goal.leader());
     }
     var waits = standby.notStreamingFor().compareTo(view.patience().brokenStream()) < 0;
     if (!goal.source().ready() || (waits && !view.isKnownToDiverge(standby, record))) {
@@ -180,11 +194,40 @@ final class FollowerRules {
     return view.rejoin()
         .<Decision>map(it ->
             switch (it) {
-              case FOLLOW -> new Stay("not streaming from " + source + " yet");
+              case FOLLOW ->
+                  isArchiveOnly
+                      ? Stay.asStandby(view.self(), goal.leader())
+                      : new Stay("not streaming from " + source + " yet");
               case REWIND -> new Stop(false, "the local WAL has diverged from the leader's");
               case CLONE -> new Stop(false, "the data directory cannot follow the leader");
             })
         .orElseGet(() -> new Decision.Judge(source, "the standby is not streaming"));
+  }
+
+  /**
+   * In synchronous mode, a standby first stops receiving and waits until its parent has all of its
+   * WAL. Otherwise it could be connected with more WAL than the parent when that is promoted.
+   */
+  private static Decision behindParent(
+      HaView view, Goal.Standby goal, Goal.Feed.Parent parent, Standby standby) {
+    var member = parent.member();
+    if (standby.upstream().equals(Optional.of(member))) {
+      return Stay.asStandby(view.self(), goal.leader());
+    }
+    var follow = new Decision.Follow(member, "the replicatefrom tag names " + member);
+    var waiting = new Stay("waiting for " + member + " to have all local WAL");
+    if (parent.holds().isEmpty()) {
+      return waiting;
+    }
+    if (goal.passive()
+        || goal.record().sync().isEmpty()
+        || view.resting().contains(Operation.FOLLOW)) {
+      return follow;
+    }
+    if (view.sealed() != HaView.Seal.MEASURED) {
+      return new Decision.Fence("its WAL position is needed before it can follow " + member);
+    }
+    return parent.holds().get().compareTo(standby.position().lsn()) >= 0 ? follow : waiting;
   }
 
   private static Decision behindSuccessor(NodeId successor, Standby standby) {
@@ -206,6 +249,7 @@ final class FollowerRules {
     var isTold = view.resting().contains(Operation.FOLLOW);
     var timeline = standby.position().timeline();
     if (isTold
+        || goal.passive()
         || record.sync().isEmpty()
         || timeline == record.timeline()
         || Divergence.isImpossibleAfter(timeline, record)) {

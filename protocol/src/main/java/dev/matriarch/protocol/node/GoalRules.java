@@ -22,6 +22,7 @@ public final class GoalRules {
    * @param addresses the last known PostgreSQL address of each member, reachable or not
    * @param stopping the agent is shutting down, and PostgreSQL has to stop with it
    * @param handover the target of a switchover that is due; ignored without the lease
+   * @param passive see {@link Goal.Standby}
    */
   public static Goal of(
       NodeId self,
@@ -30,12 +31,14 @@ public final class GoalRules {
       Map<NodeId, MemberStatus> members,
       Map<NodeId, Endpoint> addresses,
       boolean stopping,
-      Optional<NodeId> handover) {
+      Optional<NodeId> handover,
+      Goal.Feed feed,
+      boolean passive) {
     Goal.Role role =
         switch (lease) {
           case LeaseView.Mine(_, _, var record) -> new Goal.Primary(record, handover);
           case LeaseView.Theirs(var leader, var record) ->
-              standby(self, leader, record, members, addresses);
+              standby(self, leader, record, members, addresses, feed, passive);
           case LeaseView.Vacant(var known) -> new Goal.Leaderless(known);
           case LeaseView.Mute _ -> new Goal.NotVoting();
           case LeaseView.Loading _ -> new Goal.Undecided();
@@ -51,12 +54,15 @@ public final class GoalRules {
       NodeId leader,
       ClusterRecord record,
       Map<NodeId, MemberStatus> members,
-      Map<NodeId, Endpoint> addresses) {
+      Map<NodeId, Endpoint> addresses,
+      Goal.Feed feed,
+      boolean passive) {
     var status = Optional.ofNullable(members.get(leader));
     var ready = status.isPresent() && isReadyPrimary(status.get(), record);
     var source = new Goal.Source(leader, ready, addresses.containsKey(leader));
     var nextLeader = status.flatMap(it -> nextLeader(self, it, members));
-    return new Goal.Standby(leader, source, nextLeader.filter(addresses::containsKey), record);
+    return new Goal.Standby(
+        leader, source, nextLeader.filter(addresses::containsKey), feed, passive, record);
   }
 
   /** A primary reports that it is ready once it has checkpointed after its promotion. */

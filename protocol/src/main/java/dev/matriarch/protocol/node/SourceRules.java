@@ -1,12 +1,15 @@
 package dev.matriarch.protocol.node;
 
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.SuccessorRules;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /** When a node stops copying another one's data, or rewinding to them. */
 public final class SourceRules {
@@ -16,20 +19,29 @@ public final class SourceRules {
   private SourceRules() {}
 
   /**
-   * Whom to copy in the leader's place, so that it has less to do: a member with the tag {@code
-   * clonefrom} that streams on the timeline of the record. Of several the one with the most WAL is
-   * taken, since what it lacks is sent by the leader.
+   * The standby to clone instead of the leader: one with the {@code clonefrom} tag, or one on the
+   * local site if the leader is elsewhere. The local site goes first, then the tag, then the most
+   * WAL.
    *
    * @param self that needs the copy
+   * @param site of {@code self}
    * @param members as heard last
    */
   public static Optional<NodeId> copied(
-      NodeId self, int timeline, Collection<MemberStatus> members) {
+      NodeId self, Optional<String> site, int timeline, Collection<MemberStatus> members) {
+    Predicate<MemberStatus> isLocal = it -> site.isPresent() && it.tags().site().equals(site);
+    var leaderIsLocal = members.stream().anyMatch(isLocal.and(it -> it.role() == PgRole.PRIMARY));
+    Predicate<MemberStatus> isTagged = it -> it.tags().cloneFrom();
     return members.stream()
-        .filter(it -> !it.node().equals(self) && it.tags().cloneFrom())
+        .filter(leaderIsLocal ? isTagged.and(isLocal) : isTagged.or(isLocal))
+        .filter(it -> !it.node().equals(self) && !it.tags().isDelayed())
         .filter(it -> it.streams() && it.state() == PgState.RUNNING)
         .filter(it -> it.timeline().equals(Optional.of(timeline)))
-        .max(SuccessorRules.BY_OWN_WORD.thenComparing(MemberStatus::node))
+        .max(
+            Comparator.comparing(isLocal::test)
+                .thenComparing(isTagged::test)
+                .thenComparing(SuccessorRules.BY_OWN_WORD)
+                .thenComparing(MemberStatus::node))
         .map(MemberStatus::node);
   }
 

@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.operator;
 
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.EarlyFollowers;
@@ -39,15 +40,27 @@ public final class EarlyFollowing {
    */
   public static Optional<EarlyFollowers> of(
       NodeId successor, Collection<MemberStatus> members, Optional<SyncSet> sync) {
+    // A cascade stays as it is. With the successor inside of one, its streams would form a cycle.
+    if (members.stream()
+        .anyMatch(it -> it.node().equals(successor) && isBehindStandby(it, members))) {
+      return Optional.empty();
+    }
     var others =
         members.stream()
-            .filter(MemberStatus::streams)
+            .filter(it -> it.streams() && !it.tags().isDelayed() && !isBehindStandby(it, members))
             .map(MemberStatus::node)
             .filter(it -> !it.equals(successor))
             .collect(Collectors.toUnmodifiableSet());
     return others.isEmpty() || sync.filter(it -> !allows(it, successor, others)).isPresent()
         ? Optional.empty()
         : Optional.of(new EarlyFollowers(successor, others));
+  }
+
+  private static boolean isBehindStandby(MemberStatus member, Collection<MemberStatus> members) {
+    var parent =
+        member.upstream().filter(it -> member.tags().replicateFrom().equals(Optional.of(it)));
+    return members.stream()
+        .anyMatch(it -> parent.equals(Optional.of(it.node())) && it.role() != PgRole.PRIMARY);
   }
 
   private static boolean allows(SyncSet set, NodeId successor, Set<NodeId> others) {

@@ -53,6 +53,7 @@ public record InstanceStatus(
    * @param received by streaming since the start, on disk; empty: nothing was streamed
    * @param replayed empty: nothing yet
    * @param replayedAt commit time of the last replayed transaction
+   * @param replayDelayed replay is waiting for {@code recovery_min_apply_delay}
    */
   public record Standby(
       int timeline,
@@ -61,18 +62,44 @@ public record InstanceStatus(
       Optional<Instant> replayedAt,
       boolean replayPaused,
       UpstreamSetting upstream,
-      Optional<WalReceiver> walReceiver)
+      Optional<WalReceiver> walReceiver,
+      boolean replayDelayed)
       implements Role {
+    /** One whose replay is not delayed. */
+    public Standby(
+        int timeline,
+        Optional<Lsn> received,
+        Optional<Lsn> replayed,
+        Optional<Instant> replayedAt,
+        boolean replayPaused,
+        UpstreamSetting upstream,
+        Optional<WalReceiver> walReceiver) {
+      this(timeline, received, replayed, replayedAt, replayPaused, upstream, walReceiver, false);
+    }
 
     /** The same, on a timeline that is newer. */
     public Standby on(int newer) {
       return new Standby(
-          newer, received, replayed, replayedAt, replayPaused, upstream, walReceiver);
+          newer,
+          received,
+          replayed,
+          replayedAt,
+          replayPaused,
+          upstream,
+          walReceiver,
+          replayDelayed);
     }
 
     private Standby having(Lsn end) {
       return new Standby(
-          timeline, Optional.of(end), replayed, replayedAt, replayPaused, upstream, walReceiver);
+          timeline,
+          Optional.of(end),
+          replayed,
+          replayedAt,
+          replayPaused,
+          upstream,
+          walReceiver,
+          replayDelayed);
     }
 
     public boolean isStreaming() {

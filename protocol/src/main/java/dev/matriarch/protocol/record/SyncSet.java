@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.record;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.OrderedCopy;
 import java.util.Set;
 
@@ -21,6 +22,11 @@ public record SyncSet(Set<Incarnation> members, int copies) {
       throw new IllegalArgumentException(
           "%d copies on %d members".formatted(copies, members.size()));
     }
+  }
+
+  /** Whether it contains any data directory of {@code node}. */
+  public boolean names(NodeId node) {
+    return members.stream().anyMatch(it -> it.node().equals(node));
   }
 
   /** Whether no commit is acknowledged without this standby: there is none to spare. */

@@ -90,6 +90,11 @@ public record MemberStatus(
     Optional<List<String>> problems,
     Optional<ArchiveBacklog> archiveBacklog) {
 
+  /** The replication state of a delayed replica that replays what it holds before it connects. */
+  public static final String WAITING = "waiting";
+
+  public static final String FROM_ARCHIVE = "in archive recovery";
+
   public MemberStatus {
     transportPeers = OrderedCopy.set(transportPeers);
     scheduledRestart = scheduledRestart.map(OrderedCopy::map);
@@ -124,6 +129,15 @@ public record MemberStatus(
   @JsonIgnore
   public boolean streams() {
     return replicationState.equals(Optional.of("streaming"));
+  }
+
+  /** Whether it streams, or does not on purpose. */
+  @JsonIgnore
+  public boolean replicates() {
+    return streams()
+        || replicationState
+            .filter(it -> it.equals(WAITING) || (it.equals(FROM_ARCHIVE) && tags.noStream()))
+            .isPresent();
   }
 
   /** Why it could not lead, by its own word, for people; empty: it knows of nothing. */

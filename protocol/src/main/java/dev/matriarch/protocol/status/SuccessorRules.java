@@ -38,7 +38,8 @@ public final class SuccessorRules {
   }
 
   /**
-   * The one with the most WAL; of equals the one with the higher priority, then the first by name.
+   * The one with the most WAL; of equals the one with the higher priority, then one on the leader's
+   * site, then the first by name.
    *
    * @param able who could take over, beside that the tags must allow it: that depends on why the
    *     leader goes
@@ -49,12 +50,18 @@ public final class SuccessorRules {
       Collection<MemberStatus> members,
       Predicate<MemberStatus> able,
       Comparator<MemberStatus> byWal) {
+    var site =
+        members.stream()
+            .filter(it -> it.node().equals(leader))
+            .findAny()
+            .flatMap(it -> it.tags().site());
     return members.stream()
         .filter(it -> !it.node().equals(leader) && it.tags().mayLead())
         .filter(able)
         .max(
             byWal
                 .thenComparingInt(it -> it.tags().failoverPriority())
+                .thenComparing(it -> site.isPresent() && it.tags().site().equals(site))
                 .thenComparing(MemberStatus::node, Comparator.reverseOrder()))
         .map(MemberStatus::node);
   }

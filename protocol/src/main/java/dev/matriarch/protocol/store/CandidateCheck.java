@@ -28,6 +28,7 @@ final class CandidateCheck {
   /** How soon others may have cut themselves off from WAL. */
   private static final Duration FENCING = Duration.ofMillis(200);
 
+  private static final Duration SITE_GOES_FIRST = Duration.ofSeconds(5);
   private static final Position NOTHING = new Position(0, Lsn.ZERO);
 
   private static final String TOO_FEW =
@@ -242,8 +243,28 @@ final class CandidateCheck {
       if (canLead && ahead == 0 && its.tags().failoverPriority() > view.local().priority()) {
         return new RaceVerdict.KeepBack(node + " has a higher priority");
       }
+      if (canLead
+          && ahead == 0
+          && its.tags().failoverPriority() == view.local().priority()
+          && isNearerToLastLeader(node)) {
+        return new RaceVerdict.KeepBack(node + " is on the site of the last leader");
+      }
     }
     return new RaceVerdict.Stand(reason());
+  }
+
+  /** Only briefly: members that remember different leaders would wait for each other. */
+  private boolean isNearerToLastLeader(NodeId other) {
+    var memory = view.memory();
+    var site = memory.led().map(it -> it.name()).flatMap(it -> siteOf(new NodeId(it)));
+    return site.isPresent()
+        && siteOf(other).equals(site)
+        && !siteOf(view.self()).equals(site)
+        && view.now().compareTo(memory.free(Duration.ZERO).plus(SITE_GOES_FIRST)) < 0;
+  }
+
+  private Optional<String> siteOf(NodeId member) {
+    return Optional.ofNullable(view.memory().company().get(member)).flatMap(it -> it.tags().site());
   }
 
   /** Positive: there is more of the log that counts than here. */

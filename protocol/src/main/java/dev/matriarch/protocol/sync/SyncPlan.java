@@ -23,7 +23,14 @@ public final class SyncPlan {
     this.policy = policy;
     this.view = view;
     this.postgres = view.postgres();
-    this.own = policy.settingFor(view.record());
+    this.own = isKept(postgres.asked()) ? postgres.asked() : policy.settingFor(view.record());
+  }
+
+  /** A restarted agent does not know the sites yet, and trusts the setting that it finds. */
+  private boolean isKept(SyncSetting setting) {
+    return policy.requiresTwoSites()
+        && setting.waitsFor().equals(view.record())
+        && view.record().filter(policy.placement()::mayBeOnTwoSites).isPresent();
   }
 
   /** The next step towards what the policy wants. */
@@ -59,7 +66,7 @@ public final class SyncPlan {
     if (wanted.isEmpty() || wanted.equals(view.record())) {
       return rest(restingReason());
     }
-    var next = next(wanted.get());
+    var next = practicable(next(wanted.get()));
     var recordFirst = SyncRoute.recordFirst(view.leader().node(), view.record(), next);
     if (!mayStart(next, recordFirst)) {
       return rest(
@@ -78,6 +85,23 @@ public final class SyncPlan {
     return view.leader().isOfMember() && policy.mode() == SyncMode.PRIORITY
         ? SyncRoute.nextWhole(leader, view.record(), wanted)
         : SyncRoute.next(leader, view.record(), wanted, view::worth);
+  }
+
+  /**
+   * Where two sites are required, a set on one site blocks commits. Such a setting can neither be
+   * proven nor justify a change of the record, except to the leader alone, from where any set is
+   * one step away.
+   */
+  private SyncSet practicable(SyncSet next) {
+    if (!policy.requiresTwoSites() || view.record().isEmpty()) {
+      return next;
+    }
+    var leader = view.leader().node();
+    var relied =
+        SyncRoute.recordFirst(leader, view.record(), next)
+            ? postgres.asked()
+            : policy.settingFor(Optional.of(next));
+    return relied instanceof SyncSetting.Held ? SyncRoute.alone(leader, view.record().get()) : next;
   }
 
   private String restingReason() {

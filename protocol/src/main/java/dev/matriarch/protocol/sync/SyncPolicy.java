@@ -15,9 +15,15 @@ import java.util.OptionalLong;
  * @param lagMaxBytes {@code maximum_lag_on_syncnode}: a standby that is further behind the best one
  *     is not used; absent: no limit
  * @param patience for how long a member that is suspected to be dead stays in the set
+ * @param placement {@code synchronous_cross_site}, with the sites that are known
  */
 public record SyncPolicy(
-    SyncMode mode, boolean strict, int nodeCount, OptionalLong lagMaxBytes, Duration patience) {
+    SyncMode mode,
+    boolean strict,
+    int nodeCount,
+    OptionalLong lagMaxBytes,
+    Duration patience,
+    Placement placement) {
   /** Commits may wait for a standby so long that has gone; a slow answer is no reason to leave. */
   public static final Duration PATIENCE = Duration.ofMillis(500);
 
@@ -47,12 +53,29 @@ public record SyncPolicy(
     }
   }
 
+  /** Without regard to sites. */
+  public SyncPolicy(
+      SyncMode mode, boolean strict, int nodeCount, OptionalLong lagMaxBytes, Duration patience) {
+    this(mode, strict, nodeCount, lagMaxBytes, patience, Placement.ANYWHERE);
+  }
+
+  public SyncPolicy with(Placement other) {
+    return new SyncPolicy(mode, strict, nodeCount, lagMaxBytes, patience, other);
+  }
+
+  /** Whether commits wait rather than be acknowledged on one site alone. */
+  public boolean requiresTwoSites() {
+    return strict && mode != SyncMode.OFF && placement.rule() == CrossSite.REMOTE_ONLY;
+  }
+
   /**
    * The setting of PostgreSQL that belongs to a record. Whoever is elected has it in force before
    * it promotes.
    */
   public SyncSetting settingFor(Optional<SyncSet> record) {
-    if (record.filter(it -> it.copies() > 1).isPresent()) {
+    if (record
+        .filter(it -> it.copies() > 1 && (!requiresTwoSites() || placement.isOnTwoSites(it)))
+        .isPresent()) {
       var set = record.get();
       return new SyncSetting.Members(
           set, mode == SyncMode.PRIORITY && set.copies() == set.members().size());

@@ -63,7 +63,7 @@ final class SyncRoute {
     return isOneChange(leader, record.get(), both) ? both : alone(leader, record.get());
   }
 
-  private static SyncSet alone(NodeId leader, SyncSet record) {
+  static SyncSet alone(NodeId leader, SyncSet record) {
     return new SyncSet(
         record.members().stream()
             .filter(it -> it.node().equals(leader))

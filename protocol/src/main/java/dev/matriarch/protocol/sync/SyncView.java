@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.sync;
 
 import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.OrderedCopy;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.record.Incarnation;
@@ -77,6 +78,10 @@ public record SyncView(
       Lsn confirmed,
       Optional<Duration> suspectedSince,
       Tags tags) {
+
+    NodeId node() {
+      return incarnation.node();
+    }
 
     boolean isWell() {
       return streaming && suspectedSince.isEmpty();

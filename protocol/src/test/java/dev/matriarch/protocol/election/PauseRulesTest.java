@@ -108,7 +108,8 @@ class PauseRulesTest {
         it.priority(),
         it.lagMaxBytes(),
         it.replication(),
-        Optional.of(change));
+        Optional.of(change),
+        false);
   }
 
   @Test

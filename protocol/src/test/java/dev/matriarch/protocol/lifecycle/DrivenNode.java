@@ -55,6 +55,7 @@ public final class DrivenNode {
           true, true, new HaView.GuardianDeadline.In(Duration.ofSeconds(4)), Optional.empty());
   Set<NodeId> present = Set.of(A, B, C);
   boolean storeFull;
+  Tags tags = Tags.NONE;
 
   private final boolean decides;
   private final List<NodeEffect> effects = new ArrayList<>();
@@ -117,8 +118,7 @@ public final class DrivenNode {
   void decide() {
     take(
         new NodeInput.Decide(
-            now,
-            new Readings(guardian, Readings.Sync.UNKNOWN, Tags.NONE, false, Optional.empty())));
+            now, new Readings(guardian, Readings.Sync.UNKNOWN, tags, false, Optional.empty())));
   }
 
   /** The effects of this type since the last call for it. */

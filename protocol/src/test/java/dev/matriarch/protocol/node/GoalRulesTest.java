@@ -109,7 +109,16 @@ class GoalRulesTest {
   }
 
   private static Goal goal(LeaseView lease, ElectionOrders orders, boolean stopping) {
-    return GoalRules.of(ME, lease, orders, Map.of(), Map.of(), stopping, Optional.of(NEXT));
+    return GoalRules.of(
+        ME,
+        lease,
+        orders,
+        Map.of(),
+        Map.of(),
+        stopping,
+        Optional.of(NEXT),
+        new Goal.Feed.Direct(),
+        false);
   }
 
   private static Goal.Standby standby(Set<NodeId> addressed, MemberStatus... reachable) {
@@ -121,6 +130,8 @@ class GoalRulesTest {
             Stream.of(reachable).collect(toMap(MemberStatus::node, it -> it)),
             addressed.stream().collect(toMap(it -> it, _ -> ADDRESS)),
             false,
-            Optional.empty());
+            Optional.empty(),
+            new Goal.Feed.Direct(),
+            false);
   }
 }

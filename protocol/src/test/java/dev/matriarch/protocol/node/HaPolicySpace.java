@@ -334,7 +334,8 @@ public abstract class HaPolicySpace {
         members.put(it, StandbyStatus.ofSuccessor(it, true));
         addresses.put(it, ADDRESS);
       });
-      return GoalRules.of(ME, lease, orders, members, addresses, stopping, handover);
+      return GoalRules.of(
+          ME, lease, orders, members, addresses, stopping, handover, new Goal.Feed.Direct(), false);
     }
 
     public HaView build() {

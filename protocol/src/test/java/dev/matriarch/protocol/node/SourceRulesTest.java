@@ -43,9 +43,14 @@ class SourceRulesTest {
     var plain = member("e", "streaming", 9, Map.of());
     var self = member("f", "streaming", 9, Map.of("clonefrom", true));
     var all = List.of(behind, best, apart, plain, self);
-    assertThat(SourceRules.copied(new NodeId("f"), 1, all)).contains(new NodeId("c"));
-    assertThat(SourceRules.copied(new NodeId("f"), 2, all)).as("of another timeline").isEmpty();
-    assertThat(SourceRules.copied(new NodeId("f"), 1, List.of(apart, plain, self))).isEmpty();
+    assertThat(SourceRules.copied(new NodeId("f"), Optional.empty(), 1, all))
+        .contains(new NodeId("c"));
+    assertThat(SourceRules.copied(new NodeId("f"), Optional.empty(), 2, all))
+        .as("of another timeline")
+        .isEmpty();
+    assertThat(
+            SourceRules.copied(new NodeId("f"), Optional.empty(), 1, List.of(apart, plain, self)))
+        .isEmpty();
   }
 
   private static MemberStatus member(

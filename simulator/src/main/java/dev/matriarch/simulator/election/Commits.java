@@ -69,8 +69,10 @@ final class Commits {
       return;
     }
     Violation.require(
-        !world.wish.wasAlwaysStrict() || host.postgres.replication.copiesOf(upTo.get()) > 0,
+        !world.wish.wasAlwaysStrict()
+            || host.postgres.replication.confirming(upTo.get()).findAny().isPresent(),
         () -> host.id + " acknowledges an unreplicated commit in strict mode");
+    world.sites.acknowledged(host, upTo.get());
     if (!world.referee.promisesCommits()) {
       return;
     }

@@ -2,7 +2,6 @@ package dev.matriarch.simulator.election;
 
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.VoterState;
 import dev.matriarch.simulator.basis.Program;
@@ -10,7 +9,6 @@ import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.world.Host;
 import dev.matriarch.simulator.world.Postgres;
 import java.util.Optional;
-import java.util.TreeMap;
 
 /** A host whose agent is a voter, with the disk of its voter state. */
 final class ElectionHost extends Host {
@@ -24,7 +22,7 @@ final class ElectionHost extends Host {
   Optional<VoterState> lostDisk = Optional.empty();
 
   private final boolean stubborn;
-  private Tags tags = Tags.NONE;
+
   private long stores;
 
   ElectionHost(ElectionWorld world, NodeId id, boolean witness) {
@@ -44,17 +42,6 @@ final class ElectionHost extends Host {
   @Override
   public Program agent() {
     return agent;
-  }
-
-  @Override
-  public Tags tags() {
-    return tags;
-  }
-
-  void tag(String name, Object value) {
-    var all = new TreeMap<>(tags.values());
-    all.put(name, value);
-    tags = new Tags(all);
   }
 
   /** Where commits wait for standbys, no rule may rely on a superseded primary stopping. */

@@ -11,16 +11,20 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.sync.CrossSite;
+import dev.matriarch.protocol.sync.Placement;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.MarkReader;
 import dev.matriarch.simulator.mark.WalkReport;
 import dev.matriarch.simulator.mutation.MutantRules;
 import dev.matriarch.simulator.mutation.Mutation;
+import dev.matriarch.simulator.stage.Layout;
 import dev.matriarch.simulator.stage.Setup;
 import dev.matriarch.simulator.stage.Stage;
 import dev.matriarch.simulator.stage.Surroundings;
 import dev.matriarch.simulator.text.StateText;
+import dev.matriarch.simulator.world.Cascades;
 import dev.matriarch.simulator.world.Host;
 import dev.matriarch.simulator.world.World;
 import java.time.Duration;
@@ -38,6 +42,9 @@ public final class ElectionWorld extends World<ElectionHost> {
 
   final Setup setup;
   final Surroundings surroundings;
+  final Layout layout;
+  final Cascades cascades;
+  final Sites sites;
   final SyncWish wish;
   final Network network = new Network(this);
   final Referee referee = new Referee(this);
@@ -61,9 +68,13 @@ public final class ElectionWorld extends World<ElectionHost> {
     super(stage.dice(), stage.conditions(), mutation, listener);
     setup = stage.setup();
     surroundings = stage.surroundings();
+    layout = stage.layout();
+    cascades = new Cascades(this, layout);
+    sites = new Sites(this, layout);
     wish = new SyncWish(this, surroundings.policy());
     members = new TreeSet<>(stage.members());
     members.forEach(id -> add(new ElectionHost(this, id, Optional.of(id).equals(stage.witness()))));
+    sites.assign();
     faults = new Faults(this);
     ambushes = new Ambushes(this, faults);
   }
@@ -80,11 +91,14 @@ public final class ElectionWorld extends World<ElectionHost> {
     new LastResorts(this).begin();
     pauses.begin();
     new MajorityLoss(this).begin();
+    cascades.begin();
+    sites.begin();
     time.runUntil(HOSTILE_US, referee::check);
     if (!mutation.isNoticedBy(WalkReport.Kind.NOT_WELL)) {
       return; // a disabled rule shows during the faults
     }
     hostile = false;
+    cascades.end();
     faults.end();
     new Recovery(this).awaited();
   }
@@ -115,6 +129,7 @@ public final class ElectionWorld extends World<ElectionHost> {
   @Override
   protected DynamicSettings settings(Map<String, Object> config) {
     var timing = setup.timing();
+    var policy = config.get("policy") instanceof SyncPolicy configured ? configured : wish.first();
     return conditions.settings(
         Duration.ofMillis(setup.ttlMs()),
         new DetectionSettings(
@@ -123,7 +138,9 @@ public final class ElectionWorld extends World<ElectionHost> {
             Optional.of(timing.raceBackoff()),
             timing.fenceTimeout()),
         mutation == Mutation.MAXIMUM_LAG_IGNORED ? Long.MAX_VALUE - 1 : setup.lagMaxBytes(),
-        config.get("policy") instanceof SyncPolicy policy ? policy : wish.first(),
+        mutation == Mutation.SECOND_SITE_OPTIONAL
+            ? policy.with(Placement.of(CrossSite.PREFER_REMOTE))
+            : sites.placed(policy),
         ClusterRecord.isPause(config));
   }
 

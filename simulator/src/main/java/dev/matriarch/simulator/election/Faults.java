@@ -135,7 +135,9 @@ final class Faults {
       host.stalled = false;
       host.tag(
           "nofailover",
-          !host.tags().mayLead() && host.id.equals(world.members().first()) && othersMayLead(host));
+          !host.fileTags.mayLead()
+              && host.id.equals(world.members().first())
+              && othersMayLead(host));
     }
   }
 
@@ -212,7 +214,7 @@ final class Faults {
 
   private void toggleNofailover() {
     var host = anybody();
-    host.tag("nofailover", host.tags().mayLead());
+    host.tag("nofailover", host.fileTags.mayLead());
     note(host, host.tags().mayLead() ? "may lead again" : "may not lead");
   }
 

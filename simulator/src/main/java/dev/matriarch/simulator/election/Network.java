@@ -47,6 +47,7 @@ final class Network {
       var late = !calm && dice.hits(setup.late());
       world.time.after(
           slowUs.getOrDefault(from, 0L)
+              + world.sites.delayUs(from, to)
               + (late ? dice.between(20_000, 3_000_000) : dice.between(500, 6_000)),
           delivery);
     }

@@ -3,10 +3,12 @@ package dev.matriarch.simulator.election;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.simulator.basis.NotWell;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.basis.Wal;
+import dev.matriarch.simulator.world.Host;
 import dev.matriarch.simulator.world.Postgres;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -31,6 +33,13 @@ final class Recovery {
       throw new NotWell("a healthy cluster does not commit a configuration change");
     }
     becomesWell("a configuration change");
+    if (world.layout.cascades()) {
+      world.time.runUntil(world.time.nowUs() + SyncRecovery.AFTERMATH_US, world.referee::check);
+      becomesWell("the aftermath of the faults");
+      var leader = leader().orElseThrow();
+      world.cascades.awaited(leader, it -> isNeeded(leader, it), world.referee::check);
+      becomesWell("the failure of a parent");
+    }
     if (world.setup.synchronous()) {
       new SyncRecovery(world, this).awaited();
     }
@@ -40,6 +49,19 @@ final class Recovery {
         .ifPresent(it -> {
           throw new Violation("in the end " + it);
         });
+  }
+
+  /**
+   * A set that chance picks may lack copies for good, and then keeps all standbys with the leader.
+   */
+  private boolean isNeeded(ElectionHost leader, Host standby) {
+    return (world.setup.synchronous() && world.wish.policy().isEmpty())
+        || leader
+            .disk
+            .record()
+            .flatMap(ClusterRecord::sync)
+            .filter(it -> it.names(standby.id))
+            .isPresent();
   }
 
   void becomesWell(String after) {
@@ -124,6 +146,6 @@ final class Recovery {
         || foreign
         || (host.postgres.phase == Postgres.Phase.STANDBY
             && host.postgres.timeline() == leader.postgres.timeline()
-            && host.postgres.replication.follows(leader));
+            && host.postgres.replication.isFedBy(leader));
   }
 }

@@ -23,7 +23,7 @@ final class SyncRecovery {
   /** To put another in the place of a dead member: three changes, each with its report. */
   private static final long LEAVES_WITHIN_US = 1_500_000;
 
-  private static final long AFTERMATH_US = 5_000_000;
+  static final long AFTERMATH_US = 5_000_000;
   private static final long DEAD_US = 5_000_000;
 
   private final ElectionWorld world;
@@ -43,6 +43,10 @@ final class SyncRecovery {
       commitsAreAcknowledged();
       return;
     }
+    if (!world.layout.isFlat()) {
+      awaitedWithLayout(world.sites.placed(policy.get()));
+      return;
+    }
     settled(policy.get());
     if (!world.wish.isSynchronous() || isHeld(policy.get())) {
       return;
@@ -54,6 +58,26 @@ final class SyncRecovery {
       recovery.becomesWell("a member of the synchronous set failed");
       settled(policy.get());
     }
+  }
+
+  /** Which standbys are chosen depends on cascades and sites, but not how many. */
+  private void awaitedWithLayout(SyncPolicy policy) {
+    var leader = recovery.leader().orElseThrow();
+    if (policy.mode() == SyncMode.OFF || !world.sites.mayCommit(policy, leader)) {
+      return;
+    }
+    var standbys = Math.min(policy.nodeCount(), world.sites.eligible(leader).count());
+    recovery
+        .awaited(
+            SETTLED_WITHIN_US,
+            () ->
+                Optional.of("the synchronous set has too few copies")
+                    .filter(_ -> record().sync().filter(it -> it.copies() > standbys).isEmpty()))
+        .ifPresent(it -> {
+          throw new NotWell(it);
+        });
+    commitsAreAcknowledged();
+    world.sites.awaited(policy, recovery, this::commitsAreAcknowledged);
   }
 
   private void commitsAreAcknowledged() {

@@ -1,12 +1,14 @@
 package dev.matriarch.simulator.etcd;
 
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.store.key.FailoverKey;
 import dev.matriarch.protocol.store.key.LeaderKey;
 import dev.matriarch.protocol.store.key.StatusKey;
 import dev.matriarch.protocol.store.key.StoreChange;
 import dev.matriarch.protocol.store.key.StoreWrite;
 import dev.matriarch.simulator.basis.NotWell;
+import dev.matriarch.simulator.world.Host;
 import dev.matriarch.simulator.world.Postgres;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +47,11 @@ final class StoreRecovery {
     }
     passes(LOOK_EVERY_US);
     world.referee.compare();
+    world.hosts().stream()
+        .filter(it -> it.agent.leads())
+        .findFirst()
+        .ifPresent(leader ->
+            world.cascades.awaited(leader, it -> isSynchronous(leader, it), world.referee::check));
   }
 
   /**
@@ -69,6 +76,16 @@ final class StoreRecovery {
     var _ =
         world.service.model.write(new StoreWrite(List.of(), List.of(new StoreChange.Order(order))));
     return true;
+  }
+
+  private static boolean isSynchronous(StoreHost leader, Host standby) {
+    return leader.agent instanceof StoreAgent agent
+        && agent
+            .view()
+            .known()
+            .flatMap(ClusterRecord::sync)
+            .filter(it -> it.names(standby.id))
+            .isPresent();
   }
 
   private void passes(long us) {
@@ -166,6 +183,6 @@ final class StoreRecovery {
     return isForeign
         || (host.postgres.phase == Postgres.Phase.STANDBY
             && host.postgres.timeline() == leader.postgres.timeline()
-            && host.postgres.replication.follows(leader));
+            && host.postgres.replication.isFedBy(leader));
   }
 }

@@ -11,7 +11,9 @@ import dev.matriarch.simulator.basis.Dice;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.etcd.mutation.StoreRule;
 import dev.matriarch.simulator.mutation.Mutation;
+import dev.matriarch.simulator.stage.Layout;
 import dev.matriarch.simulator.stage.StoreSetup;
+import dev.matriarch.simulator.world.Cascades;
 import dev.matriarch.simulator.world.Host;
 import dev.matriarch.simulator.world.World;
 import java.time.Duration;
@@ -35,6 +37,7 @@ public final class StoreWorld extends World<StoreHost> {
   final StoreService service = new StoreService(this);
   final StoreReferee referee = new StoreReferee(this);
   final StoreMarkReader markReader = new StoreMarkReader(this);
+  final Cascades cascades;
   private final boolean failsafe;
 
   private StoreWorld(long seed, Optional<StoreRule> off, Dice dice, StoreSetup setup) {
@@ -46,6 +49,9 @@ public final class StoreWorld extends World<StoreHost> {
     fills =
         setup.patroni() == 0
             && off.map(it -> it == StoreRule.WAIT_AFTER_FULL).orElse(seed % 5 == 2);
+    var isFlat = off.isPresent() || leaves || setup.patroni() > 0;
+    cascades =
+        new Cascades(this, isFlat ? Layout.flat() : Layout.drawn(seed, false, Mutation.NONE));
     for (var number = 0; number < setup.size(); number++) {
       add(new StoreHost(this, new NodeId("n" + number), number < setup.patroni()));
     }
@@ -69,8 +75,10 @@ public final class StoreWorld extends World<StoreHost> {
     service.begin();
     var faults = new StoreFaults(this);
     faults.begin();
+    cascades.begin();
     time.runUntil(HOSTILE_US, referee::check);
     hostile = false;
+    cascades.end();
     faults.end();
     new StoreRecovery(this).awaited();
   }

@@ -299,6 +299,23 @@ public enum Mutation {
       "given-timeline",
       "data that was promoted manually to another member's timeline is disregarded"),
 
+  // Cascades, delayed replicas and sites.
+  CHILD_STAYS_WITH_ITS_PARENT(
+      Needs.ASYNCHRONOUS,
+      Shows.NOT_WELL,
+      "leave-parent",
+      "a cascaded standby streams from the leader when its parent fails"),
+  UNFENCED_PROMISE_COUNTS(
+      Needs.SYNCHRONOUS,
+      Shows.VIOLATION,
+      "passive-promise",
+      "the promise of a delayed replica that is not fenced counts for the majority only"),
+  SECOND_SITE_OPTIONAL(
+      Needs.SYNCHRONOUS,
+      Shows.VIOLATION,
+      "second-site",
+      "with remote_only in strict mode, commits wait for a second site"),
+
   // Changes of the synchronous set.
   RECORD_BEFORE_POSTGRES(
       Needs.SYNCHRONOUS,

@@ -13,6 +13,11 @@ public final class NodeMutant {
   private NodeMutant() {}
 
   public static LocalPostgres report(Mutation mutation, NodeState node, LocalPostgres local) {
+    if (mutation == Mutation.UNFENCED_PROMISE_COUNTS
+        && node.readings().tags().isPassive()
+        && node.postgres().standby().isPresent()) {
+      return with(local, local.primaryOn(), node.orders().fenceFor());
+    }
     return mutation == Mutation.PRIMARY_RUNS_ON_WHEN_FENCED && local.primaryOn().isPresent()
         ? with(local, local.primaryOn(), node.orders().fenceFor())
         : local;
@@ -51,6 +56,7 @@ public final class NodeMutant {
         it.priority(),
         it.lagMaxBytes(),
         replication,
-        it.guardedFor());
+        it.guardedFor(),
+        it.onLeadersSite());
   }
 }

@@ -16,6 +16,7 @@ public record Stage(
     Dice dice,
     Setup setup,
     Surroundings surroundings,
+    Layout layout,
     List<NodeId> members,
     Optional<NodeId> witness) {
   public Stage {
@@ -32,7 +33,11 @@ public record Stage(
         IntStream.range(0, setup.size()).mapToObj(number -> new NodeId("n" + number)).toList();
     var witness = dice.hits(0.2) ? Optional.of(members.getLast()) : Optional.<NodeId>empty();
     var surroundings = Surroundings.drawn(new Dice(~seed), setup, mutation);
-    return new Stage(dice, setup, surroundings, members, witness);
+    var layout =
+        onlyDisturbed
+            ? Layout.flat()
+            : Layout.drawn(seed, surroundings.policy().isPresent(), mutation);
+    return new Stage(dice, setup, surroundings, layout, members, witness);
   }
 
   /** With a lease of a second, the node machine's waits are shortened to match. */

@@ -57,6 +57,9 @@ public record Surroundings(
     if (mutation == Mutation.RECOVERED_UNHEARD) {
       return new Surroundings(Optional.empty(), 0, false, false, false, false, true);
     }
+    if (mutation == Mutation.SECOND_SITE_OPTIONAL) {
+      return new Surroundings(Optional.of(policy(dice)), 0, false, false, false, false, false);
+    }
     if (mutation != Mutation.NONE) {
       return PLAIN;
     }

@@ -24,7 +24,8 @@ final class Fencing {
 
   void fence() {
     world.marks.reached(Mark.FENCED);
-    if (world.mutation != Mutation.FENCED_WITHOUT_STOPPING_THE_STREAM) {
+    var isSkipped = world.mutation == Mutation.UNFENCED_PROMISE_COUNTS && host.tags().isPassive();
+    if (world.mutation != Mutation.FENCED_WITHOUT_STOPPING_THE_STREAM && !isSkipped) {
       postgres.replication.cutOff();
     }
     measure();

@@ -21,6 +21,7 @@ public abstract class Host {
   public final Postgres postgres;
   public HostClock clock;
   public boolean on;
+  public Tags fileTags = Tags.NONE;
 
   /** A fence of its standby takes at least this long. */
   public long fenceMinUs;
@@ -70,8 +71,13 @@ public abstract class Host {
 
   public abstract Program agent();
 
-  public Tags tags() {
-    return Tags.NONE;
+  /** As its agent reads them. */
+  public final Tags tags() {
+    return fileTags.withImplied();
+  }
+
+  public final void tag(String name, Object value) {
+    fileTags = fileTags.with(name, value);
   }
 
   /** Whether the end of its lease fails to stop its primary. */

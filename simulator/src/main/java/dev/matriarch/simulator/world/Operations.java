@@ -92,7 +92,8 @@ final class Operations {
           current.after(
               10_000,
               () -> {
-                if (!node.leader().equals(Optional.of(upstream))) {
+                if (!node.leader().equals(Optional.of(upstream))
+                    && node.cascade().parent().isEmpty()) {
                   world.marks.reached(Mark.FOLLOWED_THE_SUCCESSOR);
                 }
                 rejoining.follow(upstream, name(node), node);

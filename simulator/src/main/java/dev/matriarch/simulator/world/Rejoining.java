@@ -35,7 +35,13 @@ final class Rejoining {
         world.mutation == Mutation.RESTORED_PAST_THE_FORK
             ? RestoreLimit.NONE
             : RestoreLimit.behind(node.record());
-    postgres.replication.follow(world.host(upstream), name, limit);
+    var parent = host.tags().replicateFrom().map(world::host);
+    if (node.readings().tags().noStream()) {
+      postgres.replication.restoreOnly(limit);
+    } else if (world.mutation != Mutation.CHILD_STAYS_WITH_ITS_PARENT
+        || parent.filter(it -> !it.on && postgres.replication.follows(it)).isEmpty()) {
+      postgres.replication.follow(world.host(upstream), name, limit);
+    }
   }
 
   private boolean isReachable(Host leader, NodeState node) {

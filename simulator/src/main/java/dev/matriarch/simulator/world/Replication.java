@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Streaming and synchronous replication of one PostgreSQL. Both continue whatever the agent does: a
@@ -86,6 +87,12 @@ public final class Replication {
     heardUs = NEVER;
     var thisConnection = ++connection;
     world.time.after(world.dice.between(500, 10_000), () -> stream(thisConnection));
+  }
+
+  void restoreOnly(RestoreLimit within) {
+    cutOff();
+    restores = true;
+    limit = within;
   }
 
   /** Removes the upstream and {@code restore_command}. */
@@ -176,6 +183,15 @@ public final class Replication {
     return upstream.equals(Optional.of(from));
   }
 
+  /** Whether its chain of upstreams ends at {@code primary}. */
+  public boolean isFedBy(Host primary) {
+    var link = upstream;
+    for (var step = 0; step < world.hosts().size() && !link.equals(Optional.of(primary)); step++) {
+      link = link.flatMap(it -> it.postgres.replication.upstream);
+    }
+    return link.equals(Optional.of(primary));
+  }
+
   /** At a clean shutdown. During the faults, a standby may miss the last WAL. */
   void sendRest() {
     connected().forEach(it -> it.receive(!world.hostile || world.dice.hits(0.8)));
@@ -248,8 +264,8 @@ public final class Replication {
     return confirmed.getOrDefault(standby, 0L);
   }
 
-  /** How many standbys have confirmed all WAL up to {@code end}. */
-  public long copiesOf(long end) {
-    return confirmed.values().stream().filter(it -> it >= end).count();
+  /** The standbys that have confirmed all WAL up to {@code end}. */
+  public Stream<Incarnation> confirming(long end) {
+    return confirmed.entrySet().stream().filter(it -> it.getValue() >= end).map(Map.Entry::getKey);
   }
 }

@@ -240,6 +240,11 @@ public final class Supervisor {
   private void tell(NodeEffect.OnElection request) {
     switch (request) {
       case NodeEffect.Report(var local) -> {
+        if (local.replication().fencedFor().isPresent()
+            && host.postgres.replication.upstream.isPresent()
+            && host.tags().isPassive()) {
+          world.marks.reached(Mark.PROMISED_WITHOUT_A_FENCE);
+        }
         var told = NodeMutant.report(world.mutation, node, local);
         toElection.send(() -> leadership.report(told));
       }

@@ -75,7 +75,8 @@ class PauseTest {
             it.priority(),
             it.lagMaxBytes(),
             it.replication(),
-            guardFor(node)));
+            guardFor(node),
+            false));
     bench.passes(SECOND.multipliedBy(2));
   }
 

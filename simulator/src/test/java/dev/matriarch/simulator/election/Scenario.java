@@ -6,6 +6,7 @@ import dev.matriarch.protocol.record.VersionedRecord;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mutation.Mutation;
+import dev.matriarch.simulator.stage.Layout;
 import dev.matriarch.simulator.stage.Setup;
 import dev.matriarch.simulator.stage.Stage;
 import dev.matriarch.simulator.stage.Surroundings;
@@ -49,6 +50,7 @@ final class Scenario {
             new LoadedDice(jitters(members)),
             setup(members.size()),
             surroundings(),
+            Layout.flat(),
             members,
             witness);
     world = new ElectionWorld(stage, mutation, Optional.empty());

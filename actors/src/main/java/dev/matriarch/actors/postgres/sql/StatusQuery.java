@@ -81,7 +81,9 @@ public final class StatusQuery implements AutoCloseable {
                 'name', slot_name, 'physical', slot_type = 'physical', 'active', active,
                 'temporary', temporary, 'restart', restart_lsn,
                 'lost', coalesce(wal_status = 'lost', false)))
-                FROM pg_replication_slots)
+                FROM pg_replication_slots),
+             CASE WHEN r.standby AND current_setting('recovery_min_apply_delay') <> '0' THEN EXISTS (
+               SELECT FROM pg_stat_activity WHERE wait_event = 'RecoveryApplyDelay') END AS delayed
         FROM r LEFT JOIN pg_stat_wal_receiver w ON true\
       """
           .formatted(PgConnection.SHORT_JOB);
@@ -263,7 +265,8 @@ public final class StatusQuery implements AutoCloseable {
         replayedAt == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(replayedAt)),
         row.getBoolean(13),
         UpstreamSetting.of(text(row, 14).orElse("")),
-        walReceiver(row));
+        walReceiver(row),
+        row.getBoolean("delayed"));
   }
 
   private static Optional<WalReceiver> walReceiver(ResultSet row) throws SQLException {

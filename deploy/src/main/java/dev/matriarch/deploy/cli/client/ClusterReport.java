@@ -2,6 +2,7 @@ package dev.matriarch.deploy.cli.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.matriarch.protocol.status.MemberStatus;
 import java.net.URI;
 import java.util.List;
 import java.util.Optional;
@@ -13,6 +14,7 @@ import java.util.stream.StreamSupport;
  * @param systemId PostgreSQL's identifier of the cluster; absent until it is initialized
  * @param ifLeaderLost a sentence: who would lead then, and what would be lost; absent without a
  *     leader, or from an agent of an earlier version
+ * @param siteWarning why commits are not on two sites although they should be
  */
 public record ClusterReport(
     String scope,
@@ -20,7 +22,8 @@ public record ClusterReport(
     List<Member> members,
     boolean paused,
     Optional<PlannedSwitchover> switchover,
-    Optional<String> ifLeaderLost) {
+    Optional<String> ifLeaderLost,
+    Optional<String> siteWarning) {
 
   /**
    * One member.
@@ -70,15 +73,51 @@ public record ClusterReport(
       return Connection.address(text("api_url"));
     }
 
-    /** The member that this one shall replicate from, where its tags say so. */
+    /** The member that it streams from or, if that is not known, the one that its tags name. */
     public Optional<String> source() {
-      return Optional.of(json.path("tags").path("replicatefrom").asText(""))
-          .filter(name -> !name.isEmpty());
+      return ClusterReport.name(json, "upstream")
+          .or(() -> ClusterReport.name(json.path("tags"), "replicatefrom"));
+    }
+
+    public boolean replicates() {
+      return ClusterReport.replicates(state(), json.path("tags"));
     }
 
     public String text(String key) {
       return json.path(key).asText("");
     }
+  }
+
+  /** Whether a replica in this state streams, or does not on purpose. */
+  public static boolean replicates(String state, JsonNode tags) {
+    return state.equals("streaming")
+        || state.equals(MemberStatus.WAITING)
+        || (state.equals(MemberStatus.FROM_ARCHIVE) && tags.path("nostream").asBoolean());
+  }
+
+  /**
+   * With the members of one site only.
+   *
+   * @throws CliFailure if it has none
+   */
+  public ClusterReport onSite(String site) {
+    var there = members.stream().filter(it -> it.text("site").equals(site)).toList();
+    if (there.isEmpty()) {
+      var sites =
+          members.stream()
+              .flatMap(it -> name(it.json(), "site").stream())
+              .distinct()
+              .sorted()
+              .toList();
+      throw new CliFailure(
+          "no member is on site \"%s\". %s"
+              .formatted(
+                  site,
+                  sites.isEmpty()
+                      ? "Set site in the members' configuration files."
+                      : "Sites: " + String.join(", ", sites) + "."));
+    }
+    return new ClusterReport(scope, systemId, there, paused, switchover, ifLeaderLost, siteWarning);
   }
 
   public Optional<Member> leader() {
@@ -112,7 +151,9 @@ public record ClusterReport(
                 new PlannedSwitchover(
                     planned.path("at").asText(""), name(planned, "from"), name(planned, "to")))
             : Optional.empty(),
-        name(cluster.path("if_leader_lost"), "text"));
+        name(cluster.path("if_leader_lost"), "text"),
+        name(cluster.path("cross_site"), "because")
+            .filter(_ -> !cluster.at("/cross_site/holds").asBoolean()));
   }
 
   private static Optional<String> name(JsonNode planned, String key) {

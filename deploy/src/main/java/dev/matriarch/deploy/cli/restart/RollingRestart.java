@@ -136,7 +136,7 @@ public final class RollingRestart {
     }
     return cluster.members().stream()
         .filter(it -> !it.isWitness())
-        .filter(it -> !it.state().equals(it.leads() ? "running" : "streaming"))
+        .filter(it -> it.leads() ? !it.state().equals("running") : !it.replicates())
         .map(it ->
             it.isSilent()
                 ? "%s is unreachable".formatted(it.name())

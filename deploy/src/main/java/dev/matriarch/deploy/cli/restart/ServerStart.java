@@ -2,6 +2,7 @@ package dev.matriarch.deploy.cli.restart;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.deploy.cli.client.AgentClient;
+import dev.matriarch.deploy.cli.client.ClusterReport;
 import dev.matriarch.deploy.cli.client.ClusterReport.Member;
 import java.util.Optional;
 
@@ -41,8 +42,10 @@ public record ServerStart(AgentClient agents, Member member, Optional<String> be
         .or(() ->
             agents
                 .status(member.agent())
+                .filter(it ->
+                    !ClusterReport.replicates(
+                        it.path("replication_state").asText(), it.path("tags")))
                 .map(it -> it.path("replication_state").asText("not streaming yet"))
-                .filter(it -> !it.equals("streaming"))
                 .map(it -> "%s is running: %s".formatted(member.name(), it)));
   }
 

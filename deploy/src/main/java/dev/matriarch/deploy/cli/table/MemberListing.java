@@ -107,6 +107,9 @@ public final class MemberListing {
                 "Receive Lag",
                 "Replay LSN",
                 "Replay Lag"));
+    if (rows.stream().anyMatch(row -> row.containsKey("Site"))) {
+      columns.add(columns.indexOf("Role"), "Site");
+    }
     OPTIONAL.stream()
         .filter(column -> extended || rows.stream().anyMatch(row -> row.containsKey(column)))
         .forEach(columns::add);
@@ -118,6 +121,7 @@ public final class MemberListing {
     row.put("Cluster", TextNode.valueOf(cluster.scope()));
     row.put("Member", TextNode.valueOf(name));
     row.put("Host", TextNode.valueOf(host(member)));
+    copy(member, "site", row, "Site");
     row.put("Role", TextNode.valueOf(titled(member.role())));
     row.put(
         "State",
@@ -234,6 +238,7 @@ public final class MemberListing {
     cluster.members().stream()
         .flatMap(member -> MemberNotes.of(member).stream())
         .forEach(note -> lines.add(" " + note));
+    cluster.siteWarning().ifPresent(it -> lines.add(" " + it));
     lines.addAll(attendance(cluster.members()));
     return lines;
   }

@@ -60,6 +60,7 @@ final class MemberText {
     if (!member.tags().values().isEmpty()) {
       fields.set("tags", Form.JSON.valueToTree(member.tags().values()));
     }
+    member.tags().site().ifPresent(it -> fields.put("site", it));
     if (member.pendingRestart()) {
       fields.put("pending_restart", true);
       member.pendingParameters().ifPresent(it -> writeReasons(fields, it));
@@ -139,7 +140,7 @@ final class MemberText {
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),
-        tags(fields.path("tags")),
+        new Tags(tags(fields.path("tags")), Form.text(fields.path("site"))),
         Form.isTrue(fields.path("pending_restart")),
         Form.isTrue(fields.path("pause")),
         leads
@@ -189,7 +190,7 @@ final class MemberText {
                     it -> ConnectionUrl.endpoint(it, Form.small(parts.path("port")).orElse(5432))));
   }
 
-  private static Tags tags(JsonNode written) {
+  private static Map<String, Object> tags(JsonNode written) {
     var values = new HashMap<String, Object>();
     for (var tag : written.properties()) {
       var key = tag.getKey();
@@ -202,7 +203,7 @@ final class MemberText {
         values.putAll(Map.of(key, plain(tag.getValue())));
       }
     }
-    return new Tags(values);
+    return values;
   }
 
   private static boolean isBelowZero(JsonNode value) {

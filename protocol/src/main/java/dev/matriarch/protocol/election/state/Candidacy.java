@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.election.state;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
@@ -15,6 +16,7 @@ import java.util.Optional;
  * @param position of its WAL; absent: not known, or no data
  * @param priority among equal positions the larger goes first
  * @param receives whether WAL still comes in here, so that the position is that of a moment
+ * @param onLeadersSite among equal priorities it goes first, so that clients stay on their site
  */
 public record Candidacy(
     NodeId node,
@@ -23,19 +25,36 @@ public record Candidacy(
     boolean primary,
     Optional<Position> position,
     int priority,
-    boolean receives) {
+    boolean receives,
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean onLeadersSite) {
   private static final Position NOTHING = new Position(0, Lsn.ZERO);
 
-  /** The best first: those with more WAL, a running primary, the higher priority, the name. */
+  /** The best first: those with more WAL, a running primary, the priority, the site, the name. */
   private static final Comparator<Candidacy> BEST_FIRST =
       Comparator.comparing((Candidacy it) -> it.position().orElse(NOTHING))
           .thenComparing(Candidacy::primary)
           .thenComparingInt(Candidacy::priority)
+          .thenComparing(Candidacy::onLeadersSite)
           .reversed()
           .thenComparing(Candidacy::node);
 
   private static final Comparator<Candidacy> PREFERRED_FIRST =
-      Comparator.comparingInt(Candidacy::priority).reversed().thenComparing(Candidacy::node);
+      Comparator.comparingInt(Candidacy::priority)
+          .thenComparing(Candidacy::onLeadersSite)
+          .reversed()
+          .thenComparing(Candidacy::node);
+
+  /** Of a node without a site. */
+  public Candidacy(
+      NodeId node,
+      boolean able,
+      Optional<Boolean> hasData,
+      boolean primary,
+      Optional<Position> position,
+      int priority,
+      boolean receives) {
+    this(node, able, hasData, primary, position, priority, receives, false);
+  }
 
   /**
    * Whether this one is to stand before {@code other}. As long as both receive, their positions say

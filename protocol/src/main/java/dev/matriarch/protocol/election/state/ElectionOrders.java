@@ -43,6 +43,10 @@ public record ElectionOrders(
         : new ElectionOrders(fenceFor, fetch, Optional.empty(), guardFor);
   }
 
+  public ElectionOrders withoutFence() {
+    return new ElectionOrders(Optional.empty(), fetch, incarnation, guardFor);
+  }
+
   /** Stream from {@code from} until {@code upTo} is held, and be fenced again. */
   public record Fetch(NodeId from, Position upTo) {}
 }

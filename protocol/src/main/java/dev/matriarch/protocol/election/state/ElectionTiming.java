@@ -2,6 +2,8 @@ package dev.matriarch.protocol.election.state;
 
 import dev.matriarch.protocol.settings.DetectionSettings;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -48,7 +50,9 @@ public record ElectionTiming(
         settings.heartbeat(),
         settings.suspicion(),
         settings.raceBackoff().orElse(RACE_BACKOFF),
-        Duration.ofMillis(150),
+        // Candidates on distant sites would collide with a shorter step.
+        Collections.max(
+            List.of(Duration.ofMillis(150), settings.heartbeat().multipliedBy(3).dividedBy(2))),
         Duration.ofSeconds(1),
         settings.fenceTimeout(),
         0.01);

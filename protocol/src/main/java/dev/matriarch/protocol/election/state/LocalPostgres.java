@@ -22,6 +22,7 @@ import java.util.Set;
  * @param replication what synchronous mode has to know besides
  * @param guardedFor the change for which no primary here can outlive the lease, and will not be let
  *     before {@link ElectionOrders#guardFor} has gone
+ * @param onLeadersSite whether it is on the site of the last leader
  */
 public record LocalPostgres(
     boolean able,
@@ -32,7 +33,8 @@ public record LocalPostgres(
     int priority,
     long lagMaxBytes,
     Replication replication,
-    Optional<Long> guardedFor) {
+    Optional<Long> guardedFor,
+    boolean onLeadersSite) {
 
   /** Nothing is known yet. */
   public static final LocalPostgres NOTHING =
@@ -65,7 +67,8 @@ public record LocalPostgres(
         priority,
         lagMaxBytes,
         replication,
-        Optional.empty());
+        Optional.empty(),
+        false);
   }
 
   /**

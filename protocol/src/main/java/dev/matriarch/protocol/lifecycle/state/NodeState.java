@@ -12,6 +12,7 @@ import dev.matriarch.protocol.lifecycle.state.request.Restart;
 import dev.matriarch.protocol.lifecycle.state.request.Switchover;
 import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
 import dev.matriarch.protocol.lifecycle.state.request.Tasks;
+import dev.matriarch.protocol.lifecycle.state.server.Cascade;
 import dev.matriarch.protocol.lifecycle.state.server.Eligibility;
 import dev.matriarch.protocol.lifecycle.state.server.Failures;
 import dev.matriarch.protocol.lifecycle.state.server.GuardianWatch;
@@ -27,7 +28,10 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.sync.CrossSite;
+import dev.matriarch.protocol.sync.SyncPolicy;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Optional;
 
 /**
@@ -49,6 +53,7 @@ public record NodeState(
     Retries retries,
     Eligibility eligibility,
     Rejoining rejoining,
+    Cascade cascade,
     Failures failures,
     WalFence walFence,
     GuardianWatch guardian,
@@ -76,6 +81,7 @@ public record NodeState(
         Retries.NONE,
         Eligibility.FULL,
         Rejoining.UNKNOWN,
+        Cascade.NONE,
         Failures.NONE,
         WalFence.OPEN,
         GuardianWatch.IDLE,
@@ -126,6 +132,30 @@ public record NodeState(
 
   public boolean isSynchronous() {
     return syncSet().isPresent();
+  }
+
+  /** The configured policy, with the sites as {@code leader} would see them. */
+  public SyncPolicy syncPolicy(NodeId leader) {
+    var policy = dynamic.synchronous();
+    if (policy.placement().rule() == CrossSite.ANY) {
+      return policy;
+    }
+    var sites = new HashMap<>(members.sites());
+    sites.put(self(), readings.tags().site().orElse(""));
+    return policy.with(policy.placement().around(leader, sites));
+  }
+
+  /** Whether this node is on the site of the member that was elected last. */
+  public boolean isOnLeadersSite() {
+    return readings
+        .tags()
+        .site()
+        .filter(own ->
+            record()
+                .flatMap(ClusterRecord::elected)
+                .filter(it -> it.equals(self()) || own.equals(members.sites().get(it)))
+                .isPresent())
+        .isPresent();
   }
 
   public boolean isPaused() {

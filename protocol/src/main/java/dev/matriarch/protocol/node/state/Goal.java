@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.node.state;
 
+import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -18,6 +19,13 @@ public sealed interface Goal {
   /** The member that this standby follows in advance, because it is about to become the leader. */
   default Optional<NodeId> nextLeader() {
     return role() instanceof Standby standby ? standby.nextLeader() : Optional.empty();
+  }
+
+  /** The standby that this one is to stream from, if any. */
+  default Optional<NodeId> parent() {
+    return role() instanceof Standby standby && standby.feed() instanceof Feed.Parent parent
+        ? Optional.of(parent.member())
+        : Optional.empty();
   }
 
   /** Stopped, because the agent is shutting down. */
@@ -42,9 +50,38 @@ public sealed interface Goal {
    *
    * @param nextLeader replaces the source, but only for a standby that is already running on the
    *     timeline of {@code record}
+   * @param passive no commit waits for it, so it may follow a leader before its WAL is measured
    */
-  record Standby(NodeId leader, Source source, Optional<NodeId> nextLeader, ClusterRecord record)
-      implements Role {}
+  record Standby(
+      NodeId leader,
+      Source source,
+      Optional<NodeId> nextLeader,
+      Feed feed,
+      boolean passive,
+      ClusterRecord record)
+      implements Role {
+    /** An ordinary standby. */
+    public Standby(
+        NodeId leader, Source source, Optional<NodeId> nextLeader, ClusterRecord record) {
+      this(leader, source, nextLeader, new Feed.Direct(), false, record);
+    }
+  }
+
+  /** Where a running standby gets its WAL. */
+  sealed interface Feed {
+    /** By streaming from the source. */
+    record Direct() implements Feed {}
+
+    /**
+     * By streaming from another standby.
+     *
+     * @param holds the end of that standby's WAL; empty while it is not fit to be followed
+     */
+    record Parent(NodeId member, Optional<Lsn> holds) implements Feed {}
+
+    /** From the WAL archive only. */
+    record Archive() implements Feed {}
+  }
 
   /** Ready for an election, because the cluster has no leader. */
   record Leaderless(Optional<ClusterRecord> known) implements Role {}

@@ -216,7 +216,8 @@ public record LeavingMachine(NodeId self) {
         it.priority(),
         it.lagMaxBytes(),
         it.replication(),
-        it.guardedFor());
+        it.guardedFor(),
+        it.onLeadersSite());
   }
 
   private void show(LeavingTurn turn) {

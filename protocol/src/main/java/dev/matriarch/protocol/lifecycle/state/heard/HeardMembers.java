@@ -21,6 +21,7 @@ import java.util.TreeMap;
  * @param all the members that are reachable
  * @param witnesses members without PostgreSQL, reachable or not
  * @param addresses the last known PostgreSQL address of each member, reachable or not
+ * @param sites the last known site of each member; empty text for one without
  * @param atLook the leader's status when the last local observation ended
  * @param beforeLook the same for the observation before
  */
@@ -28,16 +29,19 @@ public record HeardMembers(
     SortedMap<NodeId, MemberStatus> all,
     Set<NodeId> witnesses,
     SortedMap<NodeId, Endpoint> addresses,
+    Map<NodeId, String> sites,
     Optional<MemberStatus> atLook,
     Optional<MemberStatus> beforeLook) {
   public static final HeardMembers NOBODY =
       new HeardMembers(
-          new TreeMap<>(), Set.of(), new TreeMap<>(), Optional.empty(), Optional.empty());
+          new TreeMap<>(), Set.of(), new TreeMap<>(), Map.of(), Optional.empty(), Optional.empty());
 
   public HeardMembers heard(SortedMap<NodeId, MemberStatus> now) {
     var without = new HashSet<>(witnesses);
     var at = new TreeMap<>(addresses);
+    var places = new HashMap<>(sites);
     for (var status : now.values()) {
+      places.put(status.node(), status.tags().site().orElse(""));
       if (status.postgres().isEmpty()) {
         without.add(status.node());
       } else {
@@ -45,12 +49,12 @@ public record HeardMembers(
         at.put(status.node(), status.postgres().get());
       }
     }
-    return new HeardMembers(now, without, at, atLook, beforeLook);
+    return new HeardMembers(now, without, at, places, atLook, beforeLook);
   }
 
   /** A local observation has ended. Observations do not overlap. */
   public HeardMembers looked(Optional<MemberStatus> leader) {
-    return new HeardMembers(all, witnesses, addresses, leader, atLook);
+    return new HeardMembers(all, witnesses, addresses, sites, leader, atLook);
   }
 
   /**

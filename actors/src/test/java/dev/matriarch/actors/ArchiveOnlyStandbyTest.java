@@ -1,0 +1,136 @@
+package dev.matriarch.actors;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.matriarch.actors.postgres.TestInstance;
+import dev.matriarch.actors.postgres.TestPlace;
+import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Tags;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A standby with the {@code nostream} tag. */
+class ArchiveOnlyStandbyTest {
+  private static final NodeId A = new NodeId("a");
+  private static final NodeId B = new NodeId("b");
+  private static final String NOSTREAM = "tags: {nostream: true}\n";
+  private static final Path PGBACKREST = Path.of("/usr/bin/pgbackrest");
+
+  private final ActorTestKit kit = ActorTestKit.create();
+  private final TestAgent.Hub hub = new TestAgent.Hub(kit);
+  private final List<TestHost> hosts = new ArrayList<>();
+
+  @AfterEach
+  void stop() throws Exception {
+    kit.shutdownTestKit();
+    for (var host : hosts) {
+      host.close();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void followsAFailoverOverSkippedTimelinesWithoutAStream(boolean pgBackRest) throws Exception {
+    assumeTrue(!pgBackRest || Files.isExecutable(PGBACKREST), "without pgbackrest");
+    var archive = TestPlace.directory("matriarch-actors");
+    Files.setPosixFilePermissions(archive, PosixFilePermissions.fromString("rwxrwxrwx"));
+    var program =
+        "%1$s --repo1-path=%2$s/repo --lock-path=%2$s/lock --log-level-file=off --stanza=main"
+            .formatted(PGBACKREST, archive);
+    var commands =
+        pgBackRest
+            ? ", archive_command: \"%1$s --pg1-path=$PWD archive-push %%p\", restore_command: \"%1$s --pg1-path=$PWD archive-get %%f %%p\""
+                .formatted(program)
+            : ", archive_command: \"cp %%p %1$s/new && mv %1$s/new %1$s/%%f\", restore_command: \"cp %1$s/%%f %%p\""
+                .formatted(archive);
+    var parameters = ", archive_mode: \"on\"" + commands;
+    var a = agent("a", parameters, "");
+    var identifier = bootstrap(a);
+    if (pgBackRest) {
+      var create = "%s --pg1-path=%s --pg1-port=%d stanza-create";
+      var owner = Optional.of(Files.getOwner(a.host.dataDir()).getName());
+
+      TestInstance.run(
+          owner,
+          "sh",
+          "-c",
+          "PGHOST=127.0.0.1 PGPASSFILE=%s ".formatted(a.host.settings().pgpass())
+              + create.formatted(program, a.host.dataDir(), a.host.endpoint().port()));
+    }
+    var b = agent("b", parameters, "");
+    var c = agent("c", parameters, NOSTREAM);
+    var first = new LeaseView.Theirs(A, a.record(1, A, 1, Optional.of(identifier)));
+    b.hears(first);
+    c.hears(first);
+    b.streams();
+    write(a, "CREATE TABLE t AS SELECT 1 AS n");
+    awaitRows(c, "1");
+    awaitRows(b, "1");
+    var postmaster = c.host.postmaster();
+
+    kit.stop(a.supervisor);
+    a.host.postgres.stop(false);
+    var second = b.record(2, B, 4, Optional.of(identifier));
+    b.leads(second);
+    c.hears(new LeaseView.Theirs(B, second));
+    b.isReady();
+    write(b, "INSERT INTO t VALUES (2)");
+
+    awaitRows(c, "2");
+    assertThat(c.host.postmaster()).isEqualTo(postmaster);
+    assertThat(c.host.query("SHOW primary_conninfo")).isEmpty();
+    assertThat(c.view().self().replicationState()).contains("in archive recovery");
+    assertThat(c.view().self().tags().isPassive()).isTrue();
+    TestInstance.run(Optional.empty(), "rm", "-rf", archive.toString());
+  }
+
+  @Test
+  void withoutRestoreCommandItKeepsStreamingAndReportsWhy() throws Exception {
+    var a = agent("a", "", "");
+    var record = a.record(1, A, 1, Optional.of(bootstrap(a)));
+    var c = agent("c", "", NOSTREAM);
+
+    c.hears(new LeaseView.Theirs(A, record));
+
+    c.streams();
+    assertThat(c.view().self().tags()).isEqualTo(Tags.NONE);
+    assertThat(c.view().self().problems().orElseThrow())
+        .anyMatch(it -> it.contains("restore_command is not set"));
+  }
+
+  private TestAgent agent(String name, String parameters, String more) throws Exception {
+    var host = new TestHost(name, TestPlace.directory("matriarch-actors"), parameters, more);
+    hosts.add(host);
+    return new TestAgent(kit, host, hub);
+  }
+
+  private static String bootstrap(TestAgent a) throws Exception {
+    a.leads(a.record(1, A, 1, Optional.empty()));
+    var identifier = a.systemIdentifier();
+    a.leads(a.record(1, A, 1, Optional.of(identifier)));
+    a.isReady();
+    return identifier;
+  }
+
+  private static void write(TestAgent primary, String sql) throws Exception {
+    primary.host.execute(sql);
+    primary.host.query("SELECT pg_switch_wal()");
+  }
+
+  private static void awaitRows(TestAgent standby, String count) throws Exception {
+    TestHost.eventually(
+        count + " rows on " + standby.host.name(),
+        () -> standby.host.answers("SELECT count(*) FROM t", count));
+  }
+}

@@ -1,0 +1,42 @@
+package dev.matriarch.protocol.operator;
+
+import dev.matriarch.protocol.postgres.PgRole;
+import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.sync.SyncPolicy;
+import java.util.Collection;
+import java.util.Optional;
+
+/** Refuses a configuration that would block commits for lack of a second site. */
+public final class SitePolicy {
+  private SitePolicy() {}
+
+  /**
+   * Why the policy must not change so; empty if it may.
+   *
+   * @param members all that are reachable
+   */
+  public static Optional<String> refusal(
+      SyncPolicy before, SyncPolicy after, Collection<MemberStatus> members) {
+    if (before.requiresTwoSites() || !after.requiresTwoSites()) {
+      return Optional.empty();
+    }
+    var servers = members.stream().filter(it -> it.postgres().isPresent()).toList();
+    var sites =
+        servers.stream()
+            .filter(it -> it.tags().syncPriority() > 0 || it.role() == PgRole.PRIMARY)
+            .flatMap(it -> it.tags().site().stream())
+            .distinct();
+    var isSpread = sites.count() > 1;
+    return servers.stream()
+        .filter(it -> it.tags().site().isEmpty() && it.tags().mayLead())
+        .findFirst()
+        .map(it ->
+            "%s has no site. Set site in its configuration file and reload it".formatted(it.node()))
+        .or(() ->
+            Optional.of("no synchronous standby is possible on a second site")
+                .filter(_ -> !isSpread))
+        .map(
+            "synchronous_cross_site: remote_only with synchronous_mode_strict would block commits: "
+                ::concat);
+  }
+}

@@ -2,6 +2,7 @@ package dev.matriarch.actors;
 
 import dev.matriarch.actors.link.Peers;
 import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.actors.postgres.os.BlockingWork;
 import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.actors.postgres.os.Latest;
 import dev.matriarch.protocol.election.state.ElectionEffect.Verdict;
@@ -17,6 +18,7 @@ import dev.matriarch.protocol.operator.request.RestartRequest;
 import dev.matriarch.protocol.operator.request.RestartSchedule;
 import dev.matriarch.protocol.operator.request.ScheduledRestart;
 import dev.matriarch.protocol.operator.request.SettingsRequest;
+import dev.matriarch.protocol.operator.request.SourceRequest;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.operator.request.SwitchoverSchedule;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -147,6 +149,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
           view()
               .ifPresentOrElse(
                   it -> server.rebuild(request, it, replyTo::tell), () -> replyTo.tell(notYet()));
+      case Ask(SourceRequest _, var replyTo) -> checkSource(replyTo::tell);
       case Ask(RemovalRequest(var member), var replyTo) -> remove(member, replyTo::tell);
       case Ask(LeaveStoreRequest(var begins), var replyTo) ->
           with.store()
@@ -249,6 +252,20 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
     view()
         .flatMap(NodeView::record)
         .ifPresentOrElse(it -> work.carryOut(it, request, reply), () -> reply.accept(notYet()));
+  }
+
+  private void checkSource(Consumer<OperatorAnswer> reply) {
+    with.host()
+        .flatMap(host -> view().map(it -> new SourceChecks(host, it)))
+        .ifPresentOrElse(
+            it ->
+                BlockingWork.start(
+                    "source",
+                    it::describe,
+                    reply,
+                    e -> reply.accept(new OperatorAnswer(Result.FAILED, e.toString()))),
+            () ->
+                reply.accept(OperatorAnswer.notPossible("this member has no running PostgreSQL")));
   }
 
   private void remove(NodeId member, Consumer<OperatorAnswer> reply) {

@@ -142,12 +142,19 @@ record SettingsWork(
     }
   }
 
-  private static List<String> refused(
+  private List<String> refused(
       PostgresHost host, Map<String, Object> current, SettingsChange.Proposed proposed) {
     var before = DynamicSettingsReader.read(current).settings();
     var all = new ArrayList<>(host.refused(proposed.settings()));
     all.addAll(misplaced(host, SettingsReview.foreignKeys(current, proposed.config())));
     all.addAll(host.lockouts(before, proposed.settings()));
+    proposed
+        .settings()
+        .standbyCluster()
+        .flatMap(source ->
+            view.get()
+                .flatMap(it -> new SourceChecks(host, it).refusal(before.standbyCluster(), source)))
+        .ifPresent(all::add);
     if (all.isEmpty()) {
       new StartCheck(host).ofChange(before, proposed.settings()).ifPresent(all::add);
     }

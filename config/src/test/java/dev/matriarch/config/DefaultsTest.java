@@ -123,7 +123,8 @@ class DefaultsTest {
                 new TreeSet<>(),
                 new TreeMap<>(),
                 List.of(),
-                new TreeMap<>()));
+                new TreeMap<>(),
+                Optional.empty()));
   }
 
   @Test

@@ -24,6 +24,8 @@ import dev.matriarch.deploy.cli.restart.ChosenMembers;
 import dev.matriarch.deploy.cli.settings.EditConfigCommand;
 import dev.matriarch.deploy.cli.settings.ShowConfigCommand;
 import dev.matriarch.deploy.cli.sql.DsnCommand;
+import dev.matriarch.deploy.cli.standby.DemoteClusterCommand;
+import dev.matriarch.deploy.cli.standby.PromoteClusterCommand;
 import dev.matriarch.deploy.cli.switchover.FailoverCommand;
 import dev.matriarch.deploy.cli.switchover.SwitchoverCommand;
 import dev.matriarch.deploy.cli.top.TopCommand;
@@ -73,6 +75,8 @@ public final class Matriarch implements Callable<Integer> {
           ReinitCommand.class,
           RemoveCommand.class,
           LeaveStoreCommand.class,
+          DemoteClusterCommand.class,
+          PromoteClusterCommand.class,
           PauseCommand.class,
           ResumeCommand.class,
           MaintenanceCommand.class,

@@ -15,13 +15,6 @@ import picocli.CommandLine.UnmatchedArgumentException;
  * suggested only for a slight misspelling.
  */
 final class UnknownCommand implements IParameterExceptionHandler {
-  private static final String STANDBY_CLUSTER = "standby clusters are not supported";
-
-  /** What to do instead. */
-  private static final Map<String, String> OF_PATRONI =
-      Map.ofEntries(
-          Map.entry("demote-cluster", STANDBY_CLUSTER),
-          Map.entry("promote-cluster", STANDBY_CLUSTER));
 
   private static final List<String> CHANGE_THE_LEADER = List.of("failover", "switchover");
 
@@ -46,11 +39,8 @@ final class UnknownCommand implements IParameterExceptionHandler {
     command
         .getErr()
         .println(
-            Optional.ofNullable(OF_PATRONI.get(name))
-                .map(it -> "Error: command '%s' is not available: %s.".formatted(name, it))
-                .orElseGet(() ->
-                    "Error: unknown command '%s'. %s"
-                        .formatted(name, closest(name, command.getSubcommands().keySet()))));
+            "Error: unknown command '%s'. %s"
+                .formatted(name, closest(name, command.getSubcommands().keySet())));
     return CommandLine.ExitCode.USAGE;
   }
 

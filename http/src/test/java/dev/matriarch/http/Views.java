@@ -264,7 +264,8 @@ public final class Views {
         new TreeSet<>(),
         new TreeMap<>(),
         List.of(),
-        new TreeMap<>());
+        new TreeMap<>(),
+        Optional.empty());
   }
 
   public Views pendingRestart() {

@@ -96,6 +96,8 @@ public final class FailoverTracker {
 
   /** What was observed may be the end of a phase. */
   public void look(NodeState node, Duration now) {
+    // An election in a standby cluster promotes nothing.
+    open = open.filter(it -> !leads(node, it) || !node.followsSource());
     if (open.isEmpty()) {
       return;
     }

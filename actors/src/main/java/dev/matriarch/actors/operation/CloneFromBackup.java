@@ -7,12 +7,14 @@ import dev.matriarch.actors.postgres.data.ReplicaScript;
 import dev.matriarch.actors.postgres.guardian.Guardian;
 import dev.matriarch.actors.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.actors.postgres.process.RunningPostmaster;
+import dev.matriarch.config.settings.ReplicaMethod;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -26,7 +28,11 @@ import org.slf4j.LoggerFactory;
  * @param hasLeader asked repeatedly; streaming from a leader replaces the rest of the replay
  */
 record CloneFromBackup(
-    PostgresHost host, DynamicSettings dynamic, RestoreLimit limit, BooleanSupplier hasLeader) {
+    PostgresHost host,
+    DynamicSettings dynamic,
+    List<ReplicaMethod.Script> methods,
+    RestoreLimit limit,
+    BooleanSupplier hasLeader) {
   private static final Logger LOG = LoggerFactory.getLogger(CloneFromBackup.class);
   private static final Duration POLL_EVERY = Duration.ofMillis(250);
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(5);
@@ -55,7 +61,7 @@ record CloneFromBackup(
 
   private Outcome fill(Tools tools) {
     Outcome filled = new Outcome.Failed("no method in create_replica_methods has no_leader set");
-    for (var method : host.agent().scripts().withoutLeader()) {
+    for (var method : methods) {
       var agent = host.agent();
       var user = tools.user().switchTo();
       filled =

@@ -95,6 +95,18 @@ public final class Operations {
   public Supplier<OperationResult> prepare(
       Decision decision, NodeState node, Optional<ArchiveBacklog> backlog) {
     copied.set(Rebuilding.Amount.UNKNOWN);
+    if (node.ownSource().isEmpty()) {
+      return work(decision, node, backlog);
+    }
+    var source =
+        new SourceWork(
+            host, node, node.ownSource().get(), rebuild(), leader::get, mayFollow, watching);
+    var work = source.of(decision).orElseGet(() -> work(decision, node, backlog));
+    return decision instanceof Decision.StartStandby ? () -> source.starting(work) : work;
+  }
+
+  private Supplier<OperationResult> work(
+      Decision decision, NodeState node, Optional<ArchiveBacklog> backlog) {
     var dynamic = node.dynamic();
     var names = StandbyProvisions.standbyNames(node);
     return switch (decision) {
@@ -129,9 +141,14 @@ public final class Operations {
                 .map(Operations::refused)
                 .orElseGet(() -> restores.promoting(synchronous, () -> promote(run)));
       }
-      case Decision.Follow(var leader, _) -> {
+      case Decision.Follow(var leader, var confirms, _) -> {
         var begins = FirstWalFile.isToCome(node, leader);
-        yield behind(Operation.FOLLOW, node, leader, it -> host.follow(dynamic, it, begins));
+        yield behind(
+            Operation.FOLLOW,
+            node,
+            leader,
+            it ->
+                confirms ? host.follow(dynamic, it, begins) : host.followUnconfirming(dynamic, it));
       }
 
       case Decision.Configure _ -> {
@@ -139,7 +156,10 @@ public final class Operations {
         yield plain(Operation.CONFIGURE, () -> host.configure(dynamic, limit));
       }
       case Decision.RecoverCrash _ -> plain(Operation.CRASH_RECOVERY, rebuild()::recoverCrash);
-      case Decision.Judge(var leader, _) -> comparison.with(leader, node, dynamic);
+      case Decision.Judge(var leader, _) ->
+          Upstream.of(node, leader)
+              .map(it -> comparison.with(it, node.timeline(), node))
+              .orElseGet(() -> plain(Operation.JUDGE, () -> OperationResult.unheard(leader)));
       case Decision.Rewind(var leader, _) -> rewind(node, leader, dynamic);
       case Decision.Clone(var behind, _, _) -> {
         var rebuild = rebuild();
@@ -156,6 +176,7 @@ public final class Operations {
             it ->
                 rebuild.copy(
                     dynamic,
+                    host.agent().scripts().replicaMethods(),
                     Stream.concat(nearby.stream(), Stream.of(it)).toList(),
                     leader::get,
                     mayFollow,
@@ -163,7 +184,13 @@ public final class Operations {
       }
       case Decision.CloneFromBackup _ -> {
         var limit = RestoreLimit.behind(node.record());
-        var clone = new CloneFromBackup(host, dynamic, limit, () -> leader.get().isPresent());
+        var clone =
+            new CloneFromBackup(
+                host,
+                dynamic,
+                host.agent().scripts().withoutLeader(),
+                limit,
+                () -> leader.get().isPresent());
         yield plain(Operation.CLONE, () -> clone.run(mayFollow, watching));
       }
       case Decision.Fence _ -> () -> restores.fencing(() -> fence.fence(dynamic));
@@ -245,7 +272,7 @@ public final class Operations {
   /** Called with each change of the leadership and each renewal of the lease. */
   public void heard(NodeState node) {
     orders.set(node.orders());
-    leader.set(node.leader());
+    leader.set(node.upstream());
     if (node.lease() instanceof LeaseView.Mine(_, var until, _)) {
       deadlineMs.set(until.toMillis());
     }
@@ -343,7 +370,7 @@ public final class Operations {
             .orElseGet(() -> OperationResult.of(Operation.REWIND, OperationResult.unheard(source)));
   }
 
-  private static OperationResult rewound(Rewind.Result result, OperationResult.Against against) {
+  static OperationResult rewound(Rewind.Result result, OperationResult.Against against) {
     return switch (result) {
       case Rewind.Result.NotRequired() ->
           new OperationResult(

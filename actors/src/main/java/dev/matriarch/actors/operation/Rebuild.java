@@ -75,7 +75,9 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
                 Optional.empty(),
                 host.openArchive(tools, dynamic));
         var role = host.settings().rewind().orElse(host.settings().superuser());
-        var source = new Rewind.Source(leader.postgres(), role, timeline);
+        var source =
+            new Rewind.Source(
+                leader.postgres(), role, timeline, dynamic.standbyCluster().isPresent());
         var result = rewind.from(source, watch("pg_rewind from", leader, leader, leads));
         yield result instanceof Rewind.Result.Done
                 && rebuilt(tools, dynamic, leader, leads, mayFollow, watching)
@@ -122,6 +124,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
    */
   Outcome copy(
       DynamicSettings dynamic,
+      List<ReplicaMethod> methods,
       List<Upstream> sources,
       Supplier<Optional<NodeId>> leads,
       BooleanSupplier mayFollow,
@@ -133,7 +136,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
         return moved;
       }
       Outcome copied = new Outcome.Failed("no replica creation method is available");
-      for (var method : host.agent().scripts().replicaMethods()) {
+      for (var method : methods) {
         for (var from : sources) {
           copied =
               copyBy(
@@ -183,8 +186,11 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
                       host.agent().name().value() + " copy",
                       // A standby has no slots for members.
                       Optional.of(SlotNames.of(host.agent().name()))
-                          .filter(
-                              _ -> dynamic.useSlots() && from.equals(leader) && from.streams())),
+                          .filter(_ ->
+                              dynamic.useSlots()
+                                  && from.equals(leader)
+                                  && from.streams()
+                                  && from.source().isEmpty())),
                   watch);
       case ReplicaMethod.Script script ->
           new ReplicaScript(

@@ -9,11 +9,9 @@ import dev.matriarch.actors.postgres.sql.ReplicationProtocol;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
-import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Outcome;
-import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.timeline.Divergence;
 import dev.matriarch.protocol.timeline.Divergence.LocalWal;
 import dev.matriarch.protocol.timeline.Divergence.Origin;
@@ -27,21 +25,17 @@ import java.util.function.Supplier;
 record WalComparison(PostgresHost host) {
 
   /** The blocking work of {@link Operation#JUDGE}. */
-  Supplier<OperationResult> with(NodeId leader, NodeState node, DynamicSettings dynamic) {
-    var upstream = Upstream.of(node, leader);
-    var timeline = node.timeline();
-    var against = new OperationResult.Against(leader, node.term());
+  Supplier<OperationResult> with(Upstream upstream, int timeline, NodeState node) {
+    var dynamic = node.dynamic();
+    var against = new OperationResult.Against(upstream.node(), node.term());
     var measured = node.walFence().measured();
     var isNewCopy = node.rejoining().isNewCopy();
-    var isPassive = node.readings().tags().isPassive();
+    var isInexact = node.readings().tags().isPassive() || node.followsSource();
     var running =
         node.postgres()
             .standby()
             .map(it -> new LocalWal(Origin.REPLICA, measured.orElse(it.position())));
     return () -> {
-      if (upstream.isEmpty()) {
-        return OperationResult.of(Operation.JUDGE, OperationResult.unheard(leader));
-      }
       return switch (host.control()) {
         case ControlData.Reading.Unreadable(var reason) ->
             OperationResult.of(Operation.JUDGE, new Outcome.Failed(reason));
@@ -49,18 +43,25 @@ record WalComparison(PostgresHost host) {
           var canRewind =
               host.settings().rewinds(dynamic)
                   && (control.walLogHints() || control.dataChecksums());
+          var local =
+              running.map(it -> isInexact ? exact(it.end()) : it).orElseGet(() -> stopped(control));
+          // pg_rewind would remove files that a standby which is behind the fork does not have yet.
+          var mayBeBehind =
+              node.followsSource()
+                  && upstream.source().isEmpty()
+                  && local.end().timeline() > timeline;
           var result =
               judged(
-                  running.map(it -> isPassive ? exact(it) : it).orElseGet(() -> stopped(control)),
-                  upstream.get(),
+                  local,
+                  upstream,
                   timeline,
-                  canRewind ? Rejoin.REWIND : Rejoin.CLONE,
+                  canRewind && !mayBeBehind ? Rejoin.REWIND : Rejoin.CLONE,
                   against);
           var follows =
               result.learned() instanceof Learned.Judged judged && judged.rejoin() == Rejoin.FOLLOW;
           yield running
               .filter(_ -> follows)
-              .flatMap(_ -> removed(upstream.get()).gap())
+              .flatMap(_ -> removed(upstream).gap())
               .map(it -> unfit(it.text(isNewCopy), it.rejoin(isNewCopy), against))
               .orElse(result);
         }
@@ -69,12 +70,12 @@ record WalComparison(PostgresHost host) {
   }
 
   /** Without a WAL receiver, the status shows a new timeline only after the next restartpoint. */
-  private LocalWal exact(LocalWal shown) {
+  LocalWal exact(Position shown) {
     try {
       var server = new ReplicationProtocol(PgConnection.localReplication(host.settings()));
       return new LocalWal(Origin.REPLICA, server.identifySystem().position());
     } catch (SQLException e) {
-      return new LocalWal(Origin.REPLICA, new Position(0, shown.end().lsn())); // judged as unknown
+      return new LocalWal(Origin.REPLICA, new Position(0, shown.lsn())); // judged as unknown
     }
   }
 

@@ -23,6 +23,7 @@ import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.StandbyCluster;
 import dev.matriarch.protocol.slot.SlotNames;
 import dev.matriarch.protocol.sync.IncarnationName;
 import dev.matriarch.protocol.sync.StandbyNames;
@@ -215,10 +216,17 @@ public record PostgresHost(Supplier<AgentSettings> source, Site site) {
         .<PgConf.ServerRole>map(it ->
             new PgConf.ServerRole.StandbyOf(
                 Optional.of(conninfo(it, applicationName)).filter(_ -> it.streams()),
-                Optional.of(SlotNames.of(agent().name()))
-                    .filter(_ -> dynamic.useSlots() && it.streams()),
+                slot(dynamic, it).filter(_ -> it.streams()),
                 it.limit()))
         .orElseGet(PgConf.ServerRole.Fenced::new);
+  }
+
+  /** The slot through which this member streams from {@code upstream}. */
+  private Optional<String> slot(DynamicSettings dynamic, Upstream upstream) {
+    return upstream
+        .source()
+        .map(StandbyCluster::slot)
+        .orElseGet(() -> Optional.of(SlotNames.of(agent().name())).filter(_ -> dynamic.useSlots()));
   }
 
   /** For a stream that confirms nothing that counts. */
@@ -227,12 +235,18 @@ public record PostgresHost(Supplier<AgentSettings> source, Site site) {
   }
 
   private Conninfo conninfo(Upstream upstream, String applicationName) {
-    return Conninfo.of(
-        upstream.postgres(),
-        settings().replication(),
-        applicationName,
-        settings().pgpass(),
-        Conninfo.STREAM);
+    var name =
+        upstream.source().isPresent()
+            ? StandbyCluster.applicationName(agent().name(), agent().scope())
+            : applicationName;
+    var conninfo =
+        Conninfo.of(
+            upstream.postgres(),
+            settings().replication(),
+            name,
+            settings().pgpass(),
+            Conninfo.STREAM);
+    return upstream.source().map(it -> conninfo.toPrimaryAmong(it.hosts())).orElse(conninfo);
   }
 
   /** In synchronous mode what is confirmed counts for these data, not for this node. */
@@ -322,8 +336,16 @@ public record PostgresHost(Supplier<AgentSettings> source, Site site) {
 
   /** See {@link dev.matriarch.actors.operation.FirstWalFile} for a timeline that just begins. */
   public Outcome follow(DynamicSettings dynamic, Upstream upstream, boolean begins) {
+    return follow(dynamic, upstream, applicationName(dynamic), begins);
+  }
+
+  public Outcome followUnconfirming(DynamicSettings dynamic, Upstream upstream) {
+    return follow(dynamic, upstream, IncarnationName.unconfirming(agent().name()), false);
+  }
+
+  private Outcome follow(DynamicSettings dynamic, Upstream upstream, String name, boolean begins) {
     return withTools(tools -> {
-      var role = role(dynamic, Optional.of(upstream), applicationName(dynamic));
+      var role = role(dynamic, Optional.of(upstream), name);
       var written =
           begins
               ? files().writeToBegin(tools, dynamic, role)

@@ -3,6 +3,7 @@ package dev.matriarch.actors.upkeep;
 import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.file.RebuildMark;
+import dev.matriarch.actors.postgres.file.TimelineFiles;
 import dev.matriarch.actors.postgres.os.BlockingWork;
 import dev.matriarch.actors.postgres.os.NodeInbox;
 import dev.matriarch.actors.postgres.sql.Checkpoint;
@@ -15,9 +16,6 @@ import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.slot.SlotPlan;
-import dev.matriarch.protocol.timeline.TimelineHistory;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.OffsetDateTime;
@@ -237,18 +235,9 @@ public final class PrimaryChores {
 
   /** Where the timelines before this one were left; empty: PostgreSQL has not written it yet. */
   private SortedMap<Integer, Lsn> way(int timeline) {
-    var file =
-        host.dataDir()
-            .resolve("pg_wal")
-            .resolve(String.format(Locale.ROOT, "%08X.history", timeline));
     var way = new TreeMap<Integer, Lsn>();
-    try {
-      TimelineHistory.parse(Files.readString(file))
-          .ancestors()
-          .forEach(it -> way.put(it.timeline(), it.forkLsn()));
-    } catch (IOException | IllegalArgumentException e) {
-      return new TreeMap<>();
-    }
+    TimelineFiles.history(host.dataDir(), timeline)
+        .ifPresent(all -> all.ancestors().forEach(it -> way.put(it.timeline(), it.forkLsn())));
     return way;
   }
 }

@@ -72,8 +72,7 @@ public final class DynamicSettingsReader {
           Map.entry("failsafe_mode", IgnoredKeys.NEEDLESS),
           Map.entry("primary_stop_timeout", STOPS),
           Map.entry("master_stop_timeout", STOPS),
-          Map.entry("ignore_slots", IgnoredKeys.NEEDLESS),
-          Map.entry("standby_cluster", "standby clusters are not supported"));
+          Map.entry("ignore_slots", IgnoredKeys.NEEDLESS));
 
   private DynamicSettingsReader() {}
 
@@ -137,7 +136,8 @@ public final class DynamicSettingsReader {
             SlotKeys.read(root, warnings, unused),
             parameters(postgresql, warnings),
             postgresql.lines("pg_hba"),
-            scripts(postgresql, unused));
+            scripts(postgresql, unused),
+            StandbyClusterKeys.read(root, warnings, unused));
     postgresql.finish(unusedOfPostgres(), unused);
     root.finish(UNUSED, unused);
     return new Reading(settings, warnings, unused);

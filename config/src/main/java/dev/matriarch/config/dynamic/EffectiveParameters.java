@@ -2,6 +2,7 @@ package dev.matriarch.config.dynamic;
 
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.config.yaml.Quantity;
+import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.util.ArrayList;
@@ -78,6 +79,7 @@ public final class EffectiveParameters {
     var own = ManagedParameters.kept("postgresql.parameters", local.parameters(), warnings::add);
     values.putAll(cluster);
     values.putAll(own);
+    dynamic.standbyCluster().ifPresent(it -> it.parameters().forEach(this::recover));
     values.remove(WAL_KEEP_SEGMENTS);
     keepSegments(cluster);
     if (dynamic.synchronous().mode() != SyncMode.OFF) {
@@ -126,6 +128,11 @@ public final class EffectiveParameters {
     var warnings = new ArrayList<String>();
     SHARED.forEach(it -> value(it, dynamic.parameters(), warnings));
     return warnings;
+  }
+
+  /** The source's archive replaces this cluster's own, but a delayed replica keeps its delay. */
+  private void recover(String name, String value) {
+    values.merge(name, value, (own, _) -> name.equals(Tags.DELAY) ? own : value);
   }
 
   /** In asynchronous mode it is the user's, and gives no guarantee for a fail-over. */

@@ -65,12 +65,7 @@ public final class BootstrapSection {
         .beyond(JsonSize.SETTINGS)
         .ifPresent(
             it -> findings.doubt(section.pathOf("dcs"), "", "The section has " + it + ".", 0));
-    if (written.containsKey("standby_cluster")) {
-      dcs.problem(
-          "standby_cluster",
-          "Standby clusters are not supported: this cluster would run its own primary. Remove"
-              + " the section if that is intended.");
-    }
+
     settings =
         new BootstrapSettings(
             DynamicSettingsReader.withoutLocal(written),

@@ -1,9 +1,12 @@
 package dev.matriarch.config.section;
 
 import dev.matriarch.config.settings.ReplicaMethod;
+import dev.matriarch.config.yaml.IgnoredKeys;
 import dev.matriarch.config.yaml.Section;
 import dev.matriarch.config.yaml.YamlValue.Scalar;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -21,10 +24,26 @@ final class ReplicaMethodKeys {
 
   private ReplicaMethodKeys() {}
 
-  static List<ReplicaMethod> read(Section postgresql) {
+  /** Every section with a command. */
+  static Map<String, ReplicaMethod> defined(Section postgresql) {
+    var defined = new HashMap<String, ReplicaMethod>();
+    postgresql
+        .object()
+        .forEach((name, value) -> {
+          if (!IgnoredKeys.POSTGRESQL.containsKey(name)
+              && value instanceof Map<?, ?> section
+              && section.get("command") != null) {
+            method(postgresql, name).ifPresent(it -> defined.put(name, it));
+          }
+        });
+    return Map.copyOf(defined);
+  }
+
+  static List<ReplicaMethod> read(Map<String, ReplicaMethod> defined, Section postgresql) {
     var methods =
         names(postgresql).stream()
-            .flatMap(name -> method(postgresql, name).stream())
+            .flatMap(name ->
+                Optional.ofNullable(defined.get(name)).or(() -> method(postgresql, name)).stream())
             .distinct()
             .toList();
     return methods.isEmpty() ? List.of(new ReplicaMethod.Copy()) : methods;

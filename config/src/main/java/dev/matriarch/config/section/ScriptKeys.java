@@ -29,12 +29,14 @@ public final class ScriptKeys {
     section.finish(Map.of());
     var bootstrap = root.sectionOrEmpty("bootstrap");
     var older = words(bootstrap, "post_init");
+    var defined = ReplicaMethodKeys.defined(postgresql);
     return new ScriptSettings(
         callbacks,
         words(postgresql, "pre_promote"),
         words(postgresql, "before_stop"),
         words(bootstrap, "post_bootstrap").or(() -> older),
-        ReplicaMethodKeys.read(postgresql));
+        ReplicaMethodKeys.read(defined, postgresql),
+        defined);
   }
 
   static Optional<List<String>> words(Section section, String key) {

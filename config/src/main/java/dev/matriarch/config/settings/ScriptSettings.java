@@ -16,24 +16,33 @@ import java.util.stream.Stream;
  * @param beforeStop runs before PostgreSQL is stopped in order
  * @param postBootstrap runs once, after a new cluster has been made
  * @param replicaMethods tried in this order until one works; never empty
+ * @param definedMethods by name, listed or not; {@code standby_cluster} has a list of its own
  */
 public record ScriptSettings(
     Map<Hook, List<String>> callbacks,
     Optional<List<String>> prePromote,
     Optional<List<String>> beforeStop,
     Optional<List<String>> postBootstrap,
-    List<ReplicaMethod> replicaMethods) {
+    List<ReplicaMethod> replicaMethods,
+    Map<String, ReplicaMethod> definedMethods) {
   public static final ScriptSettings NONE =
       new ScriptSettings(
           Map.of(),
           Optional.empty(),
           Optional.empty(),
           Optional.empty(),
-          List.of(new ReplicaMethod.Copy()));
+          List.of(new ReplicaMethod.Copy()),
+          Map.of());
 
   public ScriptSettings {
     callbacks = Map.copyOf(callbacks);
     replicaMethods = List.copyOf(replicaMethods);
+  }
+
+  public Optional<ReplicaMethod> method(String name) {
+    return name.equals("basebackup")
+        ? Optional.of(new ReplicaMethod.Copy())
+        : Optional.ofNullable(definedMethods.get(name));
   }
 
   /** The replica methods that work while the cluster has no leader. */
@@ -58,6 +67,7 @@ public record ScriptSettings(
         prePromote.or(() -> Optional.ofNullable(theirs.get("pre_promote"))),
         beforeStop.or(() -> Optional.ofNullable(theirs.get("before_stop"))),
         postBootstrap,
-        replicaMethods);
+        replicaMethods,
+        definedMethods);
   }
 }

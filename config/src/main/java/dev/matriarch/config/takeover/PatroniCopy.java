@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 record PatroniCopy(Path file, String day, Map<String, @Nullable Object> json) {
   private static final String PAUSE = "pause";
-  private static final String STANDBY_CLUSTER = "standby_cluster";
+
   private static final int SHOWN_MAX = 80;
 
   /** Puts it in the place of {@code bootstrap.dcs}. */
@@ -73,11 +73,7 @@ record PatroniCopy(Path file, String day, Map<String, @Nullable Object> json) {
   /** What would cost data, or make a second primary, if it were read otherwise than meant. */
   private static Optional<String> problem(
       Map<String, Object> copy, AgentSettings settings, DynamicSettings read) {
-    if (copy.get(STANDBY_CLUSTER) instanceof Map<?, ?> section && !section.isEmpty()) {
-      return Optional.of(
-          "Standby clusters are not supported, and without 'standby_cluster' this cluster would"
-              + " run its own primary.");
-    }
+
     if (read.synchronous().mode() != SyncMode.OFF && !IncarnationName.canName(settings.name())) {
       return Optional.of(
           "The file enables synchronous_mode, and the member name is '%s'. %s"

@@ -26,7 +26,8 @@ class ScriptSettingsTest {
         Optional.empty(),
         Optional.of(List.of("/m/before")),
         Optional.empty(),
-        ScriptSettings.NONE.replicaMethods());
+        ScriptSettings.NONE.replicaMethods(),
+        Map.of());
   }
 
   @Test

@@ -16,6 +16,7 @@ import dev.matriarch.protocol.operator.request.RestartSchedule;
 import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
 import dev.matriarch.protocol.operator.request.ScheduledTime;
 import dev.matriarch.protocol.operator.request.SettingsRequest;
+import dev.matriarch.protocol.operator.request.SourceRequest;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest.Kind;
 import dev.matriarch.protocol.operator.request.SwitchoverSchedule;
@@ -44,6 +45,7 @@ public record ControlApi(AgentAccess sources) {
   private static final String DOCTOR = "/doctor";
   private static final String RELOAD = "/reload";
   public static final String FAILSAFE = "/failsafe";
+  private static final String CHECK_SOURCE = "/check-source";
   private static final String LEAVE_STORE = "/leave-store";
 
   /** Whether a call is one of these; all others change nothing. */
@@ -52,8 +54,8 @@ public record ControlApi(AgentAccess sources) {
       case SWITCHOVER, RESTART -> method.equals("POST") || method.equals("DELETE");
       case FAILOVER, REINITIALIZE, RELOAD, REMOVE, RESTART_AGENT, LEAVE_STORE ->
           method.equals("POST");
-      // It changes nothing, but its answer names weaknesses of the host.
-      case DOCTOR -> method.equals("POST");
+      // They change nothing, but name weaknesses of the host, or connect to another.
+      case DOCTOR, CHECK_SOURCE -> method.equals("POST");
       case FAILSAFE -> method.equals("POST") && sources.store().isPresent();
       case CONFIG -> method.equals("PATCH") || method.equals("PUT");
       default -> false;
@@ -79,6 +81,9 @@ public record ControlApi(AgentAccess sources) {
     }
     if (path.equals(DOCTOR)) {
       return sources.doctor().get();
+    }
+    if (path.equals(CHECK_SOURCE)) {
+      return ask(new SourceRequest(), it -> Answer.text(status(it.result()), it.text()));
     }
     if (path.equals(RESTART_AGENT)) {
       return sources.restart().get().thenApply(ControlApi::scheduled);

@@ -7,6 +7,7 @@ import dev.matriarch.protocol.explain.SiteReasons;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
+import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.HistoryEntry;
@@ -76,6 +77,9 @@ final class ClusterJson {
     for (var entry : record.history()) {
       // Rows may have been trimmed off: then the number before is the best guess.
       var parent = ended > 0 ? ended : entry.timeline() - 1;
+      if (entry.reason().equals(HistoryEntry.PROMOTION)) {
+        parent = entry.parent().orElse(parent);
+      }
       if (parent > 0) {
         rows.add(historyRow(parent, entry));
       }
@@ -102,7 +106,7 @@ final class ClusterJson {
     var silence = Optional.ofNullable(picture.view().silent().get(node));
     var row = new LinkedHashMap<String, Object>();
     row.put("name", node.value());
-    row.put("role", leads ? "leader" : "replica");
+    row.put("role", leads ? roleOfLeader(picture) : "replica");
     row.put("state", "not heard");
     silence.ifPresent(it -> row.put("since", it.since().truncatedTo(SECONDS).toString()));
     silence
@@ -121,8 +125,12 @@ final class ClusterJson {
     var leads = picture.leads(member.node());
     var row = new LinkedHashMap<String, Object>();
     row.put("name", member.node().value());
-    row.put("role", leads ? "leader" : roleOfFollower(picture, member));
-    row.put("state", leads ? member.stateText() : stateOfFollower(member));
+    row.put("role", leads ? roleOfLeader(picture) : roleOfFollower(picture, member));
+    row.put(
+        "state",
+        leads && member.role() != PgRole.STANDBY_LEADER
+            ? member.stateText()
+            : stateOfFollower(member));
     putAddresses(row, member);
     member.timeline().ifPresent(timeline -> row.put("timeline", timeline));
     if (member.pendingRestart()) {
@@ -168,6 +176,12 @@ final class ClusterJson {
     if (!member.tags().values().isEmpty()) {
       row.put("tags", new TreeMap<>(member.tags().values()));
     }
+  }
+
+  private static String roleOfLeader(NodeSnapshot picture) {
+    return picture.view().record().filter(ClusterRecord::followsSource).isPresent()
+        ? "standby_leader"
+        : "leader";
   }
 
   private static String roleOfFollower(NodeSnapshot picture, MemberStatus member) {

@@ -75,9 +75,10 @@ final class HealthTable {
 
   private static boolean passes(HealthCheck check, Query query, NodeSnapshot picture) {
     return switch (check) {
-      // There are no standby clusters yet: no leader follows a remote primary.
-      case STANDBY_LEADER -> false;
-      case LEADER, PRIMARY -> leads(picture);
+      case STANDBY_LEADER ->
+          leads(picture) && picture.view().self().role() == PgRole.STANDBY_LEADER;
+      case LEADER -> leads(picture);
+      case PRIMARY -> leads(picture) && picture.view().settings().standbyCluster().isEmpty();
       case REPLICA -> isReplica(query, picture) && tagsMatch(query, picture);
       case READ_ONLY -> (leads(picture) || isReplica(query, picture)) && tagsMatch(query, picture);
       case HEALTH -> picture.running() && tagsMatch(query, picture);

@@ -92,7 +92,7 @@ final class Metrics {
     flag(
         "patroni_standby_leader",
         "1 if this member is the leader of a standby cluster",
-        _ -> false);
+        it -> hasRole(it, PgRole.STANDBY_LEADER));
     flag("patroni_replica", "1 if PostgreSQL is a replica", it -> hasRole(it, PgRole.REPLICA));
     flag(
         "patroni_sync_standby",
@@ -151,7 +151,7 @@ final class Metrics {
     flag(
         "patroni_xlog_paused",
         "1 if WAL replay is paused",
-        it -> hasRole(it, PgRole.REPLICA) && it.view().detail().replayPaused());
+        it -> it.view().self().role().isStandby() && it.view().detail().replayPaused());
   }
 
   private void addCluster() {
@@ -346,7 +346,7 @@ final class Metrics {
   }
 
   private static boolean isReplicating(NodeSnapshot picture, String state) {
-    return hasRole(picture, PgRole.REPLICA)
+    return picture.view().self().role().isStandby()
         && picture.running()
         && picture.view().self().replicationState().filter(state::equals).isPresent();
   }
@@ -355,7 +355,10 @@ final class Metrics {
       String name, String help, PgRole role, Function<MemberStatus, Optional<Lsn>> of) {
     var bytes =
         picture
-            .filter(it -> it.running() && hasRole(it, role))
+            .filter(it ->
+                it.running()
+                    && (hasRole(it, role)
+                        || (role.isStandby() && hasRole(it, PgRole.STANDBY_LEADER))))
             .flatMap(it -> of.apply(it.view().self()))
             .map(Lsn::bytes);
     head(name, help, "counter");

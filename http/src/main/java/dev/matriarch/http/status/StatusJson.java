@@ -2,7 +2,6 @@ package dev.matriarch.http.status;
 
 import dev.matriarch.http.exchange.Identity;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.ReplicationRow;
 import dev.matriarch.protocol.store.state.StoreFacts;
 import dev.matriarch.protocol.sync.IncarnationName;
@@ -81,7 +80,7 @@ final class StatusJson {
       case NONE -> {}
     }
     self.timeline().ifPresent(timeline -> status.put("timeline", timeline));
-    if (self.role() == PgRole.REPLICA) {
+    if (self.role().isStandby()) {
       self.replicationState().ifPresent(state -> status.put("replication_state", state));
     }
     // For members that judge whether they may lead; in seconds the end may be another one.
@@ -102,7 +101,7 @@ final class StatusJson {
     var detail = picture.view().detail();
     return switch (self.role()) {
       case PRIMARY -> self.location().map(location -> Map.of("location", location.bytes()));
-      case REPLICA ->
+      case REPLICA, STANDBY_LEADER ->
           self.replayed()
               .map(replayed -> {
                 var xlog = new LinkedHashMap<String, Object>();

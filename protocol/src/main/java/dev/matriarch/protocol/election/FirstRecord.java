@@ -12,6 +12,7 @@ import dev.matriarch.protocol.record.MajorityRecovery;
 import dev.matriarch.protocol.record.Voter;
 import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.timeline.LastWritten;
+import dev.matriarch.protocol.timeline.TimelineReservation;
 import dev.matriarch.protocol.timeline.WalLoss;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -118,7 +119,7 @@ final class FirstRecord {
     var able =
         founded
             ? local.systemIdentifier().equals(adopted.systemIdentifier())
-                && local.position().filter(it -> it.timeline() <= adopted.timeline()).isPresent()
+                && local.position().filter(it -> isOfCluster(it, adopted)).isPresent()
             : local.position().isPresent() || others(turn, adopted, promises).findAny().isEmpty();
     var lacks = lacks(turn, adopted, promises).stream();
     return local.able()
@@ -126,6 +127,13 @@ final class FirstRecord {
         && (acceptsLoss
             || (lacks.allMatch(it -> it.bytes() <= local.lagMaxBytes())
                 && CandidateRules.isNearLeader(turn, adopted)));
+  }
+
+  /** A later timeline than the record's comes from a manual promotion, or from the source. */
+  private static boolean isOfCluster(Position position, ClusterRecord adopted) {
+    return position.timeline() <= adopted.timeline()
+        || adopted.followsSource()
+        || TimelineReservation.isOpen(adopted);
   }
 
   /** Asynchronous mode: who could lead and holds WAL that is missing here, however little. */
@@ -162,16 +170,21 @@ final class FirstRecord {
     var founded = adopted.systemIdentifier().isPresent();
     return promises.stream()
         .filter(it -> !it.from().equals(turn.self()))
-        .filter(it ->
-            it.position()
-                .filter(at -> !founded || at.timeline() <= adopted.timeline())
-                .isPresent());
+        .filter(it -> it.position().filter(at -> !founded || isOfCluster(at, adopted)).isPresent());
   }
 
   private static ClusterRecord onNewTimeline(
       Transition turn, ClusterRecord adopted, Ballot ballot, ElectionRole.Purpose.Lead purpose) {
     var local = turn.local;
     var held = local.position().map(Position::timeline).orElse(0);
+    if (adopted.followsSource() && local.primaryOn().isEmpty()) {
+      var used =
+          adopted.history().isEmpty()
+              ? held
+              : Math.max(held, adopted.history().getLast().timeline());
+      return adopted.ledBy(
+          ballot.term(), turn.self(), TimelineReservation.next(adopted.timeline(), used));
+    }
     var timeline = local.primaryOn().orElse(Math.max(adopted.timeline(), held) + 1);
     var entry =
         new HistoryEntry(

@@ -89,6 +89,7 @@ final class HandOverRules {
   private static boolean isFree(Transition turn, HandOver word) {
     var timeline = turn.voter.record().map(ClusterRecord::timeline);
     return word.upTo().map(Position::timeline).equals(timeline)
+        && turn.voter.record().filter(ClusterRecord::followsSource).isEmpty()
         // A primary with that timeline number was promoted manually, and has other WAL.
         && !turn.local.primaryOn().equals(timeline)
         && word.last()

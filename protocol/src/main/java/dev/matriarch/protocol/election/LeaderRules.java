@@ -201,7 +201,7 @@ final class LeaderRules {
     var isPrimary =
         turn.local.primaryOn().equals(Optional.of(timeline))
             && turn.local.position().filter(it -> it.timeline() == timeline).isPresent();
-    return leading.inVain() <= 1 && !isPrimary;
+    return leading.inVain() <= 1 && !isPrimary && !leading.chosen().record().followsSource();
   }
 
   /**

@@ -173,7 +173,7 @@ final class VoterRules {
         turn.idle(turn.now, "another member is the leader");
         turn.hearing = heard(turn, beat.position());
         turn.suspicion = turn.suspicion.cleared(turn.now, beat.primary());
-        if (isPrimaryAsRecorded(turn, beat)) {
+        if (isPrimaryAsRecorded(turn, beat) || turn.voter.record().orElseThrow().followsSource()) {
           FenceRules.released(turn);
         }
       }

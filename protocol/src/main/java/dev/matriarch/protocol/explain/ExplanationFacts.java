@@ -170,6 +170,11 @@ record ExplanationFacts(
     return runs(status) && status.role() == PgRole.PRIMARY;
   }
 
+  /** Whether it runs as a leader should: as primary, or in a standby cluster as standby leader. */
+  static boolean serves(MemberStatus status) {
+    return runs(status) && status.role().leads();
+  }
+
   static boolean streams(MemberStatus status) {
     return runs(status) && (status.streams() || OlderPatroni.tellsNothing(status));
   }

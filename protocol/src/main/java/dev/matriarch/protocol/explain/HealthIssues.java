@@ -5,7 +5,9 @@ import dev.matriarch.protocol.explain.Wellbeing.Weight;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
 import dev.matriarch.protocol.postgres.PendingParameter;
+import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.Rehearsal;
@@ -61,10 +63,20 @@ final class HealthIssues {
             it -> add(Weight.WARNING, it, "Check etcd. A failover is not possible without it"));
     var status = leader.flatMap(scene::status);
     status
-        .filter(it -> !ExplanationFacts.isPrimary(it) && !scene.view().pause())
-        .ifPresent(
-            it -> about(Weight.ALARM, it, "is the leader, but does not accept writes yet", ""));
+        .filter(it -> !ExplanationFacts.serves(it) && !scene.view().pause())
+        .ifPresent(it ->
+            about(
+                Weight.ALARM,
+                it,
+                isStandbyCluster()
+                    ? "is the leader, but PostgreSQL is not running as a standby yet"
+                    : "is the leader, but does not accept writes yet",
+                ""));
     status
+        .filter(it -> it.role() == PgRole.STANDBY_LEADER && ExplanationFacts.runs(it))
+        .ifPresent(this::source);
+    status
+        .filter(it -> it.role() != PgRole.STANDBY_LEADER || !ExplanationFacts.runs(it))
         .flatMap(MemberStatus::trouble)
         .ifPresent(
             it -> trouble(Weight.ALARM, status.get(), it, "Check its disk and its PostgreSQL log"));
@@ -77,6 +89,27 @@ final class HealthIssues {
                     Optional.empty(),
                     it.text(),
                     Optional.empty())));
+  }
+
+  private boolean isStandbyCluster() {
+    return scene.record().filter(ClusterRecord::followsSource).isPresent();
+  }
+
+  private void source(MemberStatus leader) {
+    if (!isStandbyCluster()) {
+      about(
+          Weight.WARNING,
+          leader,
+          "is demoted, and waits for the synchronous standbys to receive all WAL",
+          "Start them. To continue without them, set synchronous_mode to off");
+    } else if (!leader.replicates() || leader.trouble().isPresent()) {
+      about(
+          Weight.ALARM,
+          leader,
+          "is not replicating from the source cluster"
+              + leader.trouble().map(": "::concat).orElse(""),
+          "Check the source. If it is lost for good, run: matriarch promote-cluster");
+    }
   }
 
   private void sites() {

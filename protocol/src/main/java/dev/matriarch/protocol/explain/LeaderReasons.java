@@ -26,8 +26,8 @@ final class LeaderReasons {
         scene
             .status(node)
             .map(it ->
-                ExplanationFacts.isPrimary(it)
-                    ? ""
+                ExplanationFacts.serves(it)
+                    ? (ExplanationFacts.isPrimary(it) ? "" : "; this is a standby cluster")
                     : "; PostgreSQL does not accept writes yet (%s, %s)"
                         .formatted(it.role().text(), it.state().text()))
             .orElse("; its PostgreSQL state is unknown");

@@ -52,7 +52,8 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
         position,
         rebuilding ? Optional.empty() : systemIdentifier(),
         tags.failoverPriority(),
-        node.dynamic().maximumLagOnFailoverBytes(),
+        // What a standby leader lacks, it gets from the source.
+        node.followsSource() ? Long.MAX_VALUE : node.dynamic().maximumLagOnFailoverBytes(),
         replication(),
         node.orders().guardFor().filter(_ -> primaryOn.isEmpty() || endsWithLease()),
         node.isOnLeadersSite());

@@ -11,6 +11,7 @@ import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.status.DisplayText;
+import dev.matriarch.protocol.timeline.TimelineReservation;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -86,7 +87,9 @@ final class LeadershipRules {
     turn.emit(
         new NodeEffect.ReleaseLease(
             decision.successor(),
-            turn.postgres.shutDownAt(),
+            turn.postgres
+                .shutDownAt()
+                .or(() -> turn.walFence.measured().filter(_ -> turn.node().followsSource())),
             failure.map(DisplayText::stored),
             Optional.of(requested ? Departure.REQUESTED : decision.because()),
             turn.work.stopBegan().map(turn.now::minus)));
@@ -122,7 +125,9 @@ final class LeadershipRules {
     var entry =
         record.history().stream().filter(it -> it.timeline() == record.timeline()).findFirst();
     // With etcd, the entry is lost if the agent restarted before it recorded the fork.
-    var isLost = entry.isEmpty() && !record.isElected() && record.timeline() > 1;
+    var isLost =
+        entry.isEmpty()
+            && (record.isElected() ? TimelineReservation.isOpen(record) : record.timeline() > 1);
     if (isLost || entry.filter(it -> it.at().isEmpty()).isPresent()) {
       turn.requests = turn.requests.forkRecorded(turn.after(ASK_AGAIN));
       turn.emit(new NodeEffect.RecordFork(record.timeline(), entry.map(HistoryEntry::fork)));

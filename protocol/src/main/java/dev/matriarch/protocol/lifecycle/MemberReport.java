@@ -33,7 +33,7 @@ import java.util.stream.Stream;
 /** What this member reports about itself to the other members and to operators. */
 public final class MemberReport {
   /** With etcd, only Patroni can lead a cluster that has one of these settings. */
-  private static final List<String> UNSUPPORTED = List.of("slots", "standby_cluster");
+  private static final List<String> UNSUPPORTED = List.of("slots");
 
   private MemberReport() {}
 
@@ -106,10 +106,16 @@ public final class MemberReport {
     if (standby.isStreaming()) {
       return Optional.of("streaming");
     }
-    if (standby.replayDelayed() && node.readings().tags().isDelayed()) {
+    if (standby.replayDelayed() && (node.readings().tags().isDelayed() || node.followsSource())) {
       return Optional.of(MemberStatus.WAITING);
     }
-    return Optional.of(MemberStatus.FROM_ARCHIVE).filter(_ -> node.readings().tags().noStream());
+    return Optional.of(MemberStatus.FROM_ARCHIVE).filter(_ -> isArchiveOnly(node));
+  }
+
+  private static boolean isArchiveOnly(NodeState node) {
+    return node.ownSource()
+        .map(it -> it.hosts().isEmpty())
+        .orElse(node.readings().tags().noStream());
   }
 
   /**
@@ -200,7 +206,19 @@ public final class MemberReport {
             .busy()
             .flatMap(Operation::state)
             .orElseGet(() -> state(instance, before.state()));
-    return new Reported(before.local(), state, role(instance, before.role()), followers);
+    var role = role(instance, before.role());
+    if (role.isStandby()) {
+      var leads =
+          node.ownSource().isPresent()
+              && !(instance instanceof Instance.Promoting)
+              && (node.followsSource() || isOnTimeline(node));
+      role = leads ? PgRole.STANDBY_LEADER : PgRole.REPLICA;
+    }
+    return new Reported(before.local(), state, role, followers);
+  }
+
+  private static boolean isOnTimeline(NodeState node) {
+    return node.postgres().standby().filter(it -> it.timeline() == node.timeline()).isPresent();
   }
 
   private static PgState state(Instance instance, PgState last) {

@@ -114,6 +114,7 @@ public record NodeMachine(
 
     LeadershipRules.recordFork(turn);
     SyncRules.advance(turn);
+    DemotionRules.advance(turn);
     turn.reported = MemberReport.next(turn.node(), turn.now);
     RestartRules.advance(turn);
     turn.emit(new NodeEffect.Publish(decision, PollInterval.next(turn, decision)));

@@ -30,7 +30,7 @@ final class OperationRules {
           turn.walFence = turn.walFence.begun(decision);
           turn.work = turn.work.begun(decision, rebuilding(turn.node(), decision), turn.now);
           turn.tasks = turn.tasks.begun(operation, turn.dynamic);
-          if (decision instanceof Decision.Follow(var upstream, _)) {
+          if (decision instanceof Decision.Follow(var upstream, _, _)) {
             turn.retries = turn.retries.following(upstream);
           }
           turn.report(); // the election relies on hearing of an operation before it begins

@@ -1,15 +1,19 @@
 package dev.matriarch.protocol.lifecycle;
 
+import dev.matriarch.protocol.election.state.ElectionOrders;
+import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.GoalRules;
+import dev.matriarch.protocol.node.state.Goal;
 import dev.matriarch.protocol.node.state.HaView;
 import dev.matriarch.protocol.node.writepath.WritePathRules;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.settings.StandbyCluster;
 import dev.matriarch.protocol.status.MemberStatus;
 import java.time.Duration;
 import java.util.Optional;
@@ -30,17 +34,7 @@ final class PolicyView {
     var instance = node.instance(now);
     var orders =
         FeedRules.skipsFence(node, instance) ? node.orders().withoutFence() : node.orders();
-    var goal =
-        GoalRules.of(
-            node.self(),
-            node.lease(),
-            orders,
-            node.members().all(),
-            node.members().addresses(),
-            node.stop().mayProceed(),
-            handover,
-            FeedRules.of(node),
-            FeedRules.isPassive(node));
+    var goal = goal(node, instance, orders, handover);
     // The lease is released only after the primary has stopped.
     var mayLeave = node.holdsLease() && !(instance instanceof Instance.Primary);
     var incarnation = node.postgres().incarnation();
@@ -58,8 +52,8 @@ final class PolicyView {
             && registered.equals(incarnation)
             && node.orders().incarnation().isEmpty(),
         node.work().busy(),
-        node.retries().waiting(goal.nextLeader().or(goal::parent).or(node::leader), now),
-        node.leader()
+        node.retries().waiting(goal.nextLeader().or(goal::parent).or(node::upstream), now),
+        node.upstream()
             .flatMap(
                 it -> node.rejoining().against(new OperationResult.Against(it, node.term()), now)),
         node.eligibility().crashes(),
@@ -76,6 +70,44 @@ final class PolicyView {
         node.isPaused() || node.isInMaintenance()
             ? Optional.of(new HaView.Pause(node.isPaused(), node.work().stoppedByAgent()))
             : Optional.empty());
+  }
+
+  private static Goal goal(
+      NodeState node, Instance instance, ElectionOrders orders, Optional<NodeId> handover) {
+    var stopping = node.stop().mayProceed();
+    if (node.ownSource().isPresent()) {
+      var missing = DemotionRules.missingCopies(node, instance);
+      var role =
+          new Goal.StandbyLeader(
+              node.record().orElseThrow(), node.ownSource().get(), missing, handover);
+      return GoalRules.overriding(role, orders, stopping);
+    }
+    if (node.lease() instanceof LeaseView.Vacant(var known) && usesSourceSlot(node, instance)) {
+      return GoalRules.overriding(new Goal.Leaderless(known, true), orders, stopping);
+    }
+    var lease =
+        node.followsSource() && node.lease() instanceof LeaseView.Theirs(var leader, var record)
+            ? new LeaseView.Theirs(leader, record.withTimeline(node.timeline()))
+            : node.lease();
+    return GoalRules.of(
+        node.self(),
+        lease,
+        orders,
+        node.members().all(),
+        node.members().addresses(),
+        stopping,
+        handover,
+        FeedRules.of(node),
+        FeedRules.isPassive(node));
+  }
+
+  private static boolean usesSourceSlot(NodeState node, Instance instance) {
+    var source =
+        node.dynamic().standbyCluster().filter(it -> it.slot().isPresent()).map(StandbyCluster::id);
+    return source.isPresent()
+        && instance instanceof Instance.Standby standby
+        && standby.upstream().equals(source)
+        && node.walFence().seal() == HaView.Seal.OPEN;
   }
 
   private static boolean isStuck(NodeState node, Instance instance) {

@@ -15,7 +15,6 @@ import dev.matriarch.protocol.operator.SwitchoverView;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
-import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.MemberStatus;
 import java.time.Duration;
@@ -61,7 +60,11 @@ final class SwitchoverRules {
           refuse.accept(answer);
         }
         case SwitchoverPolicy.Verdict.HandOver(var successor) ->
-            start(turn, asked, successor, SwitchoverStep.ON_LEADER);
+            start(
+                turn,
+                asked,
+                successor,
+                node.followsSource() ? SwitchoverStep.ON_STANDBY_LEADER : SwitchoverStep.ON_LEADER);
       }
     }
   }
@@ -267,7 +270,7 @@ final class SwitchoverRules {
         ? isPrimary(node)
         : node.members()
             .of(leader)
-            .filter(it -> it.role() == PgRole.PRIMARY && it.state() == PgState.RUNNING)
+            .filter(it -> it.role().leads() && it.state() == PgState.RUNNING)
             .filter(it -> it.timeline().equals(Optional.of(node.timeline())))
             .isPresent();
   }
@@ -275,7 +278,9 @@ final class SwitchoverRules {
   private static boolean isPrimary(NodeState node) {
     return node.holdsLease()
         && node.work().busy().filter(it -> it.state().isPresent() || it.makesPrimary()).isEmpty()
-        && node.postgres().primary().filter(it -> it.timeline() == node.timeline()).isPresent();
+        && (node.followsSource()
+            ? node.postgres().standby().isPresent()
+            : node.postgres().primary().filter(it -> it.timeline() == node.timeline()).isPresent());
   }
 
   private static SortedMap<NodeId, MemberStatus> others(NodeState node) {
@@ -288,7 +293,14 @@ final class SwitchoverRules {
     return new SwitchoverView(
         node.self(),
         isPrimary(node),
-        node.postgres().primary().map(InstanceStatus.Primary::flushed),
+        node.postgres()
+            .primary()
+            .map(InstanceStatus.Primary::flushed)
+            .or(() ->
+                node.postgres()
+                    .standby()
+                    .filter(_ -> node.followsSource())
+                    .map(it -> it.position().lsn())),
         others(node),
         node.members().confirmed(node.postgres().status()),
         node.syncSet(),

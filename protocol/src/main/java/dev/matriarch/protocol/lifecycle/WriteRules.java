@@ -46,10 +46,9 @@ public final class WriteRules {
     if (before.downtime().hasRoomAgain(downtime.room())) {
       turn.retries = turn.retries.allow(Operation.START_PRIMARY);
     }
+    var writes = node.holdsLease() && (node.ownSource().isEmpty() || instance.runsAsPrimary());
     var tenure =
-        node.holdsLease()
-            ? Optional.of(tenure(node, instance, turn.now))
-            : Optional.<Writes.Tenure>empty();
+        writes ? Optional.of(tenure(node, instance, turn.now)) : Optional.<Writes.Tenure>empty();
     CommitRules.advance(turn, instance);
     turn.writes = new Writes(disk, downtime, tenure, before.verdict());
     var verdict =

@@ -102,7 +102,7 @@ final class FollowerRules {
   /**
    * A starting standby may need WAL from the source to become consistent: if it was started without
    * an upstream, or was rewound against a former leader. In synchronous mode, the fence has already
-   * removed the former upstream.
+   * removed the former upstream. The end of its WAL is unknown, so it must not confirm commits yet.
    */
   private static Decision startingBehind(HaView view, Goal.Standby goal) {
     var source = goal.source().member();
@@ -113,7 +113,7 @@ final class FollowerRules {
             && goal.source().addressed()
             && view.numbered()
             && record.systemIdentifier().isPresent()
-        ? new Decision.Follow(source, whoLeads(goal))
+        ? new Decision.Follow(source, record.sync().isEmpty(), whoLeads(goal))
         : new Stay("PostgreSQL is starting");
   }
 

@@ -5,7 +5,6 @@ import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Goal;
-import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.MemberStatus;
 import java.util.Map;
@@ -43,6 +42,11 @@ public final class GoalRules {
           case LeaseView.Mute _ -> new Goal.NotVoting();
           case LeaseView.Loading _ -> new Goal.Undecided();
         };
+    return overriding(role, orders, stopping);
+  }
+
+  /** The goal that results from {@code role} during a shutdown or a fence. */
+  public static Goal overriding(Goal.Role role, ElectionOrders orders, boolean stopping) {
     if (stopping) {
       return new Goal.Down(role);
     }
@@ -68,7 +72,7 @@ public final class GoalRules {
   /** A primary reports that it is ready once it has checkpointed after its promotion. */
   private static boolean isReadyPrimary(MemberStatus status, ClusterRecord record) {
     return status.ready()
-        && status.role() == PgRole.PRIMARY
+        && status.role().leads()
         && status.timeline().equals(Optional.of(record.timeline()));
   }
 

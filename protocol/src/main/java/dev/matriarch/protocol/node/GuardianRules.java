@@ -46,6 +46,8 @@ public final class GuardianRules {
       boolean paused,
       Optional<Duration> fenceTimeout,
       Duration now) {
+    var staysStandby =
+        instance instanceof Instance.Standby && busy.filter(Operation::makesPrimary).isEmpty();
     return switch (lease) {
       case LeaseView.Mine(_, _, var record)
           when paused
@@ -53,15 +55,15 @@ public final class GuardianRules {
               && instance instanceof Instance.Primary(_, var position)
               && position.timeline() == record.timeline() ->
           new Order.LetRun();
+      case LeaseView.Mine(_, _, var record) when record.followsSource() && staysStandby ->
+          new Order.LetRun();
       case LeaseView.Mine mine ->
           new Order.StopBefore(
               mine.until(),
               Duration.ofMillis(mine.record().ttlMs()),
               mine.spare(fenceTimeout, now));
       case LeaseView.Theirs _, LeaseView.Vacant _, LeaseView.Loading _, LeaseView.Mute _ ->
-          instance instanceof Instance.Standby && busy.filter(Operation::makesPrimary).isEmpty()
-              ? new Order.LetRun()
-              : new Order.Nothing();
+          staysStandby ? new Order.LetRun() : new Order.Nothing();
     };
   }
 }

@@ -97,7 +97,10 @@ public final class HaPolicy {
         switch (role) {
           case Goal.Primary(var record, _) -> withLease(view, record);
           case Goal.Standby standby -> FollowerRules.decide(view, standby);
-          case Goal.Leaderless(var known) -> withoutLeader(view, known);
+          case Goal.StandbyLeader leader -> StandbyLeaderRules.decide(view, leader);
+          case Goal.Leaderless(_, var usesSourceSlot) when usesSourceSlot ->
+              new Decision.Fence("no leader; the next one needs the source's replication slot");
+          case Goal.Leaderless(var known, _) -> withoutLeader(view, known);
           case Goal.NotVoting _ -> notVoting(view);
           case Goal.Undecided _ -> new Stay("loading the voter state file");
         };
@@ -200,7 +203,7 @@ public final class HaPolicy {
     };
   }
 
-  private static Decision withLease(HaView view, ClusterRecord record) {
+  static Decision withLease(HaView view, ClusterRecord record) {
     return switch (view.instance()) {
       case Unseen _ -> new Stay(LOOKING);
       case Absent _ -> new GiveUp(Optional.empty(), "a witness cannot lead");
@@ -271,8 +274,12 @@ public final class HaPolicy {
   /** Applies even while the last processes exit: after a clean shutdown, no more WAL is written. */
   private static Optional<Decision> handedOver(HaView view) {
     return view.instance() instanceof Stopped(_, _, var how) && how == Shutdown.PRIMARY_CLEAN
-        ? view.goal().handover().map(it -> new GiveUp(Optional.of(it), handingOver(it)))
+        ? view.goal().handover().map(HaPolicy::handOver)
         : Optional.empty();
+  }
+
+  static Decision handOver(NodeId successor) {
+    return new GiveUp(Optional.of(successor), handingOver(successor));
   }
 
   private static String handingOver(NodeId successor) {

@@ -1,7 +1,6 @@
 package dev.matriarch.protocol.node;
 
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.SuccessorRules;
@@ -30,7 +29,7 @@ public final class SourceRules {
   public static Optional<NodeId> copied(
       NodeId self, Optional<String> site, int timeline, Collection<MemberStatus> members) {
     Predicate<MemberStatus> isLocal = it -> site.isPresent() && it.tags().site().equals(site);
-    var leaderIsLocal = members.stream().anyMatch(isLocal.and(it -> it.role() == PgRole.PRIMARY));
+    var leaderIsLocal = members.stream().anyMatch(isLocal.and(it -> it.role().leads()));
     Predicate<MemberStatus> isTagged = it -> it.tags().cloneFrom();
     return members.stream()
         .filter(leaderIsLocal ? isTagged.and(isLocal) : isTagged.or(isLocal))

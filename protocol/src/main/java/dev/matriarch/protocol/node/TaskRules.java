@@ -55,9 +55,10 @@ final class TaskRules {
       case Instance.Primary _ ->
           view.goal() instanceof Goal.Primary primary && primary.handover().isEmpty();
       case Instance.Standby _ ->
-          view.goal() instanceof Goal.Standby standby
+          (view.goal() instanceof Goal.Standby || view.goal() instanceof Goal.StandbyLeader)
               && view.sealed() == HaView.Seal.OPEN
-              && standby.nextLeader().isEmpty();
+              && view.goal().nextLeader().isEmpty()
+              && view.goal().handover().isEmpty();
       case Instance.Unseen _,
           Instance.Absent _,
           Instance.Empty _,

@@ -1,7 +1,6 @@
 package dev.matriarch.protocol.operator;
 
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.EarlyFollowers;
@@ -60,7 +59,7 @@ public final class EarlyFollowing {
     var parent =
         member.upstream().filter(it -> member.tags().replicateFrom().equals(Optional.of(it)));
     return members.stream()
-        .anyMatch(it -> parent.equals(Optional.of(it.node())) && it.role() != PgRole.PRIMARY);
+        .anyMatch(it -> parent.equals(Optional.of(it.node())) && !it.role().leads());
   }
 
   private static boolean allows(SyncSet set, NodeId successor, Set<NodeId> others) {

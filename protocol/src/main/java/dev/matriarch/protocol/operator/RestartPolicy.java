@@ -2,7 +2,6 @@ package dev.matriarch.protocol.operator;
 
 import dev.matriarch.protocol.operator.request.RestartRequest.Conditions;
 import dev.matriarch.protocol.operator.request.RestartRequest.Role;
-import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.MemberStatus;
 import java.util.Optional;
@@ -39,7 +38,11 @@ public final class RestartPolicy {
   }
 
   private static Role roleOf(MemberStatus member) {
-    return member.role() == PgRole.PRIMARY ? Role.PRIMARY : Role.REPLICA;
+    return switch (member.role()) {
+      case PRIMARY -> Role.PRIMARY;
+      case STANDBY_LEADER -> Role.STANDBY_LEADER;
+      case REPLICA, DEMOTED, UNINITIALIZED -> Role.REPLICA;
+    };
   }
 
   /** Why a member's data are not copied anew; empty: they may be. */

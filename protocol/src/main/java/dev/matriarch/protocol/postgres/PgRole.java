@@ -7,10 +7,21 @@ import java.util.Locale;
 public enum PgRole {
   PRIMARY,
   REPLICA,
+  /** The leader of a standby cluster, in recovery like a replica. */
+  STANDBY_LEADER,
   /** It was primary and is being stopped or rejoined. */
   DEMOTED,
   /** There are no data. */
   UNINITIALIZED;
+
+  public boolean isStandby() {
+    return this == REPLICA || this == STANDBY_LEADER;
+  }
+
+  /** Whether the other members replicate from a leader in this role. */
+  public boolean leads() {
+    return this == PRIMARY || this == STANDBY_LEADER;
+  }
 
   @JsonValue
   public String text() {

@@ -3,6 +3,7 @@ package dev.matriarch.protocol.record;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.OrderedCopy;
+import dev.matriarch.protocol.settings.StandbyCluster;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
@@ -79,6 +80,11 @@ public record ClusterRecord(
     return Set.of("true", "on", "yes", "1").contains(said);
   }
 
+  /** Whether this is a standby cluster, and no demotion is waiting for its synchronous standbys. */
+  public boolean followsSource() {
+    return sync.isEmpty() && StandbyCluster.isIn(config);
+  }
+
   /** Whether the members elect their leader; else a shared store says who it is. */
   @JsonIgnore
   public boolean isElected() {
@@ -110,7 +116,7 @@ public record ClusterRecord(
         config);
   }
 
-  ClusterRecord withTimeline(int newTimeline) {
+  public ClusterRecord withTimeline(int newTimeline) {
     return new ClusterRecord(
         term,
         leader,

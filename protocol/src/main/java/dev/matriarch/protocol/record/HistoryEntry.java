@@ -33,6 +33,8 @@ public record HistoryEntry(
   /** The reason of an election before which the cluster had no data. */
   public static final String BOOTSTRAP = "a new cluster";
 
+  public static final String PROMOTION = "the standby cluster was promoted";
+
   /** With an unknown parent. */
   public HistoryEntry(
       long term, int timeline, Lsn fork, NodeId leader, Optional<String> at, String reason) {

@@ -3,6 +3,7 @@ package dev.matriarch.protocol.record;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.OrderedCopy;
+import dev.matriarch.protocol.timeline.TimelineReservation;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Map;
@@ -60,10 +61,22 @@ public sealed interface RecordChange {
 
     @Override
     public ClusterRecord apply(ClusterRecord record) {
-      return record.withHistory(
-          record.history().stream()
-              .map(it -> it.timeline() == timeline ? it.withFork(fork, at) : it)
-              .toList());
+      var entries = new ArrayList<>(record.history());
+      if (timeline == record.timeline() && TimelineReservation.isOpen(record)) {
+        var parent = Optional.ofNullable(way.lastEntry()).map(Map.Entry::getKey);
+        var leader = record.elected().orElseThrow();
+        entries.add(
+            new HistoryEntry(
+                record.term(),
+                timeline,
+                fork,
+                leader,
+                Optional.empty(),
+                HistoryEntry.PROMOTION,
+                parent));
+      }
+      entries.replaceAll(it -> it.timeline() == timeline ? it.withFork(fork, at) : it);
+      return record.withHistory(entries);
     }
   }
 

@@ -32,6 +32,7 @@ import java.util.SortedSet;
  * @param parameters PostgreSQL parameters for every member
  * @param scripts programs of the operator with their first arguments, by the names of their keys,
  *     {@code on_start}; for members whose files name none
+ * @param standbyCluster present if this cluster replicates another one
  */
 public record DynamicSettings(
     Duration ttl,
@@ -53,4 +54,5 @@ public record DynamicSettings(
     SortedSet<String> permanentSlots,
     SortedMap<String, String> parameters,
     List<String> pgHba,
-    SortedMap<String, List<String>> scripts) {}
+    SortedMap<String, List<String>> scripts,
+    Optional<StandbyCluster> standbyCluster) {}

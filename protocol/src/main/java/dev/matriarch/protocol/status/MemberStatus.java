@@ -136,7 +136,10 @@ public record MemberStatus(
   public boolean replicates() {
     return streams()
         || replicationState
-            .filter(it -> it.equals(WAITING) || (it.equals(FROM_ARCHIVE) && tags.noStream()))
+            .filter(it ->
+                it.equals(WAITING)
+                    || (it.equals(FROM_ARCHIVE)
+                        && (tags.noStream() || role == PgRole.STANDBY_LEADER)))
             .isPresent();
   }
 

@@ -4,8 +4,10 @@ import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.HistoryEntry;
+import dev.matriarch.protocol.settings.StandbyCluster;
 import dev.matriarch.protocol.store.state.StoreMemory;
 import dev.matriarch.protocol.store.state.StoreRole;
+import dev.matriarch.protocol.timeline.TimelineReservation;
 import java.util.Optional;
 
 /** The leadership that a node begins when it has acquired the leader key. */
@@ -26,6 +28,12 @@ final class Leaderships {
     }
     var memory = turn.memory.orElseThrow();
     var own = turn.local.position().map(Position::timeline).orElse(0);
+    var keys = memory.keys();
+    if (SyncKeys.set(keys.sync()).isEmpty()
+        && StandbyCluster.isIn(keys.config().value().orElse(turn.machine.founding().config()))) {
+      return new StoreRole.Reign(
+          0, lease, TimelineReservation.next(memory.timeline(), own), Optional.empty());
+    }
     var timeline = turn.local.hasNothing() ? 1 : Math.max(memory.timeline(), own) + 1;
     var entry =
         new HistoryEntry(

@@ -58,6 +58,11 @@ public final class IncarnationName {
         .orElse(node.value());
   }
 
+  /** A name that is in no synchronous set, with the built-in election or with etcd. */
+  public static String unconfirming(NodeId node) {
+    return node + " starting";
+  }
+
   /** Whose data stream under {@code name}; empty: nobody's. */
   public static Optional<Incarnation> parse(String name) {
     return numbered(name)

@@ -63,7 +63,8 @@ final class Members {
         new TreeSet<>(),
         new TreeMap<>(),
         List.of(),
-        new TreeMap<>());
+        new TreeMap<>(),
+        Optional.empty());
   }
 
   static final NodeId A = new NodeId("a");

@@ -99,7 +99,8 @@ public final class DrivenNode {
         new TreeSet<>(),
         new TreeMap<>(),
         List.of(),
-        new TreeMap<>());
+        new TreeMap<>(),
+        Optional.empty());
   }
 
   /** Every step is taken twice, which shows that it has not changed the state that it was given. */

@@ -92,6 +92,15 @@ class FollowerRulesTest extends HaPolicySpace {
   }
 
   @Test
+  void aStartingStandbyConfirmsNoCommitBeforeItsWalIsMeasured() {
+    var view = standbyAt(FORK, TIMELINE - 1);
+    view.instance = new Instance.Starting(Optional.of(OURS), false);
+    view.sealed = HaView.Seal.CLOSED;
+    assertThat(HaPolicy.decide(view.build()))
+        .isEqualTo(new Decision.Follow(OTHER, false, "b is the leader"));
+  }
+
+  @Test
   void oneThatIsCutOffAndNotMeasuredYetMayHoldMoreThanItShows() {
     var view = standbyAt(FORK, TIMELINE - 1);
     view.sealed = HaView.Seal.CLOSED;

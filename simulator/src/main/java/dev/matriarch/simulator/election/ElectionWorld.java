@@ -7,10 +7,10 @@ import dev.matriarch.protocol.election.state.ElectionStep;
 import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.BootstrapConfig;
-import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.StandbyCluster;
 import dev.matriarch.protocol.sync.CrossSite;
 import dev.matriarch.protocol.sync.Placement;
 import dev.matriarch.protocol.sync.SyncPolicy;
@@ -26,6 +26,8 @@ import dev.matriarch.simulator.stage.Surroundings;
 import dev.matriarch.simulator.text.StateText;
 import dev.matriarch.simulator.world.Cascades;
 import dev.matriarch.simulator.world.Host;
+import dev.matriarch.simulator.world.SourceCluster;
+import dev.matriarch.simulator.world.StandbyDrill;
 import dev.matriarch.simulator.world.World;
 import java.time.Duration;
 import java.util.Map;
@@ -56,6 +58,9 @@ public final class ElectionWorld extends World<ElectionHost> {
 
   /** The synchronous set that a scenario asks for; empty: it is drawn at random. */
   Optional<WantedSet> wanted = Optional.empty();
+
+  /** Whether the next change of the configuration contains {@code standby_cluster}. */
+  boolean isStandby;
 
   /** This many copies on these nodes, whichever data they have; 0: asynchronous mode. */
   record WantedSet(int copies, Set<NodeId> nodes) {}
@@ -94,13 +99,23 @@ public final class ElectionWorld extends World<ElectionHost> {
     cascades.begin();
     sites.begin();
     time.runUntil(HOSTILE_US, referee::check);
-    if (!mutation.isNoticedBy(WalkReport.Kind.NOT_WELL)) {
+    if (!mutation.isNoticedBy(WalkReport.Kind.NOT_WELL) && !drills()) {
       return; // a disabled rule shows during the faults
     }
     hostile = false;
     cascades.end();
     faults.end();
     new Recovery(this).awaited();
+    if (drills()) {
+      new Recovery(this).becomesWell("the last checks");
+      new StandbyDrill(this, new DrilledCluster(this)).run();
+      new Recovery(this).awaited();
+    }
+  }
+
+  /** A synchronous set that chance picks may never have enough members for a demotion. */
+  private boolean drills() {
+    return layout.standbyDrill() && (!setup.synchronous() || wish.policy().isPresent());
   }
 
   SortedSet<NodeId> members() {
@@ -113,8 +128,12 @@ public final class ElectionWorld extends World<ElectionHost> {
   }
 
   /** {@code number} identifies a change, so that the referee can find it again. */
-  private static Map<String, Object> config(long number, boolean pause, SyncPolicy policy) {
-    return new TreeMap<>(Map.of("n", number, "pause", pause, "policy", policy));
+  private Map<String, Object> config(long number, boolean pause, SyncPolicy policy) {
+    var config = new TreeMap<String, Object>(Map.of("n", number, "pause", pause, "policy", policy));
+    if (isStandby) {
+      config.put(StandbyCluster.KEY, SourceCluster.SECTION);
+    }
+    return config;
   }
 
   /** A change of the settings that neither begins nor ends a pause. */
@@ -130,6 +149,9 @@ public final class ElectionWorld extends World<ElectionHost> {
   protected DynamicSettings settings(Map<String, Object> config) {
     var timing = setup.timing();
     var policy = config.get("policy") instanceof SyncPolicy configured ? configured : wish.first();
+    if (mutation == Mutation.DEMOTED_WITHOUT_WAITING && StandbyCluster.isIn(config)) {
+      policy = SyncPolicy.ASYNCHRONOUS;
+    }
     return conditions.settings(
         Duration.ofMillis(setup.ttlMs()),
         new DetectionSettings(
@@ -141,7 +163,7 @@ public final class ElectionWorld extends World<ElectionHost> {
         mutation == Mutation.SECOND_SITE_OPTIONAL
             ? policy.with(Placement.of(CrossSite.PREFER_REMOTE))
             : sites.placed(policy),
-        ClusterRecord.isPause(config));
+        config);
   }
 
   MutantRules rulesOf(NodeId id) {

@@ -50,6 +50,10 @@ final class LossLedger {
     this.world = world;
   }
 
+  void forget() {
+    written.clear();
+  }
+
   void written(Wal wal) {
     written.put(wal.timeline(), wal);
   }

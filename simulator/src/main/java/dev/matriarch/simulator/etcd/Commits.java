@@ -71,6 +71,10 @@ final class Commits {
     acknowledged = acknowledged.filter(_ -> !isForced);
   }
 
+  void forget() {
+    acknowledged = Optional.empty();
+  }
+
   boolean any() {
     return acknowledged.isPresent();
   }

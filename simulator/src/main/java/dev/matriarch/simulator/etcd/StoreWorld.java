@@ -15,6 +15,7 @@ import dev.matriarch.simulator.stage.Layout;
 import dev.matriarch.simulator.stage.StoreSetup;
 import dev.matriarch.simulator.world.Cascades;
 import dev.matriarch.simulator.world.Host;
+import dev.matriarch.simulator.world.StandbyDrill;
 import dev.matriarch.simulator.world.World;
 import java.time.Duration;
 import java.util.Map;
@@ -38,6 +39,7 @@ public final class StoreWorld extends World<StoreHost> {
   final StoreReferee referee = new StoreReferee(this);
   final StoreMarkReader markReader = new StoreMarkReader(this);
   final Cascades cascades;
+  private final Layout layout;
   private final boolean failsafe;
 
   private StoreWorld(long seed, Optional<StoreRule> off, Dice dice, StoreSetup setup) {
@@ -50,8 +52,8 @@ public final class StoreWorld extends World<StoreHost> {
         setup.patroni() == 0
             && off.map(it -> it == StoreRule.WAIT_AFTER_FULL).orElse(seed % 5 == 2);
     var isFlat = off.isPresent() || leaves || setup.patroni() > 0;
-    cascades =
-        new Cascades(this, isFlat ? Layout.flat() : Layout.drawn(seed, false, Mutation.NONE));
+    layout = isFlat ? Layout.flat() : Layout.drawn(seed, false, Mutation.NONE);
+    cascades = new Cascades(this, layout);
     for (var number = 0; number < setup.size(); number++) {
       add(new StoreHost(this, new NodeId("n" + number), number < setup.patroni()));
     }
@@ -81,6 +83,11 @@ public final class StoreWorld extends World<StoreHost> {
     cascades.end();
     faults.end();
     new StoreRecovery(this).awaited();
+    if (layout.standbyDrill()) {
+      new StoreRecovery(this).awaited();
+      new StandbyDrill(this, new DrilledCluster(this)).run();
+      new StoreRecovery(this).awaited();
+    }
   }
 
   @Override
@@ -97,7 +104,7 @@ public final class StoreWorld extends World<StoreHost> {
         DetectionSettings.DEFAULT,
         setup.lagMaxBytes(),
         policy,
-        ClusterRecord.isPause(config));
+        config);
   }
 
   @Override

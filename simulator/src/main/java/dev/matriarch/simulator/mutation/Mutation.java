@@ -315,6 +315,16 @@ public enum Mutation {
       Shows.VIOLATION,
       "second-site",
       "with remote_only in strict mode, commits wait for a second site"),
+  DEMOTED_WITHOUT_WAITING(
+      Needs.SYNCHRONOUS,
+      Shows.VIOLATION,
+      "demotion-wait",
+      "a demotion keeps the synchronous set until its members have all WAL"),
+  SOURCE_NEVER_DIVERGES(
+      Needs.EITHER,
+      Shows.NOT_WELL,
+      "source-rewind",
+      "a standby leader is rewound when the source has lost WAL"),
 
   // Changes of the synchronous set.
   RECORD_BEFORE_POSTGRES(

@@ -1,13 +1,17 @@
 package dev.matriarch.simulator.stage;
 
 import dev.matriarch.protocol.postgres.WritePath;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.StandbyCluster;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import dev.matriarch.simulator.basis.Guardian;
+import dev.matriarch.simulator.world.SourceCluster;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -39,7 +43,7 @@ public record Conditions(
       DetectionSettings detection,
       long lagMaxBytes,
       SyncPolicy synchronous,
-      boolean pause) {
+      Map<String, Object> config) {
     return new DynamicSettings(
         ttl,
         Duration.ofMillis((long) (2_000 * timeScale)),
@@ -53,13 +57,14 @@ public record Conditions(
         Duration.ZERO,
         0,
         false,
-        pause,
+        ClusterRecord.isPause(config),
         Set.of(),
         true,
         false,
         Collections.emptySortedSet(),
         Collections.emptySortedMap(),
         List.of(),
-        Collections.emptySortedMap());
+        Collections.emptySortedMap(),
+        Optional.of(SourceCluster.SETTINGS).filter(_ -> StandbyCluster.isIn(config)));
   }
 }

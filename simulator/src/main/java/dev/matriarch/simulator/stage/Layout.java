@@ -13,10 +13,12 @@ import java.util.Optional;
  * @param cascades whether members have {@code replicatefrom} tags
  * @param passive whether a member is, at times, a delayed or archive-only standby
  * @param sites {@code synchronous_cross_site}; empty if members have no sites
+ * @param standbyDrill whether the run ends with a demotion and a promotion of the cluster
  */
-public record Layout(Dice dice, boolean cascades, boolean passive, Optional<CrossSite> sites) {
+public record Layout(
+    Dice dice, boolean cascades, boolean passive, Optional<CrossSite> sites, boolean standbyDrill) {
   public static Layout flat() {
-    return new Layout(new Dice(0), false, false, Optional.empty());
+    return new Layout(new Dice(0), false, false, Optional.empty(), false);
   }
 
   /**
@@ -30,12 +32,15 @@ public record Layout(Dice dice, boolean cascades, boolean passive, Optional<Cros
       case NONE -> {
         var rule = dice.hits(0.4) ? CrossSite.REMOTE_ONLY : dice.of(List.of(CrossSite.values()));
         var sites = Optional.of(rule).filter(_ -> planned && dice.hits(0.4));
-        yield new Layout(dice, dice.hits(0.2), dice.hits(0.1), sites);
+        yield new Layout(
+            dice, dice.hits(0.2), dice.hits(0.1), sites, sites.isEmpty() && dice.hits(0.1));
       }
-      case CHILD_STAYS_WITH_ITS_PARENT -> new Layout(dice, true, false, Optional.empty());
-      case UNFENCED_PROMISE_COUNTS -> new Layout(dice, false, true, Optional.empty());
+      case CHILD_STAYS_WITH_ITS_PARENT -> new Layout(dice, true, false, Optional.empty(), false);
+      case UNFENCED_PROMISE_COUNTS -> new Layout(dice, false, true, Optional.empty(), false);
       case SECOND_SITE_OPTIONAL ->
-          new Layout(dice, false, false, Optional.of(CrossSite.REMOTE_ONLY));
+          new Layout(dice, false, false, Optional.of(CrossSite.REMOTE_ONLY), false);
+      case DEMOTED_WITHOUT_WAITING, SOURCE_NEVER_DIVERGES ->
+          new Layout(dice, false, false, Optional.empty(), true);
       default -> flat();
     };
   }

@@ -57,7 +57,7 @@ public record Surroundings(
     if (mutation == Mutation.RECOVERED_UNHEARD) {
       return new Surroundings(Optional.empty(), 0, false, false, false, false, true);
     }
-    if (mutation == Mutation.SECOND_SITE_OPTIONAL) {
+    if (mutation == Mutation.SECOND_SITE_OPTIONAL || mutation == Mutation.DEMOTED_WITHOUT_WAITING) {
       return new Surroundings(Optional.of(policy(dice)), 0, false, false, false, false, false);
     }
     if (mutation != Mutation.NONE) {

@@ -88,15 +88,16 @@ final class Operations {
               () -> promote(timeline, node));
       case Decision.StartStandby(var upstream, _) ->
           current.after(30_000, () -> startStandby(upstream, node));
-      case Decision.Follow(var upstream, _) ->
+      case Decision.Follow(var upstream, var confirms, _) ->
           current.after(
               10_000,
               () -> {
-                if (!node.leader().equals(Optional.of(upstream))
+                if (!node.upstream().equals(Optional.of(upstream))
                     && node.cascade().parent().isEmpty()) {
                   world.marks.reached(Mark.FOLLOWED_THE_SUCCESSOR);
                 }
-                rejoining.follow(upstream, name(node), node);
+                rejoining.follow(
+                    upstream, confirms ? name(node) : IncarnationName.unconfirming(host.id), node);
                 current.end(postgres.phase == Postgres.Phase.STANDBY);
               });
       case Decision.Fence _ ->
@@ -106,11 +107,11 @@ final class Operations {
       case Decision.RecoverCrash _ ->
           current.after(100_000, () -> current.end(postgres.recoverCrash()));
       case Decision.Judge(var leader, _) ->
-          current.after(20_000, () -> rejoining.judge(world.host(leader), node));
-      case Decision.Rewind(var leader, _) -> rejoining.copy(world.host(leader), node);
+          current.after(20_000, () -> rejoining.judge(world.server(leader), node));
+      case Decision.Rewind(var leader, _) -> rejoining.copy(world.server(leader), node);
       case Decision.Clone(var leader, _, _) -> {
         postgres.wiped();
-        rejoining.copy(world.host(leader), node);
+        rejoining.copy(world.server(leader), node);
       }
       case Decision.TakeIncarnation(var id, _) ->
           current.after(

@@ -4,6 +4,7 @@ import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.settings.StandbyCluster;
 import dev.matriarch.protocol.timeline.Divergence;
 import dev.matriarch.protocol.timeline.Rejoin;
 import dev.matriarch.protocol.timeline.RestoreLimit;
@@ -36,7 +37,10 @@ final class Rejoining {
             ? RestoreLimit.NONE
             : RestoreLimit.behind(node.record());
     var parent = host.tags().replicateFrom().map(world::host);
-    if (node.readings().tags().noStream()) {
+    if (world.server(upstream) instanceof SourceCluster source) {
+      postgres.replication.follow(
+          source, StandbyCluster.applicationName(host.id, "simulated"), limit);
+    } else if (node.readings().tags().noStream()) {
       postgres.replication.restoreOnly(limit);
     } else if (world.mutation != Mutation.CHILD_STAYS_WITH_ITS_PARENT
         || parent.filter(it -> !it.on && postgres.replication.follows(it)).isEmpty()) {
@@ -45,7 +49,13 @@ final class Rejoining {
   }
 
   private boolean isReachable(Host leader, NodeState node) {
-    return leader.postgres.phase == Postgres.Phase.PRIMARY
+    if (leader instanceof SourceCluster) {
+      return leader.on;
+    }
+    var isStandbyLeader =
+        leader.postgres.phase == Postgres.Phase.STANDBY
+            && node.dynamic().standbyCluster().isPresent();
+    return (leader.postgres.phase == Postgres.Phase.PRIMARY || isStandbyLeader)
         && leader.postgres.timeline() == node.timeline()
         && !leader.postgres.foreign
         && world.linked(leader.id, host.id);
@@ -70,7 +80,7 @@ final class Rejoining {
     switch (judged) {
       case Divergence.Same _, Divergence.Behind _ -> {
         var own = postgres.wal.orElseThrow();
-        var follows = own.isPrefixOf(theirs);
+        var follows = own.isPrefixOf(theirs) || (node.followsSource() && theirs.isPrefixOf(own));
         Violation.require(
             follows || postgres.foreign || !world.numbersTimelines(),
             () -> "%s would follow with %s behind %s".formatted(host.id, own, theirs));
@@ -79,7 +89,9 @@ final class Rejoining {
       case Divergence.Diverged _, Divergence.RewindDecides _ -> {
         world.marks.reached(Mark.DIVERGED);
         var ignores =
-            world.mutation == Mutation.FOLLOWS_UNMEASURED && origin == Divergence.Origin.REPLICA;
+            (world.mutation == Mutation.FOLLOWS_UNMEASURED && origin == Divergence.Origin.REPLICA)
+                || (world.mutation == Mutation.SOURCE_NEVER_DIVERGES
+                    && leader instanceof SourceCluster);
         judged(ignores ? Rejoin.FOLLOW : Rejoin.REWIND, leader, node);
       }
       case Divergence.Unknown _ -> current.end(false);

@@ -114,7 +114,7 @@ public final class Replication {
   private void receive(boolean all) {
     var from = upstream.orElseThrow();
     if (!canStreamFrom(from)) {
-      heardUs = from.on && world.linked(from.id, host.id) ? NEVER : heardUs;
+      heardUs = from.on && world.reaches(from, host) ? NEVER : heardUs;
       return;
     }
     heardUs = world.time.nowUs();
@@ -133,7 +133,7 @@ public final class Replication {
         && from.postgres.hasReplayed()
         && !from.postgres.foreign
         && postgres.hasReplayed()
-        && world.linked(from.id, host.id);
+        && world.reaches(from, host);
   }
 
   /** A standby serves other standbys too. */
@@ -186,7 +186,7 @@ public final class Replication {
   /** Whether its chain of upstreams ends at {@code primary}. */
   public boolean isFedBy(Host primary) {
     var link = upstream;
-    for (var step = 0; step < world.hosts().size() && !link.equals(Optional.of(primary)); step++) {
+    for (var step = 0; step <= world.hosts().size() && !link.equals(Optional.of(primary)); step++) {
       link = link.flatMap(it -> it.postgres.replication.upstream);
     }
     return link.equals(Optional.of(primary));

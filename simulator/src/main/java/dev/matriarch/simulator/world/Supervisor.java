@@ -17,6 +17,7 @@ import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.Rebuilding;
+import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.simulator.basis.Program;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.mark.Mark;
@@ -251,8 +252,14 @@ public final class Supervisor {
       case NodeEffect.Identify(var change) -> toElection.send(() -> leadership.propose(change));
       case NodeEffect.RecordFork(var timeline, _) ->
           probe.fork(timeline).ifPresent(it -> toElection.send(() -> leadership.propose(it)));
-      case NodeEffect.ChangeSyncSet(var set) ->
-          toElection.send(() -> syncChange = leadership.propose(new RecordChange.Synchronise(set)));
+      case NodeEffect.ChangeSyncSet(var set) -> {
+        if (node.postgres().standby().isPresent()
+            && (node.dynamic().synchronous().mode() != SyncMode.OFF
+                || world.mutation == Mutation.DEMOTED_WITHOUT_WAITING)) {
+          StandbyDrill.requireCopies(host, node.syncSet().orElseThrow());
+        }
+        toElection.send(() -> syncChange = leadership.propose(new RecordChange.Synchronise(set)));
+      }
       case NodeEffect.ReleaseLease made -> {
         made.because().ifPresent(_ -> world.marks.reached(Mark.LEFT_UNABLE_TO_COMMIT));
         var sent = release.apply(made);
@@ -274,7 +281,8 @@ public final class Supervisor {
     // The checkpoint after a promotion, and the slots of a successor, take no time here.
     var ready =
         node.postgres().primary().isPresent()
-            || (node.postgres().standby().isPresent() && node.isNamedSuccessor());
+            || (node.postgres().standby().isPresent()
+                && (node.isNamedSuccessor() || node.ownSource().isPresent()));
     var address = Optional.of(host.address).filter(_ -> !host.witness);
     var details =
         new MemberReport.Agent(

@@ -38,6 +38,7 @@ public abstract class World<H extends Host> {
   final NodeMachine machine;
   private final Map<NodeId, H> byId = new HashMap<>();
   private final List<H> hosts = new ArrayList<>();
+  private Optional<SourceCluster> source = Optional.empty();
   private long lastId;
 
   protected World(
@@ -90,6 +91,19 @@ public abstract class World<H extends Host> {
 
   public final H host(NodeId id) {
     return Objects.requireNonNull(byId.get(id));
+  }
+
+  final void addSource(SourceCluster added) {
+    source = Optional.of(added);
+  }
+
+  /** A member, or the source of a standby cluster. */
+  final Host server(NodeId id) {
+    return source.filter(it -> it.id.equals(id)).<Host>map(it -> it).orElseGet(() -> host(id));
+  }
+
+  final boolean reaches(Host from, Host to) {
+    return from instanceof SourceCluster ? from.on : linked(from.id, to.id);
   }
 
   public final long nextId() {

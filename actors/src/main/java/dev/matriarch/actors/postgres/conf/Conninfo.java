@@ -4,10 +4,12 @@ import dev.matriarch.actors.postgres.connection.SessionSettings;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.protocol.model.Endpoint;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.StringJoiner;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
  * Where and how to connect by libpq. It holds no password: that is in the password file, so that
@@ -93,6 +95,20 @@ public record Conninfo(
     return new Conninfo(host, user, applicationName, passfile, all);
   }
 
+  /** A single host is used whatever its role, so that it may be a standby or a proxy. */
+  public Conninfo toPrimaryAmong(List<Endpoint> hosts) {
+    if (hosts.size() < 2) {
+      return this;
+    }
+    var all = new TreeMap<>(options);
+    all.put("host", hosts.stream().map(Endpoint::host).collect(Collectors.joining(",")));
+    all.put(
+        "port",
+        hosts.stream().map(it -> Integer.toString(it.port())).collect(Collectors.joining(",")));
+    all.put("target_session_attrs", "read-write");
+    return new Conninfo(host, user, applicationName, passfile, all);
+  }
+
   /** The text form that {@code primary_conninfo} and PostgreSQL's programs take. */
   public String format() {
     return format(Map.of());
@@ -105,8 +121,10 @@ public record Conninfo(
 
   private String format(Map<String, String> more) {
     var joiner = new StringJoiner(" ");
-    joiner.add(pair("host", host.host()));
-    joiner.add(pair("port", Integer.toString(host.port())));
+    if (!options.containsKey("host")) {
+      joiner.add(pair("host", host.host()));
+      joiner.add(pair("port", Integer.toString(host.port())));
+    }
     joiner.add(pair("user", user));
     joiner.add(pair("application_name", applicationName));
     joiner.add(pair("passfile", passfile.toString()));

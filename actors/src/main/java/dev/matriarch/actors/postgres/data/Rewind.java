@@ -74,8 +74,9 @@ public record Rewind(
    * The leader, as the role that may rewind.
    *
    * @param timeline on which it must be
+   * @param mayBeStandby as in a standby cluster; PostgreSQL 13 cannot rewind against one
    */
-  public record Source(Endpoint server, Credentials role, int timeline) {}
+  public record Source(Endpoint server, Credentials role, int timeline, boolean mayBeStandby) {}
 
   /** Rewinds; what is ended early has changed nothing, or has broken the directory. */
   public Result from(Source source, SourceWatch watch) {
@@ -120,7 +121,8 @@ public record Rewind(
   private static Optional<String> checkpointOf(Source source) {
     var target = PgConnection.to(source.server(), source.role());
     try (var connection = target.open(PgConnection.SHORT_JOB, CHECKPOINT_TIMEOUT)) {
-      if (Sql.row(connection, "SELECT pg_is_in_recovery()", row -> row.getBoolean(1))) {
+      if (!source.mayBeStandby()
+          && Sql.row(connection, "SELECT pg_is_in_recovery()", row -> row.getBoolean(1))) {
         return Optional.of("%s is not a primary yet".formatted(source.server()));
       }
       checkpointIfAllowed(connection);

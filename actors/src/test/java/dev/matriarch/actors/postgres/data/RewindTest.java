@@ -231,6 +231,6 @@ class RewindTest {
       Node target, Path bin, boolean restore, Node source, int timeline, SourceWatch watch) {
     return new Rewind(
             bin, OS_USER, target.dataDir(), target.home(), target.mark(), Optional.empty(), restore)
-        .from(new Rewind.Source(source.endpoint(), PgFixture.REWIND, timeline), watch);
+        .from(new Rewind.Source(source.endpoint(), PgFixture.REWIND, timeline, false), watch);
   }
 }

@@ -49,7 +49,7 @@ final class MemberText {
     fields.put("state", copies.orElse(member.state().text()));
     fields.put("role", member.role().text());
     fields.put("version", PATRONI);
-    if (member.role() == PgRole.PRIMARY && !member.ready()) {
+    if (member.role().leads() && !member.ready()) {
       fields.put("checkpoint_after_promote", false);
     }
     member.newest().ifPresent(it -> fields.put("xlog_location", it.bytes()));
@@ -166,7 +166,8 @@ final class MemberText {
   private static PgRole role(String text) {
     return switch (text) {
       case "master", "primary", "promoted" -> PgRole.PRIMARY;
-      case "replica", "standby_leader" -> PgRole.REPLICA;
+      case "replica" -> PgRole.REPLICA;
+      case "standby_leader" -> PgRole.STANDBY_LEADER;
       case "demoted" -> PgRole.DEMOTED;
       default -> PgRole.UNINITIALIZED;
     };

@@ -6,6 +6,7 @@ import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.postgres.WalSource;
+import dev.matriarch.protocol.settings.StandbyCluster;
 import dev.matriarch.protocol.sync.IncarnationName;
 import java.time.Duration;
 import java.util.Optional;
@@ -52,15 +53,27 @@ record LocalInstance(NodeState node, Duration now) {
 
   private Instance standby(String systemIdentifier, InstanceStatus.Standby standby) {
     var upstream = standby.upstream().endpoint().flatMap(node.members()::nodeAt);
+    var source =
+        node.dynamic()
+            .standbyCluster()
+            .map(StandbyCluster::id)
+            .filter(_ -> isNamedAsLeader(standby));
     var receiver = standby.walReceiver().filter(_ -> standby.isStreaming());
     return new Instance.Standby(
         systemIdentifier,
         node.walFence().position(standby.position()),
         standby.received().isPresent(),
         // A standby that connects under an outdated name has to follow again.
-        upstream.filter(_ -> standby.upstream().applicationName().equals(Optional.of(name()))),
+        upstream
+            .filter(_ -> standby.upstream().applicationName().equals(Optional.of(name())))
+            .or(() -> source),
         upstream.flatMap(from -> receiver.map(it -> new WalSource(from, it.timeline()))),
         now.minus(node.postgres().notStreamingSince().orElse(now)));
+  }
+
+  private boolean isNamedAsLeader(InstanceStatus.Standby standby) {
+    var prefix = StandbyCluster.applicationName(node.self(), "");
+    return standby.upstream().applicationName().filter(it -> it.startsWith(prefix)).isPresent();
   }
 
   private String name() {

@@ -24,15 +24,18 @@ import dev.matriarch.protocol.lifecycle.state.server.Work;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.EarlyFollowing;
 import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.StandbyCluster;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.sync.CrossSite;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Everything that the agent knows about its own node.
@@ -117,9 +120,37 @@ public record NodeState(
     return lease().known();
   }
 
-  /** The timeline of the record, or 0 without a record. */
+  /**
+   * The timeline that members should be on: the record's, or in a standby cluster the leader's. It
+   * is 0 without a record.
+   */
   public int timeline() {
-    return record().map(ClusterRecord::timeline).orElse(0);
+    var reserved = record().map(ClusterRecord::timeline).orElse(0);
+    if (!followsSource()) {
+      return reserved;
+    }
+    var own = postgres.standby().map(InstanceStatus.Standby::timeline);
+    var leaders = leaderStatus().filter(_ -> !holdsLease());
+    // A standby may be ahead of a new leader that has not reached the source yet.
+    var ahead = own.filter(_ -> leaders.filter(MemberStatus::streams).isEmpty());
+    return Stream.of(ahead, leaders.flatMap(MemberStatus::timeline))
+        .flatMap(Optional::stream)
+        .max(Integer::compare)
+        .orElse(reserved);
+  }
+
+  public boolean followsSource() {
+    return record().filter(ClusterRecord::followsSource).isPresent();
+  }
+
+  /** The source, if this node leads a standby cluster. */
+  public Optional<StandbyCluster> ownSource() {
+    return dynamic.standbyCluster().filter(_ -> holdsLease());
+  }
+
+  /** What the local WAL has to match: the leader's, or on a standby leader the source's. */
+  public Optional<NodeId> upstream() {
+    return ownSource().map(StandbyCluster::id).or(this::leader);
   }
 
   public long term() {

@@ -40,7 +40,7 @@ public sealed interface Decision {
               "starting PostgreSQL as a standby %s: "
                   .formatted(upstream.map(it -> "of " + it).orElse("without an upstream"));
           case Promote _ -> "promoting %s to primary: ".formatted(self);
-          case Follow(var leader, _) -> "changing the upstream to %s: ".formatted(leader);
+          case Follow(var leader, _, _) -> "changing the upstream to %s: ".formatted(leader);
           case Stop(var immediate, _) ->
               immediate ? "stopping PostgreSQL immediately: " : "stopping PostgreSQL: ";
           case RecoverCrash _ -> "running crash recovery in single-user mode: ";
@@ -65,6 +65,11 @@ public sealed interface Decision {
     /** In Patroni's words, which alert rules match. */
     public static Stay asLeader(NodeId self) {
       return new Stay(STEADY + self + "), the leader with the lock");
+    }
+
+    /** In Patroni's words, which alert rules match. */
+    public static Stay asStandbyLeader(NodeId self) {
+      return new Stay(STEADY + self + "), the standby leader with the lock");
     }
 
     /** In Patroni's words, which alert rules match. */
@@ -153,8 +158,15 @@ public sealed interface Decision {
     }
   }
 
-  /** Point the running standby to another upstream. */
-  record Follow(NodeId leader, String because) implements Decision {
+  /**
+   * Point the running standby to another upstream.
+   *
+   * @param confirms false: under a name that no commit waits for, because it may have diverged
+   */
+  record Follow(NodeId leader, boolean confirms, String because) implements Decision {
+    public Follow(NodeId leader, String because) {
+      this(leader, true, because);
+    }
 
     @Override
     public Optional<Operation> operation() {

@@ -4,6 +4,7 @@ import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.settings.StandbyCluster;
 import java.util.Optional;
 
 /** What this node's PostgreSQL should be, whatever state it is in. */
@@ -13,7 +14,11 @@ public sealed interface Goal {
 
   /** The member to which this leader has to hand over now, at an operator's request. */
   default Optional<NodeId> handover() {
-    return role() instanceof Primary primary ? primary.handover() : Optional.empty();
+    return switch (role()) {
+      case Primary primary -> primary.handover();
+      case StandbyLeader leader -> leader.handover();
+      default -> Optional.empty();
+    };
   }
 
   /** The member that this standby follows in advance, because it is about to become the leader. */
@@ -44,6 +49,15 @@ public sealed interface Goal {
 
   /** The primary, on the timeline of {@code record}. */
   record Primary(ClusterRecord record, Optional<NodeId> handover) implements Role {}
+
+  /**
+   * The leader of a standby cluster: a standby of {@code source}.
+   *
+   * @param missingCopies how many synchronous standbys a demotion still waits for
+   */
+  record StandbyLeader(
+      ClusterRecord record, StandbyCluster source, int missingCopies, Optional<NodeId> handover)
+      implements Role {}
 
   /**
    * A standby of {@code source}.
@@ -83,8 +97,16 @@ public sealed interface Goal {
     record Archive() implements Feed {}
   }
 
-  /** Ready for an election, because the cluster has no leader. */
-  record Leaderless(Optional<ClusterRecord> known) implements Role {}
+  /**
+   * Ready for an election, because the cluster has no leader.
+   *
+   * @param usesSourceSlot it streams through the source's slot, which the next leader needs
+   */
+  record Leaderless(Optional<ClusterRecord> known, boolean usesSourceSlot) implements Role {
+    public Leaderless(Optional<ClusterRecord> known) {
+      this(known, false);
+    }
+  }
 
   /** Anything but a primary: the voter has failed, so this node cannot learn who the leader is. */
   record NotVoting() implements Role {}

@@ -12,4 +12,5 @@ public sealed interface OperatorRequest
         RestartSchedule,
         RebuildRequest,
         RemovalRequest,
+        SourceRequest,
         LeaveStoreRequest {}

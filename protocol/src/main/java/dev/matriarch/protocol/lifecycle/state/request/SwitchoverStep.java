@@ -19,6 +19,7 @@ public enum SwitchoverStep {
 
   public static final List<SwitchoverStep> ON_LEADER =
       List.of(CHECKPOINT, MOVE_STANDBYS, STEP_DOWN, AWAIT_PRIMARY);
+  public static final List<SwitchoverStep> ON_STANDBY_LEADER = List.of(STEP_DOWN, AWAIT_PRIMARY);
   public static final List<SwitchoverStep> WITHOUT_LEADER = List.of(FORCE_ELECTION, AWAIT_PRIMARY);
   public static final List<SwitchoverStep> THROUGH_ETCD = List.of(AWAIT_OTHER_AGENT);
 

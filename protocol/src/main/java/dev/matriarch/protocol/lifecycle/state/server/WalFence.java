@@ -50,7 +50,7 @@ public record WalFence(
     var open = HaView.Seal.OPEN;
     var none = Optional.<Position>empty();
     return switch (decision) {
-      case Decision.Follow(var source, _) ->
+      case Decision.Follow(var source, _, _) ->
           new WalFence(open, least, false, Optional.of(source), gate);
       case Decision.Promote _ -> new WalFence(open, none, whole, upstream, gate);
       case Decision.Initialise _, Decision.StartPrimary _, Decision.RecoverCrash _ ->

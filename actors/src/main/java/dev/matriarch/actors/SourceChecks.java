@@ -1,0 +1,103 @@
+package dev.matriarch.actors;
+
+import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.actors.postgres.connection.PgConnection;
+import dev.matriarch.actors.postgres.sql.ReplicationProtocol;
+import dev.matriarch.actors.postgres.sql.SourceServer;
+import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.settings.StandbyCluster;
+import dev.matriarch.protocol.status.NodeView;
+import java.sql.SQLException;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/** What an operator should know of the source before a cluster is demoted or promoted. Blocks. */
+record SourceChecks(PostgresHost host, NodeView view) {
+  private static final Pattern IGNORES_THE_SECTION = Pattern.compile("0\\.[12]\\..*");
+
+  /** Why {@code standby_cluster} must not be changed to {@code source}. */
+  Optional<String> refusal(Optional<StandbyCluster> before, StandbyCluster source) {
+    if (before.map(StandbyCluster::hosts).equals(Optional.of(source.hosts()))) {
+      return Optional.empty();
+    }
+    for (var member : view.members().values()) {
+      if (IGNORES_THE_SECTION.matcher(member.version()).matches()) {
+        return Optional.of(
+            "standby_cluster: %s runs version %s, which does not support it. Upgrade its agent first."
+                .formatted(member.node(), member.version()));
+      }
+      if (member.postgres().filter(source.hosts()::contains).isPresent()) {
+        return Optional.of(
+            "standby_cluster: %s is %s, a member of this cluster. Name the servers of the other cluster."
+                .formatted(member.postgres().get(), member.node()));
+      }
+    }
+    if (source.hosts().isEmpty()) {
+      return Optional.empty();
+    }
+    return switch (find(source)) {
+      case SourceServer.Search.Found _ -> Optional.empty();
+      case SourceServer.Search.Foreign(var why) -> Optional.of("standby_cluster: " + why);
+      // A typing error must not stop the primary.
+      case SourceServer.Search.Unreachable(var why) ->
+          Optional.of("standby_cluster: " + why).filter(_ -> before.isEmpty());
+    };
+  }
+
+  /** Whether the source still accepts writes, and how much of its WAL this member lacks. */
+  OperatorAnswer describe() {
+    var source = view.settings().standbyCluster();
+    if (source.isEmpty()) {
+      return OperatorAnswer.notPossible("this is not a standby cluster");
+    }
+    var unknown =
+        ". It is not known whether the source accepts writes, or how much WAL is missing.";
+    var text =
+        source.get().hosts().isEmpty()
+            ? "This cluster replicates from a WAL archive only" + unknown
+            : switch (find(source.get())) {
+              case SourceServer.Search.Found(var server) -> compared(server);
+              case SourceServer.Search.Foreign(var why) ->
+                  "The source is unusable: " + why + unknown;
+              case SourceServer.Search.Unreachable(var why) ->
+                  "The source is unreachable: " + why.replaceFirst("\\.$", "") + unknown;
+            };
+    return new OperatorAnswer(OperatorAnswer.Result.DONE, text);
+  }
+
+  private String compared(SourceServer server) {
+    var role =
+        server.isPrimary()
+            ? "The source at %s still accepts writes: a promotion makes a second primary. Demote or"
+                + " stop the source first."
+            : "The source at %s accepts no writes.";
+    String missing;
+    try {
+      var own =
+          new ReplicationProtocol(PgConnection.localReplication(host.settings()))
+              .identifySystem()
+              .position();
+      var bytes = own.lsn().bytesBehind(server.end().lsn());
+      missing =
+          bytes == 0 && own.timeline() == server.end().timeline()
+              ? "%s has all of its WAL.".formatted(view.self().node())
+              : "%s lacks %d bytes of its WAL%s."
+                  .formatted(
+                      view.self().node(),
+                      bytes,
+                      own.timeline() == server.end().timeline()
+                          ? ""
+                          : ", and is on timeline %d instead of %d"
+                              .formatted(own.timeline(), server.end().timeline()));
+    } catch (SQLException e) {
+      missing = "Could not read the local WAL position: " + e.getMessage();
+    }
+    return role.formatted(server.endpoint()) + " " + missing;
+  }
+
+  private SourceServer.Search find(StandbyCluster source) {
+    var identifier = view.record().flatMap(ClusterRecord::systemIdentifier);
+    return SourceServer.find(source, host.settings().replication(), identifier);
+  }
+}

@@ -1,0 +1,67 @@
+package dev.matriarch.actors.postgres.data;
+
+import dev.matriarch.actors.postgres.connection.PgConnection;
+import dev.matriarch.actors.postgres.connection.Sql;
+import dev.matriarch.actors.postgres.os.PgCommand;
+import dev.matriarch.actors.postgres.process.ControlData;
+import dev.matriarch.protocol.postgres.Outcome;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * Archives the WAL segment with a demoted primary's shutdown checkpoint, which PostgreSQL leaves
+ * out. Without it, a cluster that follows the archive is promoted before that record, and the
+ * demoted one has diverged.
+ *
+ * <p>It is archived only once the server runs as a standby: that never continues the segment.
+ */
+public record LastSegment(PgConnection local, Path dataDir, Optional<String> osUser) {
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
+  private static final String COMMAND =
+      "SELECT setting FROM pg_settings WHERE name = 'archive_command'"
+          + " AND current_setting('archive_mode') <> 'off'";
+
+  /** Archives the segment of the checkpoint in {@code stopped}, as read before the start. */
+  public Outcome archive(ControlData stopped) {
+    var at = stopped.checkpoint();
+    var bytes = at.lsn().bytes();
+    var name =
+        "%08X%08X%08X"
+            .formatted(
+                at.timeline(), bytes >>> 32, (bytes & 0xFFFFFFFFL) / stopped.walSegmentBytes());
+    Optional<String> command;
+    try (var connection = local.open(PgConnection.SHORT_JOB, PgConnection.STATEMENT_TIMEOUT)) {
+      command = Sql.value(connection, COMMAND).filter(it -> !it.isBlank());
+    } catch (SQLException e) {
+      return new Outcome.Failed("could not read archive_command: " + e.getMessage());
+    }
+    if (command.isEmpty()) {
+      return new Outcome.Done("archive_command is not set");
+    }
+    var line =
+        Pattern.compile("%[pf%]")
+            .matcher(command.get())
+            .replaceAll(it ->
+                switch (it.group()) {
+                  case "%p" -> "pg_wal/" + name;
+                  case "%f" -> name;
+                  default -> "%";
+                });
+    var argv = List.of("env", "--chdir=" + dataDir, "sh", "-c", line);
+    return switch (PgCommand.of(osUser, argv).run(TIMEOUT)) {
+      case PgCommand.Result.Exited(var code, _, _) when code == 0 ->
+          new Outcome.Done("archived " + name);
+      case PgCommand.Result.Exited(_, _, var said) -> failed(name, said);
+      case PgCommand.Result.TimedOut(_, var said) -> failed(name, "timed out: " + said);
+      case PgCommand.Result.NotRun(var reason) -> failed(name, reason);
+    };
+  }
+
+  private static Outcome failed(String name, String why) {
+    return new Outcome.Failed("could not archive the last WAL segment %s: %s".formatted(name, why));
+  }
+}

@@ -1,0 +1,56 @@
+package dev.matriarch.simulator.etcd;
+
+import dev.matriarch.protocol.settings.StandbyCluster;
+import dev.matriarch.simulator.world.Host;
+import dev.matriarch.simulator.world.SourceCluster;
+import dev.matriarch.simulator.world.StandbyDrill;
+import dev.matriarch.simulator.world.Supervisor;
+import java.util.Map;
+import java.util.Optional;
+
+/** Lets a {@link StandbyDrill} operate a cluster whose lease is in etcd. */
+record DrilledCluster(StoreWorld world) implements StandbyDrill.Cluster {
+  private Optional<StoreAgent> agent(Host host) {
+    return world.host(host.id).agent instanceof StoreAgent agent && agent.isUp()
+        ? Optional.of(agent)
+        : Optional.empty();
+  }
+
+  @Override
+  public Optional<Supervisor> supervisor(Host host) {
+    return agent(host).map(StoreAgent::supervisor);
+  }
+
+  @Override
+  public void ask(Host host, boolean standby) {
+    var section = standby ? SourceCluster.SECTION : Map.of();
+    agent(host)
+        .filter(it -> !it.paused())
+        .ifPresent(it -> {
+          var _ = StoreFaults.configure(it, Map.of(StandbyCluster.KEY, section));
+        });
+  }
+
+  @Override
+  public void isolate(Host host, long forUs) {
+    var member = world.host(host.id);
+    member.cutOff = true;
+    member.alone = true;
+    world.time.after(
+        forUs,
+        () -> {
+          member.cutOff = false;
+          member.alone = false;
+        });
+  }
+
+  @Override
+  public void check() {
+    world.referee.check();
+  }
+
+  @Override
+  public void forgetCommits() {
+    world.referee.commits.forget();
+  }
+}

@@ -65,6 +65,27 @@ groups:
         annotations:
           summary: "{{ $labels.scope }}: {{ $value | humanize1024 }}B of WAL would be lost if the leader failed now"
           manual: production/replication-modes.md#failure-tolerance
+      - alert: MatriarchSlotRetainsWal
+        expr: matriarch_slot_retained_bytes > 4 * 1024 * 1024 * 1024
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.scope }}: slot {{ $labels.slot }} retains {{ $value | humanize1024 }}B of WAL on {{ $labels.name }}"
+          manual: production/replication-slots.md#retained-wal
+      - alert: MatriarchSlotNotReady
+        expr: matriarch_slot_state{type="logical", state="waiting"} > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.scope }}: logical slot {{ $labels.slot }} would not survive a failover"
+          manual: production/replication-slots.md#slot-states
+      - alert: MatriarchSlotLost
+        expr: matriarch_slot_state{state="lost"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.scope }}: slot {{ $labels.slot }} is lost, and its consumer must be reinitialized"
+          manual: production/replication-slots.md#a-lost-slot
       - alert: MatriarchPaused
         expr: max by (scope) (patroni_is_paused) > 0
         for: 1h

@@ -73,3 +73,21 @@ tests:
         exp_alerts:
           - exp_labels: {scope: well, name: b, file: restapi.certfile, severity: critical}
             exp_annotations: {summary: 'well: a certificate in restapi.certfile on b expires within a day, or has expired', manual: 'production/tls.md#renewing-a-certificate'}
+  - interval: 1m
+    input_series:
+      - {series: 'matriarch_slot_retained_bytes{scope="well", name="a", slot="b"}', values: '1000x40'}
+      - {series: 'matriarch_slot_retained_bytes{scope="well", name="b", slot="cdc"}', values: '5368709120x40'}
+      - {series: 'matriarch_slot_state{scope="well", name="a", slot="b", type="physical", state="waiting"}', values: '1x40'}
+      - {series: 'matriarch_slot_state{scope="well", name="a", slot="cdc", type="logical", state="waiting"}', values: '1x40'}
+    alert_rule_test:
+      - {eval_time: 35m, alertname: MatriarchSlotLost}
+      - eval_time: 15m
+        alertname: MatriarchSlotRetainsWal
+        exp_alerts:
+          - exp_labels: {scope: well, name: b, slot: cdc, severity: warning}
+            exp_annotations: {summary: 'well: slot cdc retains 5GiB of WAL on b', manual: 'production/replication-slots.md#retained-wal'}
+      - eval_time: 35m
+        alertname: MatriarchSlotNotReady
+        exp_alerts:
+          - exp_labels: {scope: well, name: a, slot: cdc, type: logical, state: waiting, severity: warning}
+            exp_annotations: {summary: 'well: logical slot cdc would not survive a failover', manual: 'production/replication-slots.md#slot-states'}

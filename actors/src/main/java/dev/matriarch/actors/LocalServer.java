@@ -83,7 +83,7 @@ final class LocalServer {
     operations = new Operations(host, inbox, guardian::started, current::mayFollow);
     sync = new SyncKeeper(host, inbox);
     writes = new WriteAttempts(host, inbox);
-    chores = new PrimaryChores(host, inbox, now);
+    chores = new PrimaryChores(host, inbox, problems, now);
     archive = new ArchiveWatch(host, problems);
     configuration = new ConfigurationWatch(host, problems);
   }
@@ -151,6 +151,10 @@ final class LocalServer {
 
   Optional<RecordChange> fork(NodeEffect.RecordFork fork) {
     return chores.fork(fork.timeline(), fork.planned());
+  }
+
+  Optional<RecordChange> createdSlots(NodeState node, Duration now) {
+    return chores.createdSlots(node, now);
   }
 
   /** Begins the background jobs that are due. Called after each decision. */

@@ -15,6 +15,8 @@ import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
 import dev.matriarch.protocol.operator.request.SettingsRequest;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.slot.SlotOverview;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -75,7 +77,8 @@ record SettingsWork(
       case SettingsChange.Wrong(var why) -> new OperatorAnswer(Result.WRONG, why);
       case SettingsChange.Outdated(var why) -> new OperatorAnswer(Result.BUSY, why);
       case SettingsChange.Proposed proposed -> {
-        var refused = host.map(it -> refused(it, record.config(), proposed)).orElseGet(List::of);
+        var refused = new ArrayList<>(walLevelInUse(record, proposed));
+        host.ifPresent(it -> refused.addAll(refused(it, record.config(), proposed)));
         if (!refused.isEmpty()) {
           yield new OperatorAnswer(Result.WRONG, SettingsChange.Wrong.of(refused).why());
         }
@@ -130,6 +133,25 @@ record SettingsWork(
       }
       LockSupport.parkNanos(LOOK_EVERY.toNanos());
     }
+  }
+
+  /** PostgreSQL does not start with a logical slot and a lower {@code wal_level}. */
+  private List<String> walLevelInUse(ClusterRecord record, SettingsChange.Proposed proposed) {
+    var before = DynamicSettingsReader.read(record.config()).settings();
+    if (!decodes(before) || decodes(proposed.settings())) {
+      return List.of();
+    }
+    return view.get().stream()
+        .flatMap(it -> SlotOverview.of(it).slots().stream())
+        .filter(it -> it.definition().isPresent() && !it.retainedBytes().isEmpty())
+        .map(it ->
+            "postgresql.parameters.wal_level must remain logical while the replication slot %s exists on %s. Drop the slot first."
+                .formatted(it.name(), it.retainedBytes().firstKey()))
+        .toList();
+  }
+
+  private static boolean decodes(DynamicSettings settings) {
+    return "logical".equals(settings.parameters().get("wal_level"));
   }
 
   private static List<String> refused(

@@ -259,6 +259,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
 
   private void publish(Decision decision, Duration pollIn, Duration now) {
     failovers.untold(node, now).ifPresent(this::propose);
+    server.flatMap(it -> it.createdSlots(node, now)).ifPresent(this::propose);
     var upkeep = server.map(it -> it.keepUp(node, now)).orElse(LocalServer.Upkeep.NONE);
     journal.look(node, publisher.show(node, upkeep, failovers.log(), decision, now), now);
     var hurries = !failovers.isSettled() && POLL_DURING_FAILOVER.compareTo(pollIn) < 0;

@@ -30,22 +30,31 @@ final class SimulatedSlots {
   }
 
   void apply(SlotPlan plan) {
-    held.keySet().removeAll(plan.drop());
-    held.keySet().removeAll(plan.recreate());
-    create(plan.recreate());
-    create(plan.create());
+    for (var step : plan.steps()) {
+      switch (step) {
+        case SlotPlan.Step.Create(var name, _) -> held.putIfAbsent(name, Duration.ZERO);
+        case SlotPlan.Step.Drop(var name) -> held.remove(name);
+        case SlotPlan.Step.Advance(var name, _, _) -> held.replace(name, Duration.ZERO);
+      }
+    }
   }
 
   List<ReplicationSlot> look() {
+    var end = Optional.of(SimulatedServer.END);
+    var decoding = Optional.of(new ReplicationSlot.Decoding("", "", false, false, end));
     return held.keySet().stream()
         .map(it ->
             new ReplicationSlot(
                 it,
-                !logical.contains(it),
                 active.contains(it),
                 false,
-                Optional.of(SimulatedServer.END),
-                false))
+                end,
+                false,
+                Optional.empty(),
+                false,
+                Optional.empty(),
+                false,
+                decoding.filter(_ -> logical.contains(it))))
         .toList();
   }
 

@@ -382,6 +382,7 @@ class WireMessageTest {
                 Optional.of("refused"))),
         Optional.empty(),
         Optional.empty(),
+        Optional.empty(),
         Optional.empty());
   }
 

@@ -24,6 +24,7 @@ import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.postgres.WritePath.OnDiskFull;
 import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,7 +33,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /** Records every default: whoever changes one changes what running clusters do. */
@@ -120,7 +120,7 @@ class DefaultsTest {
                 Set.of(),
                 true,
                 true,
-                new TreeSet<>(),
+                SlotSettings.DEFAULT,
                 new TreeMap<>(),
                 List.of(),
                 new TreeMap<>()));

@@ -11,6 +11,7 @@ import dev.matriarch.deploy.cli.ReloadCommand;
 import dev.matriarch.deploy.cli.RemoveCommand;
 import dev.matriarch.deploy.cli.RestartAgentCommand;
 import dev.matriarch.deploy.cli.RestartCommand;
+import dev.matriarch.deploy.cli.SlotsCommand;
 import dev.matriarch.deploy.cli.TopologyCommand;
 import dev.matriarch.deploy.cli.Version;
 import dev.matriarch.deploy.cli.VersionCommand;
@@ -65,6 +66,7 @@ public final class Matriarch implements Callable<Integer> {
           TopologyCommand.class,
           TopCommand.class,
           HistoryCommand.class,
+          SlotsCommand.class,
           SwitchoverCommand.class,
           FailoverCommand.class,
           RestartCommand.class,

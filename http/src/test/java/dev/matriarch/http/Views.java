@@ -10,6 +10,7 @@ import dev.matriarch.protocol.postgres.PendingParameter;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.postgres.ReplicationRow;
+import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.postgres.WritePath.OnDiskFull;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.HistoryEntry;
@@ -19,6 +20,7 @@ import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.Failover;
 import dev.matriarch.protocol.status.FailoverLog;
@@ -29,6 +31,7 @@ import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.Rebuilding;
 import dev.matriarch.protocol.status.Rehearsal;
 import dev.matriarch.protocol.status.Silence;
+import dev.matriarch.protocol.status.SlotReport;
 import dev.matriarch.protocol.status.WritePathStatus;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.time.Duration;
@@ -39,7 +42,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.TreeSet;
 
 /**
  * Builds views of a cluster {@code db1* db2 db3} whose leader {@code db1} is at 5000148; time is
@@ -78,6 +80,7 @@ public final class Views {
   private Optional<Lsn> leaderEnd = Optional.empty();
   private Optional<Map<String, Object>> scheduledRestart = Optional.empty();
   private boolean hangs;
+  private Optional<SlotReport> slots = Optional.empty();
   private Rehearsal rehearsal = Rehearsal.PASSED;
   private Optional<Rebuilding> rebuilding = Optional.empty();
   private final SortedMap<NodeId, Silence> silent = new TreeMap<>();
@@ -135,6 +138,20 @@ public final class Views {
   public Views detail(InstanceDetail newDetail) {
     detail = newDetail;
     return this;
+  }
+
+  /** Of this node, which is the only one that reports any. */
+  public Views slots(ReplicationSlot... own) {
+    slots = Optional.of(new SlotReport(List.of(own), Set.of()));
+    return detail(
+        new InstanceDetail(
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            false,
+            List.of(),
+            List.of(own)));
   }
 
   public Views told(String latestEndLsn) {
@@ -261,7 +278,7 @@ public final class Views {
         Set.of(),
         true,
         true,
-        new TreeSet<>(),
+        SlotSettings.DEFAULT,
         new TreeMap<>(),
         List.of(),
         new TreeMap<>());
@@ -431,6 +448,7 @@ public final class Views {
         Optional.of(node.equals(self) ? rehearsal : Rehearsal.PASSED),
         Optional.empty(),
         Optional.empty(),
-        Optional.empty());
+        Optional.empty(),
+        slots.filter(_ -> node.equals(self)));
   }
 }

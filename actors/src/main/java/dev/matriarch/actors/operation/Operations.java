@@ -179,7 +179,13 @@ public final class Operations {
   }
 
   public Supplier<OperationResult> stop(StopMode mode, NodeState node) {
-    return () -> new Shutdown(host, inbox).run(mode, node.dynamic(), node.isSynchronous());
+    return () ->
+        new Shutdown(host, inbox)
+            .run(
+                mode,
+                node.dynamic(),
+                node.isSynchronous(),
+                StandbyProvisions.dispensableSenders(node));
   }
 
   /** The progress of the clone or rewind. */

@@ -181,9 +181,9 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
                       // By the name of the standby it could confirm commits of which half a copy
                       // is left.
                       host.agent().name().value() + " copy",
-                      // A standby has no slots for members.
-                      Optional.of(SlotNames.of(host.agent().name()))
-                          .filter(_ -> dynamic.useSlots() && from.equals(leader))),
+                      // A standby advances its slots itself.
+                      SlotNames.usedBy(host.agent().name(), host.agent().tags(), dynamic.useSlots())
+                          .filter(_ -> from.equals(leader))),
                   watch);
       case ReplicaMethod.Script script ->
           new ReplicaScript(

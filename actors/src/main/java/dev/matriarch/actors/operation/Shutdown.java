@@ -12,7 +12,9 @@ import dev.matriarch.protocol.lifecycle.state.server.StopMode;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import java.io.IOException;
 import java.time.Duration;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,7 +27,11 @@ record Shutdown(PostgresHost host, NodeInbox inbox) {
 
   private static final Duration DRAIN_ASYNCHRONOUS = Duration.ofSeconds(5);
 
-  OperationResult run(StopMode mode, DynamicSettings dynamic, boolean synchronous) {
+  OperationResult run(
+      StopMode mode,
+      DynamicSettings dynamic,
+      boolean synchronous,
+      Set<Integer> dispensableSenders) {
     // A stop that is urgent does not wait for the operator's script.
     if (mode != StopMode.IMMEDIATE && mode != StopMode.FAILING) {
       Script.of(host.agent(), dynamic, ScriptSettings::beforeStop).ifPresent(this::beforeStop);
@@ -36,11 +42,16 @@ record Shutdown(PostgresHost host, NodeInbox inbox) {
           case IMMEDIATE -> host.stop(true);
           case FAST -> host.stop(false);
           case FAILING -> host.stopSick();
-          case DRAINING -> host.stopDraining(drain, true, _ -> {});
-          case HAND_OVER_ONCE_WRITTEN -> host.stopDraining(drain, false, this::report);
-          case HAND_OVER_ONCE_SENT -> host.stopDraining(drain, true, this::report);
+          case DRAINING -> host.stopDraining(drain, dispensableSenders, true, _ -> {});
+          case HAND_OVER_ONCE_WRITTEN ->
+              host.stopDraining(drain, dispensableSenders, false, this::report);
+          case HAND_OVER_ONCE_SENT ->
+              host.stopDraining(drain, dispensableSenders, true, this::report);
         };
     var held = outcome instanceof Outcome.Done && RunningPostmaster.isHeld(host.dataDir());
+    if (mode == StopMode.FAST && outcome instanceof Outcome.Done && !held) {
+      changeSlotFiles();
+    }
     return new OperationResult(
         Operation.STOP,
         outcome,
@@ -58,5 +69,13 @@ record Shutdown(PostgresHost host, NodeInbox inbox) {
         .ifPresentOrElse(
             it -> LOG.warn("before_stop: {} {}; stopping PostgreSQL anyway", name, it),
             () -> LOG.info("before_stop: {} completed", name));
+  }
+
+  private void changeSlotFiles() {
+    try {
+      host.site().slotFiles().apply();
+    } catch (IOException e) {
+      LOG.warn("could not update the copies of the logical replication slots: {}", e.toString());
+    }
   }
 }

@@ -34,6 +34,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -215,7 +216,7 @@ public record PostgresHost(Supplier<AgentSettings> source, Site site) {
         .<PgConf.ServerRole>map(it ->
             new PgConf.ServerRole.StandbyOf(
                 Optional.of(conninfo(it, applicationName)),
-                Optional.of(SlotNames.of(agent().name())).filter(_ -> dynamic.useSlots()),
+                SlotNames.usedBy(agent().name(), agent().tags(), dynamic.useSlots()),
                 it.limit()))
         .orElseGet(PgConf.ServerRole.Fenced::new);
   }
@@ -306,11 +307,13 @@ public record PostgresHost(Supplier<AgentSettings> source, Site site) {
    * A fast stop that does not wait for ever for standbys and logical subscribers.
    *
    * @param drain how long they may take, before the shutdown checkpoint and after it
-   * @param sent and {@code written}: see {@link DrainingStop}
+   * @param dispensable also {@code sent} and {@code written}: see {@link DrainingStop}
    */
-  public Outcome stopDraining(Duration drain, boolean sent, Consumer<ControlData> written) {
+  public Outcome stopDraining(
+      Duration drain, Set<Integer> dispensable, boolean sent, Consumer<ControlData> written) {
     var timeout = settings().pgCtlTimeout();
-    return new DrainingStop(dataDir(), drain, timeout, this::state, sent, written).run();
+    return new DrainingStop(dataDir(), drain, timeout, this::state, dispensable, sent, written)
+        .run();
   }
 
   private Optional<ControlData.State> state() {

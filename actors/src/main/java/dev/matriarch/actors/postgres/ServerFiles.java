@@ -10,6 +10,7 @@ import dev.matriarch.actors.postgres.conf.PgConf;
 import dev.matriarch.actors.postgres.conf.RestoreCommand;
 import dev.matriarch.actors.postgres.conf.RuntimeDirectories;
 import dev.matriarch.actors.postgres.conf.StandbyLimits;
+import dev.matriarch.actors.postgres.conf.SynchronizedSlots;
 import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.file.PgPass;
 import dev.matriarch.actors.postgres.file.SyncSettingFile;
@@ -26,6 +27,7 @@ import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import java.util.ArrayList;
 import java.util.List;
@@ -195,6 +197,9 @@ public record ServerFiles(
     synchrony
         .forConfiguration()
         .ifPresent(it -> parameters.put(SyncSettingFile.PARAMETER, it.format()));
+    if (holdsConsumers(dynamic, conf)) {
+      parameters.putIfAbsent(SynchronizedSlots.PARAMETER, SynchronizedSlots.DERIVED);
+    }
     return switch (role) {
       case PgConf.ServerRole.Primary _ -> parameters;
       case PgConf.ServerRole.Fenced _ -> cancelable(standby(tools, parameters, RestoreLimit.NONE));
@@ -210,6 +215,14 @@ public record ServerFiles(
         yield cancelable(standby(tools, parameters, limit));
       }
     };
+  }
+
+  private static boolean holdsConsumers(DynamicSettings dynamic, PgConf conf) {
+    return dynamic.slots().holdsConsumers()
+        && dynamic.useSlots()
+        && dynamic.synchronous().mode() != SyncMode.OFF
+        && conf.version().traits().awaitsMissingSlots(conf.version().minor())
+        && !conf.isOperators(SynchronizedSlots.PARAMETER);
   }
 
   private static SortedMap<String, String> cancelable(SortedMap<String, String> parameters) {
@@ -310,7 +323,8 @@ public record ServerFiles(
     var parameters = EffectiveParameters.of(dynamic, settings, agent.scope());
     var logins = new ArrayList<>(List.of(AgentAccess.Login.replication(settings.replication())));
     var rewinds = settings.rewind().orElse(settings.superuser());
-    if (settings.rewinds(dynamic) && (rewinds.password().isPresent() || !rewinds.tls().isEmpty())) {
+    if ((settings.rewinds(dynamic) || dynamic.slots().copying().byFile())
+        && (rewinds.password().isPresent() || !rewinds.tls().isEmpty())) {
       logins.add(AgentAccess.Login.sql(rewinds));
     }
     if (conf.version().traits().copiesSlots()

@@ -3,6 +3,7 @@ package dev.matriarch.actors.postgres;
 import dev.matriarch.actors.postgres.conf.MemberAddresses;
 import dev.matriarch.actors.postgres.file.AgentDirectory;
 import dev.matriarch.actors.postgres.file.RebuildMark;
+import dev.matriarch.actors.postgres.file.SlotFiles;
 import dev.matriarch.actors.postgres.file.TimelineNumbers;
 import dev.matriarch.actors.postgres.guardian.GuardianHome;
 import dev.matriarch.actors.postgres.process.PostgresInstallation;
@@ -13,7 +14,7 @@ import java.util.function.Supplier;
 
 /**
  * Where the guardian, the mark of a rebuild, the reserved timelines and the programs are, who sets
- * for whom commits wait, and where the other members connect from.
+ * for whom commits wait, where the other members connect from, and which slot files are to change.
  */
 public record Site(
     GuardianHome guardian,
@@ -21,7 +22,8 @@ public record Site(
     TimelineNumbers numbers,
     PostgresInstallation tools,
     SyncSettingWriter synchrony,
-    MemberAddresses members) {
+    MemberAddresses members,
+    SlotFiles slotFiles) {
   /**
    * That of an agent.
    *
@@ -37,6 +39,7 @@ public record Site(
         new TimelineNumbers(settings.dataDir(), control),
         tools,
         new SyncSettingWriter(() -> source.get().postgresql().orElseThrow(), tools, control),
-        new MemberAddresses(source.get().otherHosts().values()));
+        new MemberAddresses(source.get().otherHosts().values()),
+        new SlotFiles(settings.dataDir()));
   }
 }

@@ -36,7 +36,7 @@ public record PatroniSlots(NodeId self, Latest<Optional<NodeView>> view) {
     var slots = new TreeMap<String, Lsn>();
     view.get().map(it -> it.detail().slots()).stream()
         .flatMap(List::stream)
-        .filter(ReplicationSlot::physical)
+        .filter(ReplicationSlot::isPhysical)
         .forEach(slot -> slot.restartLsn().ifPresent(it -> slots.put(slot.name(), it)));
     slots.put(SlotNames.of(self), end);
     return slots;

@@ -28,13 +28,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * What is done on a running PostgreSQL beside the decisions: a checkpoint after each promotion (so
- * that others may rewind from here), the exact fork for the history, and the members' slots. It
+ * that others may rewind from here), the exact fork for the history, and the replication slots. It
  * runs on virtual threads, one piece at a time.
  */
 public final class PrimaryChores {
@@ -64,6 +65,7 @@ public final class PrimaryChores {
   private final Consumer<Report> reports;
   private final SlotNotes notes;
   private final SlotKeeper slots;
+  private final LogicalSlotKeeper logicalSlots;
   private Optional<Integer> checkpointed = Optional.empty();
   private boolean checkpointing;
   private boolean makingRoles;
@@ -75,7 +77,7 @@ public final class PrimaryChores {
   private Duration rolesAt = Duration.ZERO;
   private Duration nextCheckpointAt = Duration.ZERO;
 
-  public PrimaryChores(PostgresHost host, NodeInbox inbox, Duration now) {
+  public PrimaryChores(PostgresHost host, NodeInbox inbox, Problems problems, Duration now) {
     this.host = host;
     reports = report -> inbox.run(_ -> done(report));
     notes =
@@ -83,6 +85,12 @@ public final class PrimaryChores {
             host.site().guardian().controlDir(),
             names -> reports.accept(new Report.SlotsNoted(names)));
     slots = new SlotKeeper(notes.names(), now, it -> LOG.warn("replication slots: {}", it));
+    logicalSlots = new LogicalSlotKeeper(host, inbox, problems, notes.names());
+  }
+
+  /** The change of the record that notes new permanent logical slots, if one is due. */
+  public Optional<RecordChange> createdSlots(NodeState node, Duration now) {
+    return logicalSlots.mark(node, now);
   }
 
   /**
@@ -113,12 +121,15 @@ public final class PrimaryChores {
   /** Begins what is due. */
   public void look(NodeState node, Duration now) {
     slots.look(node, now).ifPresent(this::apply);
+    logicalSlots.look(node, now);
     var status = node.postgres().status();
     if (status.isEmpty()) {
       checkpointed = Optional.empty();
       return;
     }
-    notes.look(slots.ofMembers(), now);
+    var own = new TreeSet<>(slots.ofMembers());
+    own.addAll(logicalSlots.copies());
+    notes.look(own, now);
     switch (status.get().role()) {
       case InstanceStatus.Primary(var timeline, _, _) -> {
         if (!checkpointed.equals(Optional.of(timeline))) {

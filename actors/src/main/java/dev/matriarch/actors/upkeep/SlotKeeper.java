@@ -5,6 +5,7 @@ import dev.matriarch.protocol.lifecycle.StandbyProvisions;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.slot.SlotPlan;
+import dev.matriarch.protocol.slot.SlotView;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -70,28 +71,16 @@ public final class SlotKeeper {
     return switch (status.role()) {
       case InstanceStatus.Primary(var timeline, _, _) ->
           node.lease() instanceof LeaseView.Mine mine && mine.record().timeline() == timeline
-              ? plan(status, node, SlotPlan.Place.PRIMARY, Optional.of(timeline), now)
+              ? plan(node, Optional.of(timeline), now)
               : Optional.empty();
       case InstanceStatus.Standby standby -> {
-        var place = placeOfStandby(node);
         leadsNext = node.isNamedSuccessor();
-        var usedOn = Optional.of(standby.timeline()).filter(_ -> place == SlotPlan.Place.SUCCESSOR);
+        var isSuccessor = StandbyProvisions.place(node) == SlotView.Place.SUCCESSOR;
+        var usedOn = Optional.of(standby.timeline()).filter(_ -> isSuccessor);
         madeOn = madeOn.filter(_ -> usedOn.isPresent());
-        yield plan(status, node, place, usedOn, now);
+        yield plan(node, usedOn, now);
       }
     };
-  }
-
-  private static SlotPlan.Place placeOfStandby(NodeState node) {
-    if (node.work().becoming().isPresent() || isCandidate(node)) {
-      return SlotPlan.Place.PROMOTED_NOW;
-    }
-    return node.isNamedSuccessor() ? SlotPlan.Place.SUCCESSOR : SlotPlan.Place.STANDBY;
-  }
-
-  /** Whether this node is fenced to be elected itself: its promotion makes the slots. */
-  private static boolean isCandidate(NodeState node) {
-    return node.orders().fenceFor().filter(it -> it.candidate().equals(node.self())).isPresent();
   }
 
   public void done() {
@@ -100,32 +89,17 @@ public final class SlotKeeper {
   }
 
   /** On a new primary at once: the others stream by them from the first moment on. */
-  private Optional<SlotPlan> plan(
-      InstanceStatus status,
-      NodeState node,
-      SlotPlan.Place place,
-      Optional<Integer> usedOn,
-      Duration now) {
+  private Optional<SlotPlan> plan(NodeState node, Optional<Integer> usedOn, Duration now) {
     if (making || (madeOn.equals(usedOn) && now.minus(plannedAt).compareTo(EVERY) < 0)) {
       return Optional.empty();
     }
     plannedAt = now;
     plannedOn = usedOn;
-    var dynamic = node.dynamic();
-    var plan =
-        SlotPlan.of(
-            new SlotPlan.View(
-                StandbyProvisions.slotMembers(node),
-                place,
-                dynamic.useSlots(),
-                dynamic.memberSlotsTtl(),
-                status.slots(),
-                lastWanted,
-                now));
+    var plan = SlotPlan.of(StandbyProvisions.slotView(node), lastWanted, now);
     lastWanted = plan.lastWanted();
     plan.problems().stream().filter(it -> !problems.contains(it)).forEach(log);
     problems = plan.problems();
-    if (plan.isEmpty()) {
+    if (plan.steps().isEmpty()) {
       madeOn = usedOn;
       return Optional.empty();
     }

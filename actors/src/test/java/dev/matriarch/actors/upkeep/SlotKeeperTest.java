@@ -7,7 +7,7 @@ import dev.matriarch.actors.Samples;
 import dev.matriarch.actors.Statuses;
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
-import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
+import dev.matriarch.protocol.lifecycle.StandbyProvisions;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Operation;
@@ -17,7 +17,7 @@ import dev.matriarch.protocol.postgres.Observation.Seen;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.StoreId;
-import dev.matriarch.protocol.slot.SlotPlan;
+import dev.matriarch.protocol.slot.SlotView;
 import dev.matriarch.protocol.status.EarlyFollowers;
 import java.time.Duration;
 import java.time.Instant;
@@ -47,43 +47,12 @@ class SlotKeeperTest {
             false,
             InstanceStatus.UpstreamSetting.of(""),
             Optional.empty());
-    var slot = new ReplicationSlot("b", true, false, false, at, false);
+    var slot = ReplicationSlot.physical("b", at);
     var status =
         new InstanceStatus(
             Samples.ID, 150_000, Instant.EPOCH, role, List.of(), List.of(), List.of(slot));
     return new Observation(
         0, new Seen.Up(status, false), Optional.empty(), false, Optional.empty());
-  }
-
-  private Optional<SlotPlan> planned() {
-    node.see(standbyWithSlot());
-    return new SlotKeeper(Set.of(), NOW, _ -> {}).look(node.state(), NOW);
-  }
-
-  @Test
-  void aStandbyDropsTheSlotsOfMembersUnlessItIsBeingPromoted() {
-    assertThat(planned().orElseThrow().drop()).containsExactly("b");
-
-    node.lease(new LeaseView.Mine(Ballot.NONE, NOW.plusSeconds(5), Samples.record(2)));
-    node.begins(Operation.PROMOTE);
-
-    assertThat(planned()).isEmpty();
-  }
-
-  /** The others connect to it in the middle of its promotion. */
-  @Test
-  void aStandbyThatIsFencedToLeadHasSlotsForTheOthers() {
-    var ballot = new Ballot(2, ME, new StoreId("1"));
-    node.orders(new ElectionOrders(Optional.of(ballot), Optional.empty(), Optional.empty()));
-    assertThat(planned()).as("its slot is there").isEmpty();
-
-    node.begins(Operation.FENCE);
-    assertThat(planned()).as("nothing beside the fence").isEmpty();
-
-    var other = new Ballot(3, OTHER, new StoreId("1"));
-    node.end(new OperationResult.Learned.Nothing());
-    node.orders(new ElectionOrders(Optional.of(other), Optional.empty(), Optional.empty()));
-    assertThat(planned().orElseThrow().drop()).containsExactly("b");
   }
 
   /** They stream from it already, and would go back to a leader that is gone. */
@@ -96,13 +65,27 @@ class SlotKeeperTest {
     var keeper = new SlotKeeper(Set.of(), NOW, _ -> {});
     node.see(standbyWithSlot());
 
-    assertThat(keeper.look(node.state(), NOW).filter(it -> !it.drop().isEmpty())).isEmpty();
-    keeper.done();
+    assertThat(keeper.look(node.state(), NOW)).isEmpty();
     assertThat(keeper.areForEarlyFollowers()).isTrue();
 
     node.heard(new TreeMap<>(Map.of(OLD, Statuses.of(OLD))));
-    var later = NOW.plusSeconds(3);
-    assertThat(keeper.look(node.state(), later).orElseThrow().drop()).containsExactly("b");
+    assertThat(keeper.look(node.state(), NOW.plusSeconds(3))).isEmpty();
     assertThat(keeper.areForEarlyFollowers()).isFalse();
+  }
+
+  /** The others connect to it in the middle of its promotion. */
+  @Test
+  void aStandbyThatIsBeingElectedOrPromotedLeavesItsSlotsToThePromotion() {
+    node.see(standbyWithSlot());
+    assertThat(StandbyProvisions.place(node.state())).isEqualTo(SlotView.Place.STANDBY);
+
+    var ballot = new Ballot(2, ME, new StoreId("1"));
+    node.orders(new ElectionOrders(Optional.of(ballot), Optional.empty(), Optional.empty()));
+    assertThat(StandbyProvisions.place(node.state())).isEqualTo(SlotView.Place.PROMOTED_NOW);
+
+    node.orders(ElectionOrders.NONE);
+    node.lease(new LeaseView.Mine(Ballot.NONE, NOW.plusSeconds(5), Samples.record(2)));
+    node.begins(Operation.PROMOTE);
+    assertThat(StandbyProvisions.place(node.state())).isEqualTo(SlotView.Place.PROMOTED_NOW);
   }
 }

@@ -91,7 +91,14 @@ public final class SyncScene implements AutoCloseable {
     var hand = new SyncSettingWriter(host::settings, site.tools(), site.guardian().controlDir());
     return new PostgresHost(
         () -> host.agent,
-        new Site(site.guardian(), site.mark(), site.numbers(), site.tools(), hand, site.members()));
+        new Site(
+            site.guardian(),
+            site.mark(),
+            site.numbers(),
+            site.tools(),
+            hand,
+            site.members(),
+            site.slotFiles()));
   }
 
   /** The primary waits for nobody, its standby streams, and an agent has noted that. */

@@ -72,7 +72,6 @@ public final class DynamicSettingsReader {
           Map.entry("failsafe_mode", IgnoredKeys.NEEDLESS),
           Map.entry("primary_stop_timeout", STOPS),
           Map.entry("master_stop_timeout", STOPS),
-          Map.entry("ignore_slots", IgnoredKeys.NEEDLESS),
           Map.entry("standby_cluster", "standby clusters are not supported"));
 
   private DynamicSettingsReader() {}
@@ -114,6 +113,8 @@ public final class DynamicSettingsReader {
       unused.put("check_timeline", "candidates are always compared by timeline and WAL position");
     }
     var pause = root.flag("pause", false);
+    var useSlots = postgresql.flag("use_slots", true);
+    var parameters = parameters(postgresql, warnings);
     var settings =
         new DynamicSettings(
             ttl,
@@ -133,9 +134,9 @@ public final class DynamicSettingsReader {
             pause,
             members(root.lines("maintenance")),
             postgresql.flag("use_pg_rewind", true),
-            postgresql.flag("use_slots", true),
-            SlotKeys.read(root, warnings, unused),
-            parameters(postgresql, warnings),
+            useSlots,
+            SlotKeys.read(root, useSlots, parameters, warnings, unused),
+            parameters,
             postgresql.lines("pg_hba"),
             scripts(postgresql, unused));
     postgresql.finish(unusedOfPostgres(), unused);

@@ -93,6 +93,13 @@ public final class EffectiveParameters {
     if (own.containsKey(WAL_KEEP_SEGMENTS)) {
       warnOfLocal(WAL_KEEP_SEGMENTS);
     }
+    var copying = dynamic.slots().copying();
+    if (copying.byServer()) {
+      values.put("sync_replication_slots", "on");
+    }
+    if (copying.byServer() || copying.byFile()) {
+      values.put("hot_standby_feedback", "on");
+    }
     values.put("hot_standby", "on");
     values.put("listen_addresses", local.listenAddresses());
     values.put("port", Integer.toString(local.port()));

@@ -56,6 +56,14 @@ public record ServerTraits(int major) {
     return major >= 17;
   }
 
+  /**
+   * Whether {@code synchronized_standby_slots} may name a slot that does not exist. In earlier
+   * minor versions that makes parallel queries fail.
+   */
+  public boolean awaitsMissingSlots(int minor) {
+    return major > 18 || (major == 18 && minor >= 3) || (major == 17 && minor >= 7);
+  }
+
   /** The parameters that end a statement, a transaction or a session after some time. */
   public List<String> sessionTimeouts() {
     var names =

@@ -8,7 +8,9 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
 import dev.matriarch.protocol.operator.request.SettingsRequest;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.slot.CreatedSlots;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -81,13 +83,23 @@ public sealed interface SettingsChange {
               .formatted(ScheduledSwitchover.KEY));
     }
     var current = ScheduledSwitchover.settings(record);
-    var config = MergePatch.apply(replaces ? Map.of() : current, wanted);
+    var config =
+        keepingCreatedSlots(current, MergePatch.apply(replaces ? Map.of() : current, wanted));
     var mistakes = SettingsReview.mistakes(current, config);
     return mistakes.isEmpty()
         ? new Proposed(
             ScheduledSwitchover.put(ScheduledSwitchover.in(record), config),
             DynamicSettingsReader.read(config).settings())
         : Wrong.of(mistakes);
+  }
+
+  /** A configuration that is written as a whole must not make the leader recreate a lost slot. */
+  private static Map<String, Object> keepingCreatedSlots(
+      Map<String, Object> before, Map<String, Object> after) {
+    var created = new HashMap<>(DynamicSettingsReader.read(before).settings().slots().logical());
+    created.values().removeIf(it -> !it.created());
+    var slots = DynamicSettingsReader.read(after).settings().slots();
+    return CreatedSlots.marked(after, CreatedSlots.unmarked(slots, created::containsKey));
   }
 
   /** A name for these settings: others have another one. */

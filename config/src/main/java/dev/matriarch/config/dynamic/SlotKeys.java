@@ -1,60 +1,148 @@
 package dev.matriarch.config.dynamic;
 
+import dev.matriarch.protocol.settings.SlotSettings;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
-/** Reads {@code slots}: those that are kept for others than members. */
+/** Reads {@code slots}, {@code ignore_slots} and {@code manage_synchronized_standby_slots}. */
 final class SlotKeys {
-  private static final List<String> OLDER =
-      List.of("permanent_slots", "permanent_replication_slots");
+  private static final Pattern NAME = Pattern.compile("[a-z0-9_]{1,63}");
+  private static final Set<String> TYPES = Set.of("physical", "logical");
+  private static final Set<String> PROPERTIES = Set.of("name", "type", "database", "plugin");
 
-  private SlotKeys() {}
+  /** PostgreSQL truncates longer names. */
+  private static final int NAME_BYTES_MAX = 63;
 
-  /** The names of the physical ones. */
-  static SortedSet<String> read(
-      DynamicValues root, List<String> warnings, Map<String, String> unused) {
-    var names = new TreeSet<String>();
-    read(root, "slots", names, warnings, unused);
-    OLDER.stream().filter(root::mentions).forEach(key -> read(root, key, names, warnings, unused));
-    return names;
+  private final SortedSet<String> physical = new TreeSet<>();
+  private final SortedMap<String, SlotSettings.Logical> logical = new TreeMap<>();
+  private final List<String> warnings;
+  private final Map<String, String> unused;
+  private final boolean decodes;
+  private final boolean useSlots;
+
+  private SlotKeys(
+      List<String> warnings, Map<String, String> unused, boolean decodes, boolean useSlots) {
+    this.warnings = warnings;
+    this.unused = unused;
+    this.decodes = decodes;
+    this.useSlots = useSlots;
   }
 
-  private static void read(
+  /**
+   * Reads the three keys.
+   *
+   * @param parameters the PostgreSQL parameters of the same configuration
+   */
+  static SlotSettings read(
       DynamicValues root,
-      String key,
-      SortedSet<String> names,
+      boolean useSlots,
+      Map<String, String> parameters,
       List<String> warnings,
       Map<String, String> unused) {
-    root.object(key)
-        .values()
-        .forEach((name, value) -> {
-          var slot = String.valueOf(name);
-          var path = root.pathOf(key) + "." + slot;
-          var says = value instanceof Map<?, ?> map ? map : Map.of();
-          if (isLogical(says)) {
-            unused.put(
-                path,
-                "only physical slots are managed; a logical slot must be created by its"
-                    + " subscriber");
-          } else if ("standby".equals(says.get("cluster_type"))) {
-            unused.put(path, "it applies only to standby clusters");
-          } else if (slot.matches("[a-z0-9_]{1,63}")) {
-            names.add(slot);
-          } else {
-            warnings.add(
-                ("%s is ignored: a slot name must consist of at most 63 lower-case letters,"
-                        + " digits and underscores")
-                    .formatted(path));
-          }
-        });
+    var keys =
+        new SlotKeys(warnings, unused, "logical".equals(parameters.get("wal_level")), useSlots);
+    for (var section : SlotSettings.SECTIONS) {
+      if (section.equals("slots") || root.mentions(section)) {
+        var slots = root.object(section);
+        slots.values().forEach((name, value) -> keys.define(slots, String.valueOf(name), value));
+      }
+    }
+    return new SlotSettings(
+        keys.physical,
+        keys.logical,
+        keys.ignored(root),
+        root.flag("manage_synchronized_standby_slots", true),
+        SlotSettings.Copying.NONE);
   }
 
-  private static boolean isLogical(Map<?, ?> says) {
-    return "logical".equals(says.get("type"))
-        || (!says.containsKey("type")
-            && says.containsKey("database")
-            && says.containsKey("plugin"));
+  private void define(DynamicValues section, String name, @Nullable Object value) {
+    var path = section.pathOf(name);
+    Map<?, ?> definition = value instanceof Map<?, ?> map ? map : Map.of();
+    var hasDecoding = definition.containsKey("database") || definition.containsKey("plugin");
+    var type = text(definition, "type").orElse(hasDecoding ? "logical" : "physical");
+    if ("standby".equals(definition.get("cluster_type"))) {
+      unused.put(path, "it applies only to standby clusters");
+    } else if (!NAME.matcher(name).matches()) {
+      refuse(
+          path,
+          "a slot name must consist of at most 63 lower-case letters, digits and underscores");
+    } else if (!TYPES.contains(type)) {
+      refuse(path, "its type must be physical or logical");
+    } else if (type.equals("physical")) {
+      physical.add(name);
+    } else {
+      defineLogical(path, name, definition);
+    }
+  }
+
+  private void defineLogical(String path, String name, Map<?, ?> definition) {
+    var database = text(definition, "database").filter(SlotKeys::isName);
+    var plugin = text(definition, "plugin").filter(SlotKeys::isName);
+    if (database.isEmpty()) {
+      refuse(path, "a logical slot requires the name of its database");
+    } else if (plugin.isEmpty()) {
+      refuse(path, "a logical slot requires the name of its plugin, for example pgoutput");
+    } else if (!decodes) {
+      refuse(path, "a logical slot requires postgresql.parameters.wal_level: logical");
+    } else if (!useSlots) {
+      refuse(path, "a logical slot requires postgresql.use_slots: true");
+    } else {
+      var created = Boolean.TRUE.equals(definition.get(SlotSettings.CREATED));
+      logical.put(name, new SlotSettings.Logical(database.get(), plugin.get(), created));
+    }
+  }
+
+  private static boolean isName(String text) {
+    return !text.isEmpty()
+        && text.indexOf('\0') < 0
+        && text.getBytes(StandardCharsets.UTF_8).length <= NAME_BYTES_MAX;
+  }
+
+  private List<SlotSettings.Ignored> ignored(DynamicValues root) {
+    var key = "ignore_slots";
+    root.known(key, "list");
+    var value = root.value(key).orElse(List.of());
+    if (!(value instanceof List<?> entries)) {
+      refuse(root.pathOf(key), "it must be a list");
+      return List.of();
+    }
+    var ignored = new ArrayList<SlotSettings.Ignored>();
+    for (var entry : entries) {
+      if (entry instanceof Map<?, ?> slot
+          && PROPERTIES.stream().anyMatch(it -> text(slot, it).isPresent())
+          && text(slot, "type").stream().allMatch(TYPES::contains)) {
+        ignored.add(
+            new SlotSettings.Ignored(
+                text(slot, "name"),
+                text(slot, "type").map("physical"::equals),
+                text(slot, "database"),
+                text(slot, "plugin")));
+      } else {
+        refuse(
+            root.pathOf(key) + " entry " + entry,
+            "it must have a name, a type (physical or logical), a database or a plugin");
+      }
+    }
+    return List.copyOf(ignored);
+  }
+
+  private static Optional<String> text(Map<?, ?> definition, String key) {
+    return Optional.ofNullable(definition.get(key))
+        .filter(it -> !(it instanceof Map || it instanceof List))
+        .map(String::valueOf);
+  }
+
+  private void refuse(String path, String why) {
+    warnings.add("%s is ignored: %s".formatted(path, why));
   }
 }

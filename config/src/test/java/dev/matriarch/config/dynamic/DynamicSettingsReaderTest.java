@@ -258,23 +258,4 @@ class DynamicSettingsReaderTest {
                 "max_connections",
                 "200"));
   }
-
-  @Test
-  void physicalSlotsAreNamedAndOthersAreLeftOutWithAReason() {
-    var reading =
-        DynamicSettingsReader.read(
-            Map.of(
-                "slots",
-                Map.of(
-                    "backup", Map.of("type", "physical"),
-                    "plain", Map.of(),
-                    "cdc", Map.of("type", "logical", "database", "app", "plugin", "pgoutput"),
-                    "far", Map.of("type", "physical", "cluster_type", "standby"),
-                    "No Slot'); DROP", Map.of()),
-                "permanent_slots",
-                Map.of("older", Map.of("type", "physical"))));
-    assertThat(reading.settings().permanentSlots()).containsExactly("backup", "older", "plain");
-    assertThat(reading.unused()).containsOnlyKeys("slots.cdc", "slots.far");
-    assertThat(reading.warnings()).singleElement().asString().startsWith("slots.No Slot');");
-  }
 }

@@ -28,6 +28,7 @@ final class OutputTest {
               "/patroni", Golden.read("patroni.json"),
               "/history", Golden.read("history.json"),
               "/failovers", Golden.read("failovers.json"),
+              "/slots", Golden.read("slots.json"),
               "/explain", cluster.equals("cluster.json") ? Golden.read("explain.json") : "{}"));
     } catch (IOException failure) {
       throw new AssertionError(failure);
@@ -44,6 +45,7 @@ final class OutputTest {
   @CsvSource({
     "list, list.txt",
     "list -e, list-extended.txt",
+    "slots, slots.txt",
     "list -f tsv, list.tsv",
     "list --format json, list.json.txt",
     "list -f yaml, list.yaml.txt",
@@ -93,6 +95,16 @@ final class OutputTest {
       var shown = Invoked.run("history", "-e", "--url", older.url());
 
       Golden.check("history-extended.txt", shown.out());
+    }
+  }
+
+  @Test
+  void slotsAreNotShownByAnAgentThatIsTooOld() throws IOException {
+    try (var older =
+        RecordedAgent.start(
+            Map.of(
+                "/cluster", Golden.read("cluster.json"), "/slots", Golden.read("patroni.json")))) {
+      assertThat(Invoked.run("slots", "--url", older.url()).err()).contains("Upgrade the agents");
     }
   }
 

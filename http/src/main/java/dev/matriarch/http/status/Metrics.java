@@ -7,15 +7,19 @@ import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
+import dev.matriarch.protocol.slot.SlotOverview;
+import dev.matriarch.protocol.slot.SlotSummary;
 import dev.matriarch.protocol.status.Failover;
 import dev.matriarch.protocol.status.FailoverLog;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.Rehearsal;
 import dev.matriarch.protocol.store.state.StoreFacts;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -67,6 +71,7 @@ final class Metrics {
     metrics.addElection();
     metrics.addForecast();
     metrics.addFailovers();
+    picture.map(NodeSnapshot::view).ifPresent(metrics::addSlots);
     metrics.addCertificates(certificates);
     return metrics.page.toString();
   }
@@ -271,6 +276,34 @@ final class Metrics {
                 "matriarch_failover_phase_ms",
                 with(Map.of("phase", phase.text())),
                 Long.toString(took.toMillis())));
+  }
+
+  /** Each member reports for its own disk; only the leader judges the slots. */
+  private void addSlots(NodeView view) {
+    var retained = "matriarch_slot_retained_bytes";
+    var own = view.detail().slots().stream().filter(it -> !it.temporary()).toList();
+    if (!own.isEmpty()) {
+      head(retained, "WAL that a replication slot retains on this member", "gauge");
+    }
+    own.forEach(it ->
+        sample(
+            retained,
+            with(Map.of("slot", it.name())),
+            Long.toString(SlotOverview.retainedBytes(it, view.self()))));
+    var state = "matriarch_slot_state";
+    var judged = view.holdsLease() ? SlotOverview.of(view).slots() : List.<SlotSummary>of();
+    if (!judged.isEmpty()) {
+      head(
+          state,
+          "Whether a replication slot would survive a failover; only on the leader",
+          "gauge");
+    }
+    for (var slot : judged) {
+      var more =
+          new TreeMap<>(
+              Map.of("slot", slot.name(), "state", slot.state().text(), "type", slot.type()));
+      sample(state, with(more), "1");
+    }
   }
 
   private void addCertificates(Map<String, Instant> certificates) {

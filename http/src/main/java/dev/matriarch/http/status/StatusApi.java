@@ -89,6 +89,7 @@ public final class StatusApi {
       case "history" -> ifKnown(picture, known -> Answer.json(200, history(known.view())));
       case "failovers" ->
           ifKnown(picture, known -> Answer.json(200, FailoverJson.of(known.view())));
+      case "slots" -> ifKnown(picture, known -> Answer.json(200, SlotJson.of(known.view())));
       case "explain" -> ifKnown(picture, known -> explanation(known, query));
       case "config" ->
           recordIn(picture)

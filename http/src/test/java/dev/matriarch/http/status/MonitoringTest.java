@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.http.Views;
+import dev.matriarch.protocol.postgres.ReplicationSlot;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -39,7 +40,10 @@ class MonitoringTest {
   @ParameterizedTest
   @ValueSource(strings = {"alerts.yml", "grafana.json"})
   void everyMetricThatTheyNameExists(String file) throws IOException {
-    var views = Views.leader().failovers(Views.log(Views.won(5)));
+    var views =
+        Views.leader()
+            .failovers(Views.log(Views.won(5)))
+            .slots(ReplicationSlot.physical("db2", Optional.empty()));
     var there =
         (Metrics.page(Views.IDENTITY, views.picture())
                 + Metrics.page(

@@ -5,7 +5,8 @@ import dev.matriarch.protocol.explain.Wellbeing.Weight;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
 import dev.matriarch.protocol.postgres.PendingParameter;
-import dev.matriarch.protocol.postgres.ReplicationSlot;
+import dev.matriarch.protocol.slot.SlotOverview;
+import dev.matriarch.protocol.slot.SlotSummary;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.Rehearsal;
@@ -187,30 +188,43 @@ final class HealthIssues {
         .orElse("");
   }
 
-  /** Only the server itself knows of them. */
   private void slots() {
     var self = scene.view().self();
+    var primary =
+        scene
+            .leader()
+            .filter(it -> !it.equals(self.node()))
+            .flatMap(scene::status)
+            .flatMap(MemberStatus::slots);
     for (var slot : scene.view().detail().slots()) {
+      var retained = SlotOverview.retainedBytes(slot, self);
+      if (primary.flatMap(it -> it.find(slot.name())).isPresent()) {
+        continue; // a copy: the leader reports the original
+      }
       if (slot.lost()) {
         about(
             Weight.WARNING,
             self,
             "has removed WAL that replication slot %s requires".formatted(slot.name()),
             "Recreate the slot and reinitialize its consumer");
-      } else if (!slot.active() && keeps(slot, self) > SLOT_KEEPS_MAX_BYTES) {
+      } else if (!slot.active() && retained > SLOT_KEEPS_MAX_BYTES) {
         about(
             Weight.WARNING,
             self,
             "retains %d GB of WAL for inactive replication slot %s"
-                .formatted(keeps(slot, self) >> 30, slot.name()),
+                .formatted(retained >> 30, slot.name()),
             "Reconnect its consumer, or drop the slot: SELECT pg_drop_replication_slot('%s')"
                 .formatted(slot.name()));
       }
     }
-  }
-
-  private static long keeps(ReplicationSlot slot, MemberStatus self) {
-    return slot.restartLsn().flatMap(from -> self.newest().map(from::bytesBehind)).orElse(0L);
+    for (var slot : SlotOverview.of(scene.view()).slots()) {
+      if (slot.state() == SlotSummary.State.LOST && slot.retainedBytes().isEmpty()) {
+        add(
+            Weight.WARNING,
+            "The logical replication slot %s is lost".formatted(slot.name()),
+            "Recreate the slot and reinitialize its consumer");
+      }
+    }
   }
 
   private void note(String text) {

@@ -43,7 +43,8 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
             && node.postgres().endingSince().isEmpty()
             && !rebuilding
             && !node.eligibility().isBackingOff(now)
-            && obstacle(node, now).isEmpty();
+            && obstacle(node, now).isEmpty()
+            && !SlotRules.yields(node, now);
     var primaryOn = primaryOn();
     return new LocalPostgres(
         able,

@@ -28,11 +28,12 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** What this member reports about itself to the other members and to operators. */
 public final class MemberReport {
   /** With etcd, only Patroni can lead a cluster that has one of these settings. */
-  private static final List<String> UNSUPPORTED = List.of("slots", "standby_cluster");
+  private static final List<String> UNSUPPORTED = List.of("standby_cluster");
 
   private MemberReport() {}
 
@@ -96,7 +97,8 @@ public final class MemberReport {
         agent.rehearsal(),
         agent.replacedAlive(),
         Optional.of(agent.problems()).filter(it -> !it.isEmpty()),
-        primary.flatMap(_ -> agent.archiveBacklog()));
+        primary.flatMap(_ -> agent.archiveBacklog()),
+        SlotRules.report(node));
   }
 
   /**
@@ -109,9 +111,15 @@ public final class MemberReport {
     }
     return node.record()
         .filter(it -> !it.isElected())
-        .flatMap(it -> UNSUPPORTED.stream().filter(it.config()::containsKey).findFirst())
+        .flatMap(it -> unsupported(node).filter(it.config()::containsKey).findFirst())
         .map(own::asBystander)
         .orElse(own);
+  }
+
+  /** Patroni does not report its slots in the form that this agent needs to follow them. */
+  private static Stream<String> unsupported(NodeState node) {
+    var hasPatroni = node.members().all().values().stream().anyMatch(it -> it.ability().isEmpty());
+    return Stream.concat(Stream.of("slots").filter(_ -> hasPatroni), UNSUPPORTED.stream());
   }
 
   /** Why this node could not lead, as far as other members cannot see it. */

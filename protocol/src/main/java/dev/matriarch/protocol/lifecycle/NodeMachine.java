@@ -97,6 +97,7 @@ public record NodeMachine(
     AgentStopRules.advance(turn);
     SwitchoverRules.advance(turn);
     WriteRules.judge(turn);
+    SlotRules.advance(turn);
 
     var view = PolicyView.of(turn);
     if (turn.stop.asked() && HandsOffRules.leavesRunning(view)) {

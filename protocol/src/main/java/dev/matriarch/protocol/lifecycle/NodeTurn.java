@@ -23,6 +23,7 @@ import dev.matriarch.protocol.lifecycle.state.server.GuardianWatch;
 import dev.matriarch.protocol.lifecycle.state.server.Rejoining;
 import dev.matriarch.protocol.lifecycle.state.server.Retries;
 import dev.matriarch.protocol.lifecycle.state.server.SeenPostgres;
+import dev.matriarch.protocol.lifecycle.state.server.SlotWatch;
 import dev.matriarch.protocol.lifecycle.state.server.WalFence;
 import dev.matriarch.protocol.lifecycle.state.server.Work;
 import dev.matriarch.protocol.postgres.Instance;
@@ -61,6 +62,7 @@ final class NodeTurn {
   SyncProgress sync;
   CommitWatch commits;
   Writes writes;
+  SlotWatch slots;
   ElectionRequests requests;
   Reported reported;
 
@@ -91,6 +93,7 @@ final class NodeTurn {
     sync = state.sync();
     commits = state.commits();
     writes = state.writes();
+    slots = state.slots();
     requests = state.requests();
     reported = state.reported();
   }
@@ -119,6 +122,7 @@ final class NodeTurn {
         sync,
         commits,
         writes,
+        slots,
         requests,
         reported);
   }

@@ -1,18 +1,29 @@
 package dev.matriarch.protocol.lifecycle;
 
 import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Tags;
+import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.slot.AwaitedSlots;
 import dev.matriarch.protocol.slot.SlotNames;
-import dev.matriarch.protocol.slot.SlotPlan;
+import dev.matriarch.protocol.slot.SlotNeeds;
+import dev.matriarch.protocol.slot.SlotView;
+import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncSetting;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 
 /** The synchronous standby names and the slots that this node provides as primary. */
 public final class StandbyProvisions {
@@ -53,32 +64,83 @@ public final class StandbyProvisions {
 
   /** The slots through which the others will stream. */
   public static SortedSet<String> slots(NodeState node) {
-    return SlotPlan.ofPrimary(slotMembers(node), node.dynamic().useSlots());
+    return SlotNeeds.ofPrimary(slotView(node));
   }
 
-  /** The other members, by the names of their slots. */
-  public static SortedMap<String, SlotPlan.Member> slotMembers(NodeState node) {
-    var others = new TreeMap<String, SlotPlan.Member>();
+  public static SlotView slotView(NodeState node) {
+    var standby = node.postgres().standby().filter(it -> it.timeline() == node.timeline());
+    return new SlotView(
+        node.self(),
+        MemberReport.tags(node),
+        place(node),
+        node.dynamic(),
+        peers(node),
+        node.leaderStatus()
+            .filter(it -> !node.holdsLease() && it.role() == PgRole.PRIMARY && isCurrent(node, it)),
+        awaited(node),
+        node.postgres().status().map(InstanceStatus::slots).orElse(List.of()),
+        standby.flatMap(InstanceStatus.Standby::replayed),
+        standby.filter(InstanceStatus.Standby::isStreaming).isPresent(),
+        node.isPaused() || node.isInMaintenance());
+  }
+
+  public static SlotView.Place place(NodeState node) {
+    if (node.postgres().primary().isPresent()) {
+      return SlotView.Place.PRIMARY;
+    }
+    if (node.work().becoming().isPresent()
+        || node.orders().fenceFor().filter(it -> it.candidate().equals(node.self())).isPresent()) {
+      return SlotView.Place.PROMOTED_NOW;
+    }
+    return node.isNamedSuccessor() ? SlotView.Place.SUCCESSOR : SlotView.Place.STANDBY;
+  }
+
+  private static SortedMap<NodeId, SlotView.Peer> peers(NodeState node) {
+    var heard = node.members();
     var members = new TreeSet<>(node.member().configured());
-    members.addAll(node.members().addresses().keySet()); // with etcd, the file names none
+    members.addAll(heard.addresses().keySet()); // with etcd, the file names none
+    members.remove(node.self());
+    var peers = new TreeMap<NodeId, SlotView.Peer>();
     for (var member : members) {
-      if (!member.equals(node.self())) {
-        others.put(SlotNames.of(member), known(node, member));
-      }
+      peers.put(
+          member,
+          new SlotView.Peer(
+              heard.witnesses().contains(member),
+              heard.tags().getOrDefault(member, Tags.NONE),
+              heard.of(member).filter(it -> isCurrent(node, it))));
     }
-    var own = SlotNames.of(node.self());
-    node.dynamic().permanentSlots().stream()
-        .filter(it -> !it.equals(own)) // no standby would use it
-        .forEach(it -> others.put(it, SlotPlan.Member.OUTSIDER));
-    return others;
+    return peers;
   }
 
-  private static SlotPlan.Member known(NodeState node, NodeId member) {
-    if (node.members().witnesses().contains(member)) {
-      return SlotPlan.Member.WITNESS;
-    }
-    return node.members().addressOf(member).isPresent()
-        ? SlotPlan.Member.WITH_POSTGRES
-        : SlotPlan.Member.UNHEARD;
+  /** Positions on another timeline may lie beyond the fork. */
+  private static boolean isCurrent(NodeState node, MemberStatus member) {
+    return member.timeline().equals(Optional.of(node.timeline()));
+  }
+
+  private static Set<String> awaited(NodeState node) {
+    var names = new TreeSet<String>();
+    node.syncSet()
+        .ifPresent(set -> set.members().forEach(it -> names.add(SlotNames.of(it.node()))));
+    node.readings().sync().state().possible().forEach(it -> names.addAll(AwaitedSlots.of(it)));
+    return names;
+  }
+
+  /**
+   * The WAL senders of logical slots that the next leader has. A stop need not wait for their
+   * consumers, which get the remaining changes from there.
+   */
+  public static Set<Integer> dispensableSenders(NodeState node) {
+    var kept =
+        node.handover()
+            .map(SwitchoverOrder::successor)
+            .or(() -> AgentStopRules.successor(node))
+            .flatMap(node.members()::of)
+            .map(MemberStatus::readySlots)
+            .orElse(Set.of());
+    return node.postgres().status().stream()
+        .flatMap(it -> it.slots().stream())
+        .filter(it -> kept.contains(it.name()))
+        .flatMap(it -> it.sender().stream())
+        .collect(Collectors.toSet());
   }
 }

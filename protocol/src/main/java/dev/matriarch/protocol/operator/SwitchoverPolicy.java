@@ -66,7 +66,7 @@ public final class SwitchoverPolicy {
     if (mustBeSynchronous(kind, view) && !view.isSynchronous(status.get())) {
       return refuse("candidate name does not match with sync_standby");
     }
-    return objection(status.get(), view)
+    return objection(kind, status.get(), view)
         .map(it -> refuse(noGood(kind, it)))
         .orElseGet(() -> new Verdict.HandOver(candidate));
   }
@@ -87,7 +87,7 @@ public final class SwitchoverPolicy {
     return SuccessorRules.best(
             view.self(),
             considered,
-            it -> objection(it, view).isEmpty(),
+            it -> objection(kind, it, view).isEmpty(),
             Comparator.comparingLong(view::lagBytes).reversed())
         .<Verdict>map(Verdict.HandOver::new)
         .orElseGet(() ->
@@ -95,7 +95,7 @@ public final class SwitchoverPolicy {
                 noGood(
                     kind,
                     considered.stream()
-                        .flatMap(it -> objection(it, view).stream())
+                        .flatMap(it -> objection(kind, it, view).stream())
                         .findFirst()
                         .orElse("only witnesses are reachable"))));
   }
@@ -103,6 +103,23 @@ public final class SwitchoverPolicy {
   /** A commit may be on no other standby than those of the set. */
   private static boolean mustBeSynchronous(Kind kind, SwitchoverView view) {
     return kind == Kind.SWITCHOVER && view.mode() != SyncMode.OFF && view.sync().isPresent();
+  }
+
+  /** A manual failover may lose logical slots. */
+  private static Optional<String> objection(Kind kind, MemberStatus member, SwitchoverView view) {
+    return objection(member, view)
+        .or(() -> kind == Kind.SWITCHOVER ? lostSlots(member, view) : Optional.empty());
+  }
+
+  private static Optional<String> lostSlots(MemberStatus member, SwitchoverView view) {
+    return view.others().values().stream()
+        .filter(it -> it.couldKeepMoreSlots(member.readySlots()))
+        .flatMap(it -> it.readySlots().stream())
+        .filter(it -> !member.readySlots().contains(it))
+        .findFirst()
+        .map(it ->
+            "%s has no usable copy of the logical slot %s; see `matriarch slots`"
+                .formatted(member.node(), it));
   }
 
   /** Why a member would not become the leader. */

@@ -1,18 +1,82 @@
 package dev.matriarch.protocol.postgres;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import dev.matriarch.protocol.model.Lsn;
 import java.util.Optional;
 
 /**
  * A replication slot as PostgreSQL shows it (documentation, "pg_replication_slots").
  *
- * @param restartLsn the oldest log that it keeps; empty: it keeps none
- * @param lost the log that it should keep is gone; it is of no use any more
+ * @param restartLsn the oldest WAL that it retains; empty: it retains none
+ * @param lost it was invalidated: WAL or catalog rows that it needs have been removed
+ * @param sender the process ID of the WAL sender that streams through it. A slot is also active,
+ *     without a sender, while a function advances it
+ * @param holdsRows it has an {@code xmin} or a {@code catalog_xmin}, which holds back vacuum
+ * @param awaited {@code synchronized_standby_slots} names it
+ * @param decoding absent: a physical slot
  */
 public record ReplicationSlot(
     String name,
-    boolean physical,
     boolean active,
     boolean temporary,
     Optional<Lsn> restartLsn,
-    boolean lost) {}
+    boolean lost,
+    Optional<Integer> sender,
+    boolean holdsRows,
+    Optional<Long> catalogXmin,
+    boolean awaited,
+    Optional<Decoding> decoding) {
+
+  /**
+   * The properties of a logical slot.
+   *
+   * @param synced PostgreSQL copied it from a primary; the flag remains after a promotion
+   * @param confirmed absent while the slot is being created
+   */
+  public record Decoding(
+      String database, String plugin, boolean failover, boolean synced, Optional<Lsn> confirmed) {}
+
+  /** An inactive, permanent physical slot. */
+  public static ReplicationSlot physical(String name, Optional<Lsn> restartLsn) {
+    return new ReplicationSlot(
+        name,
+        false,
+        false,
+        restartLsn,
+        false,
+        Optional.empty(),
+        false,
+        Optional.empty(),
+        false,
+        Optional.empty());
+  }
+
+  @JsonIgnore
+  public boolean isPhysical() {
+    return decoding.isEmpty();
+  }
+
+  /** Whether it is a logical slot with the {@code failover} option. */
+  public boolean hasFailover() {
+    return decoding.filter(Decoding::failover).isPresent();
+  }
+
+  @JsonIgnore
+  public boolean isSynced() {
+    return decoding.filter(Decoding::synced).isPresent();
+  }
+
+  /** Whether a consumer could use it after a restart or promotion of its server. */
+  @JsonIgnore
+  public boolean isUsable() {
+    return !temporary
+        && !lost
+        && restartLsn.isPresent()
+        && (isPhysical() || confirmed().isPresent());
+  }
+
+  /** The position up to which the consumer of a logical slot has confirmed changes. */
+  public Optional<Lsn> confirmed() {
+    return decoding.flatMap(Decoding::confirmed);
+  }
+}

@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.SortedSet;
 
 /**
  * The typed view of the dynamic configuration, which lives in the cluster record.
@@ -28,7 +27,6 @@ import java.util.SortedSet;
  * @param pause operators see to PostgreSQL, and to who leads
  * @param maintenance members that neither lead nor count for commits, and whose PostgreSQL is left
  *     to operators
- * @param permanentSlots physical ones that a primary has for others than members
  * @param parameters PostgreSQL parameters for every member
  * @param scripts programs of the operator with their first arguments, by the names of their keys,
  *     {@code on_start}; for members whose files name none
@@ -50,7 +48,32 @@ public record DynamicSettings(
     Set<NodeId> maintenance,
     boolean usePgRewind,
     boolean useSlots,
-    SortedSet<String> permanentSlots,
+    SlotSettings slots,
     SortedMap<String, String> parameters,
     List<String> pgHba,
-    SortedMap<String, List<String>> scripts) {}
+    SortedMap<String, List<String>> scripts) {
+
+  public DynamicSettings with(SlotSettings other) {
+    return new DynamicSettings(
+        ttl,
+        loopWait,
+        detection,
+        maximumLagOnFailoverBytes,
+        synchronous,
+        primaryStartTimeout,
+        commitTimeout,
+        onDiskFull,
+        diskFullLeadsAtLeast,
+        memberSlotsTtl,
+        maxTimelinesHistory,
+        checkTimeline,
+        pause,
+        maintenance,
+        usePgRewind,
+        useSlots,
+        other,
+        parameters,
+        pgHba,
+        scripts);
+  }
+}

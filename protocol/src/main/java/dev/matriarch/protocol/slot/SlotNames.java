@@ -1,7 +1,9 @@
 package dev.matriarch.protocol.slot;
 
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Tags;
 import java.util.Locale;
+import java.util.Optional;
 
 /**
  * The replication slot of a member, named as Patroni names it, so that its slots can be taken over.
@@ -36,5 +38,10 @@ public final class SlotNames {
         });
     name.setLength(Math.min(name.length(), LENGTH_MAX));
     return name.toString();
+  }
+
+  /** The slot through which a member streams, if it has one. */
+  public static Optional<String> usedBy(NodeId member, Tags tags, boolean useSlots) {
+    return Optional.of(of(member)).filter(_ -> useSlots && SlotTags.streams(tags));
   }
 }

@@ -1,175 +1,132 @@
 package dev.matriarch.protocol.slot;
 
+import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
+import dev.matriarch.protocol.slot.SlotNeeds.Need;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.function.Function;
-import java.util.stream.Collectors;
 
 /**
- * What to do about the physical slots through which members stream from this node.
+ * What to do about a node's physical slots.
  *
- * <p>Only slots that were a member's, or that the settings named, are ever dropped, and none that
- * is in use, temporary or logical. Anybody else's slot is left alone.
+ * <p>Only slots that were a member's, or that the settings named, are ever changed, and none that
+ * is active, temporary, logical or ignored.
  *
- * @param create missing ones
- * @param recreate useless ones, to be dropped and created again
- * @param drop those whose member has been gone for longer than the time to live
- * @param problems wanted ones that cannot be had, each with what to do, for the log
- * @param lastWanted when each member's slot was wanted last; input of the next plan. The names are
- *     those of the members, and of former ones as long as their slots are there
+ * @param steps in the order in which they are to be taken
+ * @param problems slots that are needed and cannot be created, each with advice
+ * @param lastWanted when each slot was needed last; input of the next plan. It also has the slots
+ *     of former members, as long as they exist
  */
 public record SlotPlan(
-    SortedSet<String> create,
-    SortedSet<String> recreate,
-    SortedSet<String> drop,
-    List<String> problems,
-    SortedMap<String, Duration> lastWanted) {
+    List<Step> steps, List<String> problems, SortedMap<String, Duration> lastWanted) {
 
-  /** What is known of another member. */
-  public enum Member {
-    WITH_POSTGRES,
-    WITNESS,
-    /** It may have PostgreSQL, and need the WAL of this moment. */
-    UNHEARD,
-    /** No member, but somebody for whom the settings of the cluster name a slot. */
-    OUTSIDER
-  }
+  /** WAL is removed by the segment, so smaller steps would only cost connections. */
+  private static final int ADVANCE_BITS = 20;
 
-  /** What the node is to the others. */
-  public enum Place {
-    PRIMARY,
-    STANDBY,
-    /** A standby that is about to be the primary: the others stream from it already. */
-    SUCCESSOR,
-    /** A standby that is being elected or promoted: its promotion makes the slots, no plan does. */
-    PROMOTED_NOW
+  /** One change of a slot. */
+  public sealed interface Step {
+    String name();
+
+    /**
+     * Creates a missing slot.
+     *
+     * @param reservesOnPrimary whether it retains WAL before its consumer connects, if the server
+     *     is a primary by then. On a standby it always does
+     */
+    record Create(String name, boolean reservesOnPrimary) implements Step {}
+
+    record Drop(String name) implements Step {}
+
+    /** Applies only while the server still has the role for which it was planned. */
+    record Advance(String name, Lsn to, boolean onStandby) implements Step {}
   }
 
   /**
-   * What the plan depends on.
+   * Plans the next steps.
    *
-   * @param others the other members, by the names of their slots
-   * @param useSlots members are to stream through slots
-   * @param timeToLive how long a slot outlives its member
-   * @param lastWanted from the plan before; what is neither in there nor a member's is somebody
-   *     else's
-   * @param now on the same monotonic clock as the times in {@code lastWanted}
+   * @param before {@link #lastWanted} of the previous plan
+   * @param now on the same monotonic clock
    */
-  public record View(
-      SortedMap<String, Member> others,
-      Place place,
-      boolean useSlots,
-      Duration timeToLive,
-      List<ReplicationSlot> existing,
-      Map<String, Duration> lastWanted,
-      Duration now) {}
-
-  /** Those through which the others stream if this node is the primary. */
-  public static SortedSet<String> ofPrimary(SortedMap<String, Member> others, boolean useSlots) {
-    return others.entrySet().stream()
-        .filter(it ->
-            switch (it.getValue()) {
-              case WITH_POSTGRES, UNHEARD -> useSlots;
-              case WITNESS -> false;
-              case OUTSIDER -> true;
-            })
-        .map(Map.Entry::getKey)
-        .collect(Collectors.toCollection(TreeSet::new));
-  }
-
-  /** On a standby nobody streams by a member's slot, and an idle one would hold WAL for ever. */
-  public static SlotPlan of(View view) {
-    if (view.place() == Place.PROMOTED_NOW) {
-      return new SlotPlan(
-          new TreeSet<>(),
-          new TreeSet<>(),
-          new TreeSet<>(),
-          List.of(),
-          new TreeMap<>(view.lastWanted()));
+  public static SlotPlan of(SlotView view, Map<String, Duration> before, Duration now) {
+    var plan = new SlotPlan(new ArrayList<>(), new ArrayList<>(), new TreeMap<>(before));
+    if (view.place() == SlotView.Place.PROMOTED_NOW) {
+      return plan;
     }
-    var wanted =
-        view.place() != Place.STANDBY
-            ? ofPrimary(view.others(), view.useSlots())
-            : new TreeSet<String>();
-    var plan =
-        new SlotPlan(
-            new TreeSet<>(),
-            new TreeSet<>(),
-            new TreeSet<>(),
-            new ArrayList<>(),
-            lastWanted(view, wanted));
-    var existing =
-        view.existing().stream()
-            .collect(Collectors.toMap(ReplicationSlot::name, Function.identity()));
-    for (var name : wanted) {
-      var slot = existing.get(name);
-      if (slot == null) {
-        plan.create.add(name);
-      } else {
-        plan.keep(slot);
-      }
-    }
-    for (var slot : view.existing()) {
-      if (!wanted.contains(slot.name())) {
-        plan.expire(slot, view);
-      }
-    }
+    var needs = SlotNeeds.of(view);
+    var expired = now.minus(view.settings().memberSlotsTtl());
+    needs.forEach((name, need) ->
+        plan.lastWanted.put(
+            name,
+            switch (need) {
+              case SERVED, AWAITED, SPARE, UNDECIDED -> now;
+              case RETIRED -> before.getOrDefault(name, expired);
+              case UNUSED -> expired;
+            }));
     plan.lastWanted
         .keySet()
-        .removeIf(name -> !view.others().containsKey(name) && !existing.containsKey(name));
+        .removeIf(
+            name -> view.find(name).map(it -> !it.isPhysical()).orElse(!needs.containsKey(name)));
+    // Drops come first: the server may have no room for another slot.
+    for (var slot : view.existing()) {
+      var last = plan.lastWanted.get(slot.name());
+      var need = needs.getOrDefault(slot.name(), Need.RETIRED);
+      if (last != null && (need == Need.RETIRED || need == Need.UNUSED)) {
+        if (last.compareTo(expired) <= 0 && view.mayDrop(slot)) {
+          plan.steps.add(new Step.Drop(slot.name()));
+        } else if (!slot.awaited()) {
+          plan.advance(view, slot);
+        }
+      }
+    }
+    needs.forEach((name, need) -> {
+      if (need == Need.SERVED || need == Need.AWAITED || need == Need.SPARE) {
+        plan.provide(view, name, need);
+      } else if (need == Need.UNDECIDED) {
+        view.find(name).filter(ReplicationSlot::isPhysical).ifPresent(it -> plan.advance(view, it));
+      }
+    });
     return plan;
   }
 
-  /**
-   * A member's slot that this node never wanted has expired. So has a witness's, also one that was
-   * made before the witness was heard: it would never be used, and hold WAL for ever.
-   */
-  private static SortedMap<String, Duration> lastWanted(View view, SortedSet<String> wanted) {
-    var times = new TreeMap<>(view.lastWanted());
-    var expired = view.now().minus(view.timeToLive());
-    view.others()
-        .forEach((name, member) -> {
-          if (wanted.contains(name)) {
-            times.put(name, view.now());
-          } else if (member == Member.WITNESS) {
-            times.put(name, expired);
-          } else {
-            times.putIfAbsent(name, expired);
-          }
-        });
-    return times;
-  }
-
-  public boolean isEmpty() {
-    return create.isEmpty() && recreate.isEmpty() && drop.isEmpty();
-  }
-
-  private void keep(ReplicationSlot slot) {
-    if (!slot.physical() || slot.temporary()) {
-      problems.add(
-          "the replication slot %s is needed, but a %s slot has that name. Drop or rename it."
-              .formatted(slot.name(), slot.physical() ? "temporary" : "logical"));
-    } else if (!slot.active() && (slot.lost() || slot.restartLsn().isEmpty())) {
-      recreate.add(slot.name());
-    }
-  }
-
-  private void expire(ReplicationSlot slot, View view) {
-    var last = lastWanted.get(slot.name());
-    if (last == null) {
+  private void provide(SlotView view, String name, Need need) {
+    var create =
+        new Step.Create(name, view.place() == SlotView.Place.PRIMARY && need != Need.AWAITED);
+    var found = view.find(name);
+    if (found.isEmpty()) {
+      steps.add(create);
       return;
     }
-    var droppable = slot.physical() && !slot.temporary() && !slot.active();
-    var timeToLive = view.place() == Place.STANDBY ? Duration.ZERO : view.timeToLive();
-    if (droppable && view.now().minus(last).compareTo(timeToLive) >= 0) {
-      drop.add(slot.name());
+    var slot = found.get();
+    if (!slot.isPhysical() || slot.temporary()) {
+      problems.add(
+          "the replication slot %s is needed, but a %s slot has that name. Drop or rename it."
+              .formatted(name, slot.isPhysical() ? "temporary" : "logical"));
+    } else if (view.mayDrop(slot) && isSpoiled(slot, need)) {
+      steps.add(new Step.Drop(name));
+      steps.add(create);
+    } else if (need == Need.SPARE) {
+      advance(view, slot);
+    }
+  }
+
+  /** Advancing a slot does not clear the {@code xmin} that its last consumer left. */
+  private static boolean isSpoiled(ReplicationSlot slot, Need need) {
+    return slot.lost()
+        || (slot.restartLsn().isEmpty() && need != Need.AWAITED)
+        || (slot.holdsRows() && need == Need.SPARE);
+  }
+
+  private void advance(SlotView view, ReplicationSlot slot) {
+    if (view.isIdle(slot) && slot.isUsable()) {
+      var from = slot.restartLsn().orElseThrow();
+      var onStandby = view.place() != SlotView.Place.PRIMARY;
+      SlotNeeds.position(view, slot.name())
+          .filter(to -> to.bytes() >>> ADVANCE_BITS > from.bytes() >>> ADVANCE_BITS)
+          .ifPresent(to -> steps.add(new Step.Advance(slot.name(), to, onStandby)));
     }
   }
 }

@@ -54,6 +54,7 @@ import java.util.Set;
  *     leader, and which timeout would have been enough; absent: it was not
  * @param problems for people: what has failed on this member and needs attention; absent: nothing
  * @param archiveBacklog absent: not a primary, {@code archive_mode} is not {@code on}, or not known
+ * @param slots absent: PostgreSQL is not running, or an agent of an earlier version or of Patroni
  */
 public record MemberStatus(
     NodeId node,
@@ -88,7 +89,8 @@ public record MemberStatus(
     Optional<Rehearsal> rehearsal,
     Optional<String> replacedAlive,
     Optional<List<String>> problems,
-    Optional<ArchiveBacklog> archiveBacklog) {
+    Optional<ArchiveBacklog> archiveBacklog,
+    Optional<SlotReport> slots) {
 
   public MemberStatus {
     transportPeers = OrderedCopy.set(transportPeers);
@@ -147,5 +149,20 @@ public record MemberStatus(
   @JsonIgnore
   public Optional<Lsn> newest() {
     return location.or(() -> received).or(() -> replayed);
+  }
+
+  /** The logical slots that consumers could use after the promotion of this standby. */
+  @JsonIgnore
+  public Set<String> readySlots() {
+    return slots.map(SlotReport::ready).orElse(Set.of());
+  }
+
+  /** Whether it could be promoted, and would keep these logical slots and at least one more. */
+  public boolean couldKeepMoreSlots(Set<String> than) {
+    var ready = readySlots();
+    return ready.size() > than.size()
+        && ready.containsAll(than)
+        && tags.mayLead()
+        && inability().isEmpty();
   }
 }

@@ -39,6 +39,7 @@ public final class SuccessorRules {
 
   /**
    * The one with the most WAL; of equals the one with the higher priority, then the first by name.
+   * A member that would lose a logical slot which another has is passed over.
    *
    * @param able who could take over, beside that the tags must allow it: that depends on why the
    *     leader goes
@@ -49,9 +50,14 @@ public final class SuccessorRules {
       Collection<MemberStatus> members,
       Predicate<MemberStatus> able,
       Comparator<MemberStatus> byWal) {
-    return members.stream()
-        .filter(it -> !it.node().equals(leader) && it.tags().mayLead())
-        .filter(able)
+    var candidates =
+        members.stream()
+            .filter(it -> !it.node().equals(leader) && it.tags().mayLead())
+            .filter(able)
+            .toList();
+    return candidates.stream()
+        .filter(
+            it -> candidates.stream().noneMatch(other -> other.couldKeepMoreSlots(it.readySlots())))
         .max(
             byWal
                 .thenComparingInt(it -> it.tags().failoverPriority())

@@ -16,6 +16,7 @@ import dev.matriarch.protocol.record.Voter;
 import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.FailoverLog;
 import dev.matriarch.protocol.status.InstanceDetail;
@@ -35,7 +36,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.TreeSet;
 
 /**
  * The cluster {@code a b c} in term 7 on timeline 3, seen by {@code a} at {@link #NOW}; a's lease
@@ -60,7 +60,7 @@ final class Members {
         Set.of(),
         true,
         true,
-        new TreeSet<>(),
+        SlotSettings.DEFAULT,
         new TreeMap<>(),
         List.of(),
         new TreeMap<>());
@@ -308,6 +308,7 @@ final class Members {
           Optional.empty(),
           Optional.empty(),
           rehearsal,
+          Optional.empty(),
           Optional.empty(),
           Optional.empty(),
           Optional.empty());

@@ -95,11 +95,25 @@ class WellbeingTest {
   }
 
   private static ReplicationSlot slot(String name, boolean active, long from) {
-    return new ReplicationSlot(name, true, active, false, Optional.of(new Lsn(from)), false);
+    return slot(name, active, Optional.of(new Lsn(from)));
   }
 
   private static ReplicationSlot gone(String name) {
-    return new ReplicationSlot(name, true, false, false, Optional.empty(), true);
+    return slot(name, false, Optional.empty());
+  }
+
+  private static ReplicationSlot slot(String name, boolean active, Optional<Lsn> from) {
+    return new ReplicationSlot(
+        name,
+        active,
+        false,
+        from,
+        from.isEmpty(),
+        Optional.empty(),
+        false,
+        Optional.empty(),
+        false,
+        Optional.empty());
   }
 
   @Test

@@ -29,6 +29,7 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.time.Duration;
@@ -38,7 +39,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Function;
 
 /** Feeds inputs to the node machine of member a, and records the effects. */
@@ -95,7 +95,7 @@ public final class DrivenNode {
         Set.of(),
         true,
         true,
-        new TreeSet<>(),
+        SlotSettings.DEFAULT,
         new TreeMap<>(),
         List.of(),
         new TreeMap<>());

@@ -1,160 +1,217 @@
 package dev.matriarch.protocol.slot;
 
+import static dev.matriarch.protocol.slot.SlotScene.B;
+import static dev.matriarch.protocol.slot.SlotScene.C;
+import static dev.matriarch.protocol.slot.SlotScene.REPLAYED;
+import static dev.matriarch.protocol.slot.SlotScene.idle;
+import static dev.matriarch.protocol.slot.SlotScene.inUse;
+import static dev.matriarch.protocol.slot.SlotScene.logical;
+import static dev.matriarch.protocol.slot.SlotScene.megabytes;
+import static dev.matriarch.protocol.slot.SlotScene.physical;
+import static dev.matriarch.protocol.slot.SlotScene.primary;
+import static dev.matriarch.protocol.slot.SlotScene.report;
+import static dev.matriarch.protocol.slot.SlotScene.standby;
+import static dev.matriarch.protocol.slot.SlotScene.status;
+import static dev.matriarch.protocol.slot.SlotScene.with;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Tags;
+import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
-import dev.matriarch.protocol.slot.SlotPlan.Member;
-import dev.matriarch.protocol.slot.SlotPlan.Place;
+import dev.matriarch.protocol.settings.SlotSettings;
+import dev.matriarch.protocol.slot.SlotPlan.Step.Advance;
+import dev.matriarch.protocol.slot.SlotPlan.Step.Create;
+import dev.matriarch.protocol.slot.SlotPlan.Step.Drop;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 class SlotPlanTest {
   private static final Duration TTL = Duration.ofMinutes(30);
   private static final Duration NOW = Duration.ofHours(5);
-  private static final Optional<Lsn> SOME = Optional.of(new Lsn(7));
+  private static final Tags CHILD_OF_A = new Tags(Map.of("replicatefrom", "a"));
 
   @Test
-  void missingSlotIsCreatedAndAGoodOneIsKept() {
-    var plan = plan(List.of("a", "b"), List.of(physical("a")), Map.of(), Place.PRIMARY);
-    assertThat(plan.create()).containsExactly("b");
-    assertThat(plan.recreate()).isEmpty();
-    assertThat(plan.drop()).isEmpty();
-    assertThat(plan.lastWanted()).containsEntry("a", NOW).containsEntry("b", NOW);
+  void aPrimaryCreatesMissingSlotsAndRecreatesUselessOnes() {
+    assertThat(steps(primary(idle("b", 1)))).containsExactly(new Create("c", true));
+    var empty = ReplicationSlot.physical("c", Optional.empty());
+    assertThat(steps(primary(with(idle("b", 1), false, true), empty)))
+        .containsExactly(
+            new Drop("b"), new Create("b", true), new Drop("c"), new Create("c", true));
   }
 
   @Test
-  void aStandbyThatIsAboutToLeadHasTheSlotsAlready() {
-    assertThat(plan(List.of("a"), List.of(), Map.of(), Place.SUCCESSOR).create())
-        .containsExactly("a");
-    assertThat(plan(List.of("a"), List.of(), Map.of(), Place.STANDBY).create()).isEmpty();
+  void onlyItsStandbySetsThePositionOfASlotThatLogicalConsumersWaitFor() {
+    var scene =
+        primary(idle("c", 1))
+            .hears(status(B, PgRole.REPLICA, 1, Tags.NONE, report(Set.of(), inUse("c", 9))));
+    scene.awaited = Set.of("b", "c");
+    assertThat(steps(scene)).containsExactly(new Create("b", false));
+    assertThat(steps(scene.has(ReplicationSlot.physical("b", Optional.empty()), idle("c", 1))))
+        .isEmpty();
+
+    scene.awaited = Set.of("b");
+    assertThat(steps(scene)).containsExactly(new Advance("c", megabytes(9), false));
   }
 
   @Test
-  void aSlotOfTheSettingsIsKeptOnThePrimaryOnlyWhetherMembersUseSlotsOrNot() {
-    var others = new TreeMap<>(Map.of("a", Member.WITH_POSTGRES, "backup", Member.OUTSIDER));
-    assertThat(plan(others, false, List.of(), Map.of()).create()).containsExactly("backup");
-    var onStandby =
-        new SlotPlan.View(
-            others, Place.STANDBY, true, TTL, List.of(physical("backup")), Map.of(), NOW);
-    assertThat(SlotPlan.of(onStandby).drop()).containsExactly("backup");
-    var inUse = new ReplicationSlot("backup", true, true, false, SOME, false);
-    var used = new SlotPlan.View(others, Place.STANDBY, true, TTL, List.of(inUse), Map.of(), NOW);
-    assertThat(SlotPlan.of(used).isEmpty()).isTrue();
+  void aStandbyFollowsTheLeadersSlotsUpToItsOwnReplay() {
+    assertThat(steps(standby(inUse("a", 9), idle("c", 9))))
+        .containsExactly(new Create("b", false), new Create("c", false));
+    assertThat(steps(standby(idle("c", 9)).has(idle("b", 1), idle("c", 1))))
+        .containsExactly(
+            new Advance("b", megabytes(REPLAYED), true), new Advance("c", megabytes(9), true));
+    assertThat(steps(standby(inUse("c", 99)).has(idle("b", REPLAYED), idle("c", 1))))
+        .containsExactly(new Advance("c", megabytes(REPLAYED), true));
+    assertThat(steps(standby(idle("c", 9)).has(idle("b", REPLAYED), idle("c", 20)))).isEmpty();
   }
 
   @Test
-  void lostSlotIsMadeAnew() {
-    var lost = new ReplicationSlot("a", true, false, false, SOME, true);
-    assertThat(plan(List.of("a"), List.of(lost), Map.of(), Place.PRIMARY).recreate())
-        .containsExactly("a");
+  void aStandbyThatDoesNotStreamOnlyAdvancesItsSlots() {
+    var scene = standby(inUse("c", 9)).has(physical("c", 1, false, Optional.of(700L)));
+    scene.streams = false;
+    assertThat(steps(scene)).containsExactly(new Advance("c", megabytes(9), true));
   }
 
   @Test
-  void slotThatKeepsNoLogIsMadeAnew() {
-    var empty = new ReplicationSlot("a", true, false, false, Optional.empty(), false);
-    assertThat(plan(List.of("a"), List.of(empty), Map.of(), Place.PRIMARY).recreate())
-        .containsExactly("a");
+  void aSpareSlotThatHoldsBackVacuumIsRecreated() {
+    var scene =
+        standby(inUse("c", 9)).has(idle("b", REPLAYED), physical("c", 9, false, Optional.of(700L)));
+    assertThat(steps(scene)).containsExactly(new Drop("c"), new Create("c", false));
   }
 
   @Test
-  void slotOfAMemberThatIsGoneOutlivesItForItsTimeToLive() {
-    var existing = List.of(physical("gone"));
-    var young =
-        plan(List.of(), existing, Map.of("gone", NOW.minus(TTL).plusNanos(1)), Place.PRIMARY);
-    assertThat(young.isEmpty()).isTrue();
-    assertThat(young.lastWanted()).containsKey("gone");
-    assertThat(plan(List.of(), existing, Map.of("gone", NOW.minus(TTL)), Place.PRIMARY).drop())
-        .containsExactly("gone");
+  void aStandbyDropsSlotsThatItCouldNotAdvanceOrWouldNeverServe() {
+    var older = standby().ledBy(status(B, PgRole.PRIMARY, 1, Tags.NONE, Optional.empty()));
+    assertThat(steps(older.has(idle("b", 1), idle("c", 1))))
+        .containsExactly(new Drop("b"), new Drop("c"));
+    assertThat(steps(standby().has(idle("b", REPLAYED), idle("c", 1))))
+        .containsExactly(new Drop("c"));
+
+    var never = standby(idle("c", 9)).has(idle("b", 1), idle("c", 1));
+    never.tags = new Tags(Map.of("nofailover", true));
+    assertThat(steps(never)).containsExactly(new Drop("b"), new Drop("c"));
   }
 
   @Test
-  void memberThatComesBackGetsItsTimeAnew() {
-    var back =
-        plan(List.of("a"), List.of(physical("a")), Map.of("a", Duration.ZERO), Place.PRIMARY);
-    assertThat(back.isEmpty()).isTrue();
-    assertThat(back.lastWanted()).containsEntry("a", NOW);
+  void withoutALeaderAStandbyChangesNothingAndASuccessorHasAllSlots() {
+    var scene = standby(idle("c", 9)).has(idle("c", 1));
+    scene.leader = Optional.empty();
+    assertThat(steps(scene)).isEmpty();
+    scene.place = SlotView.Place.SUCCESSOR;
+    assertThat(steps(scene)).containsExactly(new Create("b", false));
   }
 
   @Test
-  void formerMemberIsRememberedAsLongAsItsSlotIsThere() {
-    for (var place : List.of(Place.PRIMARY, Place.STANDBY)) {
-      var before = Map.of("former", NOW);
-      assertThat(plan(List.of("a"), List.of(physical("former")), before, place).lastWanted())
-          .containsOnlyKeys("a", "former");
-      assertThat(plan(List.of("a"), List.of(), before, place).lastWanted()).containsOnlyKeys("a");
+  void aParentKeepsTheSlotOfItsChildAlsoWithoutALeaderAndBeforeItConnects() {
+    var scene = standby(idle("c", 9));
+    scene.tags = new Tags(Map.of("nofailover", true));
+    scene.peers.put(C, new SlotView.Peer(false, CHILD_OF_A, Optional.empty()));
+    assertThat(steps(scene)).containsExactly(new Create("c", false));
+    assertThat(steps(scene.has(physical("c", 1, false, Optional.of(700L))))).isEmpty();
+    scene.leader = Optional.empty();
+    assertThat(steps(scene)).isEmpty();
+
+    scene.ledBy(status(B, PgRole.PRIMARY, 1, Tags.NONE, report(Set.of(), inUse("c", 9))));
+    assertThat(steps(scene.has(idle("c", 1))))
+        .as("it streams from the leader")
+        .containsExactly(new Advance("c", megabytes(9), true));
+  }
+
+  @Test
+  void aWitnessOrAMemberThatDoesNotStreamHasNoSlotAnywhere() {
+    var noStream = new Tags(Map.of("nostream", true, "replicatefrom", "a"));
+    for (var peer :
+        List.of(
+            new SlotView.Peer(true, Tags.NONE, Optional.empty()),
+            new SlotView.Peer(false, noStream, Optional.empty()))) {
+      for (var scene : List.of(primary(), standby(idle("c", 1)))) {
+        scene.has(idle("b", REPLAYED), idle("c", 1)).peers.put(C, peer);
+        assertThat(SlotPlan.of(scene.view(), Map.of("c", NOW), NOW).steps())
+            .containsExactly(new Drop("c"));
+        assertThat(SlotNeeds.ofPrimary(scene.view())).containsExactly("b");
+      }
     }
   }
 
   @Test
-  void logicalOrTemporarySlotWithAMembersNameIsReportedAndLeftAlone() {
-    var logical = new ReplicationSlot("a", false, false, false, SOME, false);
-    var temporary = new ReplicationSlot("b", true, true, true, SOME, false);
-    var plan = plan(List.of("a", "b"), List.of(logical, temporary), Map.of(), Place.PRIMARY);
-    assertThat(plan.isEmpty()).isTrue();
-    assertThat(plan.problems()).hasSize(2).allMatch(text -> text.contains("Drop or rename"));
-  }
-
-  @Test
-  void witnessHasNoSlotAlsoWhereOneWasMadeBeforeItWasHeard() {
-    var others = new TreeMap<>(Map.of("a", Member.WITH_POSTGRES, "w", Member.UNHEARD));
-    assertThat(SlotPlan.ofPrimary(others, true)).containsExactly("a", "w");
-    var before = plan(others, true, List.of(physical("a")), Map.of());
-    assertThat(before.create()).containsExactly("w");
-
-    others.put("w", Member.WITNESS);
-    assertThat(SlotPlan.ofPrimary(others, true)).containsExactly("a");
-    var existing = List.of(physical("a"), physical("w"));
-    for (var useSlots : List.of(true, false)) {
-      var heard = plan(others, useSlots, existing, before.lastWanted());
-      assertThat(heard.create()).isEmpty();
-      assertThat(heard.drop()).containsExactly("w");
+  void aPermanentSlotIsOnThePrimaryAndOnStandbys() {
+    var settings =
+        new SlotSettings(
+            new TreeSet<>(Set.of("a", "backup")),
+            new TreeMap<>(),
+            List.of(),
+            true,
+            SlotSettings.Copying.NONE);
+    for (var scene : List.of(primary(), standby(idle("backup", 1), idle("c", 1)))) {
+      scene.has(idle("b", REPLAYED), idle("c", 1)).settings = settings;
+      assertThat(steps(scene)).singleElement().extracting(SlotPlan.Step::name).isEqualTo("backup");
     }
   }
 
   @Test
-  void standbyKeepsNoSlotOfAMember() {
-    var existing = List.of(physical("a"), physical("former"), physical("foreign"));
-    var plan = plan(List.of("a", "b"), existing, Map.of("former", NOW), Place.STANDBY);
-    assertThat(plan.create()).isEmpty();
-    assertThat(plan.drop()).containsExactly("a", "former");
+  void theSlotOfAFormerMemberOutlivesItForItsTimeToLive() {
+    for (var scene : List.of(primary(), standby(idle("c", 1)))) {
+      var view = scene.has(idle("b", REPLAYED), idle("c", 1), idle("gone", 1)).view();
+      var young =
+          SlotPlan.of(view, Map.of("gone", NOW.minus(TTL).plusNanos(1), "dropped", NOW), NOW);
+      assertThat(young.steps()).isEmpty();
+      assertThat(young.lastWanted()).containsOnlyKeys("b", "c", "gone").containsEntry("c", NOW);
+      assertThat(SlotPlan.of(view, Map.of("gone", NOW.minus(TTL)), NOW).steps())
+          .containsExactly(new Drop("gone"));
+    }
   }
 
   @Test
-  void slotsThatAreNotToBeUsedGoAtOnceUnlessTheyWereWantedLately() {
-    var others = new TreeMap<>(Map.of("a", Member.WITH_POSTGRES, "b", Member.UNHEARD));
-    var existing = List.of(physical("a"), physical("b"));
-    assertThat(SlotPlan.ofPrimary(others, false)).isEmpty();
-    var plan = plan(others, false, existing, Map.of("a", NOW.minus(TTL).plusNanos(1)));
-    assertThat(plan.create()).isEmpty();
-    assertThat(plan.drop()).containsExactly("b");
+  void aLogicalOrTemporarySlotWithAWantedNameIsReportedAndNeverRemembered() {
+    var scene =
+        primary(with(idle("b", 1), true, false), idle("c", 1), logical(1, 700, false, false));
+    scene.peers.put(new NodeId("cdc"), new SlotView.Peer(false, Tags.NONE, Optional.empty()));
+    var plan = SlotPlan.of(scene.view(), Map.of(), NOW);
+    assertThat(plan.steps()).isEmpty();
+    assertThat(plan.problems()).hasSize(2).allMatch(it -> it.contains("Drop or rename"));
+    assertThat(plan.lastWanted()).doesNotContainKey("cdc");
   }
 
   @Test
-  void noSlotInUseTemporaryLogicalOrForeignIsEverDropped() {
+  void noActiveTemporaryForeignOrIgnoredSlotIsDroppedAndNoneInAPause() {
+    var ignored =
+        new SlotSettings.Ignored(
+            Optional.empty(), Optional.of(true), Optional.empty(), Optional.empty());
     var dropped = 0;
-    for (var slot : everySlot()) {
-      for (var known : List.of(true, false)) {
-        for (var wanted : List.of(true, false)) {
-          var memory = known ? Map.of(slot.name(), Duration.ZERO) : Map.<String, Duration>of();
-          var names = wanted ? List.of(slot.name()) : List.<String>of();
-          for (var place : Place.values()) {
-            var serves = place == Place.PRIMARY || place == Place.SUCCESSOR;
-            var plan = plan(names, List.of(slot), memory, place);
-            var gone = !plan.drop().isEmpty() || !plan.recreate().isEmpty();
-            dropped += gone ? 1 : 0;
-            assertThat(plan.create()).isEmpty();
-            assertThat(!serves && !plan.recreate().isEmpty()).isFalse();
-            assertThat(gone && (slot.active() || slot.temporary() || !slot.physical())).isFalse();
-            assertThat(gone && !known && !wanted).isFalse();
-            assertThat(place == Place.PROMOTED_NOW && gone).isFalse();
-            assertThat(wanted && serves && !plan.drop().isEmpty()).isFalse();
+    for (var place : SlotView.Place.values()) {
+      for (var name : List.of("c", "former", "foreign")) {
+        for (var bits = 0; bits < 64; bits++) {
+          var xmin = (bits & 16) == 0 ? Optional.<Long>empty() : Optional.of(700L);
+          var scene =
+              standby()
+                  .has(
+                      with(
+                          physical(name, 1, (bits & 1) != 0, xmin),
+                          (bits & 2) != 0,
+                          (bits & 32) != 0));
+          scene.place = place;
+          scene.paused = (bits & 4) != 0;
+          scene.settings =
+              new SlotSettings(
+                  new TreeSet<>(),
+                  new TreeMap<>(),
+                  (bits & 8) != 0 ? List.of(ignored) : List.of(),
+                  true,
+                  SlotSettings.Copying.NONE);
+          if (SlotPlan.of(scene.view(), Map.of("former", Duration.ZERO), NOW)
+              .steps()
+              .contains(new Drop(name))) {
+            dropped++;
+            assertThat(bits & 15).isZero();
+            assertThat(name).isNotEqualTo("foreign");
+            assertThat(place).isNotEqualTo(SlotView.Place.PROMOTED_NOW);
           }
         }
       }
@@ -162,42 +219,7 @@ class SlotPlanTest {
     assertThat(dropped).isPositive();
   }
 
-  private static List<ReplicationSlot> everySlot() {
-    var all = new ArrayList<ReplicationSlot>();
-    for (var bits = 0; bits < 32; bits++) {
-      all.add(
-          new ReplicationSlot(
-              "s",
-              (bits & 1) != 0,
-              (bits & 2) != 0,
-              (bits & 4) != 0,
-              (bits & 8) != 0 ? SOME : Optional.empty(),
-              (bits & 16) != 0));
-    }
-    return all;
-  }
-
-  private static ReplicationSlot physical(String name) {
-    return new ReplicationSlot(name, true, false, false, SOME, false);
-  }
-
-  private static SlotPlan plan(
-      List<String> members,
-      List<ReplicationSlot> existing,
-      Map<String, Duration> lastWanted,
-      Place place) {
-    var others = new TreeMap<String, Member>();
-    members.forEach(it -> others.put(it, Member.WITH_POSTGRES));
-    return SlotPlan.of(new SlotPlan.View(others, place, true, TTL, existing, lastWanted, NOW));
-  }
-
-  /** Of a primary. */
-  private static SlotPlan plan(
-      SortedMap<String, Member> others,
-      boolean useSlots,
-      List<ReplicationSlot> existing,
-      Map<String, Duration> lastWanted) {
-    return SlotPlan.of(
-        new SlotPlan.View(others, Place.PRIMARY, useSlots, TTL, existing, lastWanted, NOW));
+  private static List<SlotPlan.Step> steps(SlotScene scene) {
+    return SlotPlan.of(scene.view(), Map.of(), NOW).steps();
   }
 }

@@ -3,6 +3,7 @@ package dev.matriarch.simulator.stage;
 import dev.matriarch.protocol.postgres.WritePath;
 import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import dev.matriarch.simulator.basis.Guardian;
 import java.time.Duration;
@@ -56,8 +57,8 @@ public record Conditions(
         pause,
         Set.of(),
         true,
-        false,
-        Collections.emptySortedSet(),
+        true,
+        SlotSettings.DEFAULT,
         Collections.emptySortedMap(),
         List.of(),
         Collections.emptySortedMap());

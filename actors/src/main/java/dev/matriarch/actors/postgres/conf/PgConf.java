@@ -121,7 +121,9 @@ public record PgConf(ConfPlace place, PgVersion version) {
   public Result write(SortedMap<String, String> parameters, ServerRole role) {
     WRITING.lock();
     try {
-      var text = HEADER + place.include() + ParameterText.of(settings(parameters, role));
+      var text =
+          SynchronizedSlots.follow(
+              HEADER + place.include() + ParameterText.of(settings(parameters, role)));
       place.settle();
       keepBase();
       // A standby's signal is there before its settings, a primary's goes after: nothing in between
@@ -167,6 +169,7 @@ public record PgConf(ConfPlace place, PgVersion version) {
         var name = line.substring(0, Math.max(0, line.indexOf(" = ")));
         text = OF_ITS_PLACE.contains(name) ? withLine(text, name, line) : text;
       }
+      text = SynchronizedSlots.follow(text);
       // The reload must not bring in a source that ALTER SYSTEM has set since the fence.
       var changed = isFenced && cleanAutoConf(RECOVERY_IN_AUTO_CONF);
       // Without the file that it includes the server rejects the whole reload.
@@ -258,7 +261,9 @@ public record PgConf(ConfPlace place, PgVersion version) {
         }
         text = takenOver(text);
       }
-      var bytes = withLine(text, name, new String(utf8(line), ISO_8859_1)).getBytes(ISO_8859_1);
+      var bytes =
+          SynchronizedSlots.follow(withLine(text, name, new String(utf8(line), ISO_8859_1)))
+              .getBytes(ISO_8859_1);
       var changed = OwnedFile.replace(main, bytes, place.dataDir());
       if (take) {
         changed |= cleanAutoConf(Pattern.compile("(?im)^(?=[ \\t]*" + name + "[ \\t=])"));

@@ -2,6 +2,8 @@ package dev.matriarch.actors.postgres.connection;
 
 import dev.matriarch.actors.postgres.file.PidFile;
 import java.net.SocketException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -36,7 +38,11 @@ final class LocalSocket {
     PGProperty.SSL_MODE.set(local, "disable");
     try {
       return Optional.ofNullable(
-          new Driver().connect("jdbc:postgresql://localhost/" + database, local));
+          new Driver()
+              .connect(
+                  "jdbc:postgresql://localhost/"
+                      + URLEncoder.encode(database, StandardCharsets.UTF_8),
+                  local));
     } catch (SQLException e) {
       if (isTurnedAway(e)) {
         return Optional.empty();

@@ -7,7 +7,9 @@ import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.protocol.model.Endpoint;
 import java.net.Inet4Address;
 import java.net.InetAddress;
+import java.net.URLEncoder;
 import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -117,6 +119,11 @@ public record PgConnection(
   public static PgConnection to(Endpoint server, Credentials credentials) {
     return new PgConnection(
         server, Optional.empty(), Optional.empty(), MAINTENANCE_DATABASE, credentials);
+  }
+
+  /** The same server and role, in another database. */
+  public PgConnection in(String other) {
+    return new PgConnection(server, otherwise, socketOf, other, credentials, own);
   }
 
   /** As {@link #local}, for replication; by the socket with {@code use_unix_socket_repl}. */
@@ -310,7 +317,10 @@ public record PgConnection(
     PGProperty.SSL_MODE.set(properties, way.encryption.value);
     var name = way.server.host();
     var host = name.contains(":") ? "[" + name + "]" : name;
-    var url = "jdbc:postgresql://%s:%d/%s".formatted(host, way.server.port(), database);
+    var url =
+        "jdbc:postgresql://%s:%d/%s"
+            .formatted(
+                host, way.server.port(), URLEncoder.encode(database, StandardCharsets.UTF_8));
     var connection = new Driver().connect(url, properties);
     if (connection == null) {
       throw new SQLException("the JDBC driver does not accept the URL " + url);

@@ -122,7 +122,10 @@ public record Promote(TimelineNumbers numbers, SortedSet<String> slots) {
    */
   private void callAgain() {
     RunningPostmaster.find(numbers.dataDir())
-        .ifPresent(it -> ServerProcesses.wakeReplay(it.process()));
+        .ifPresent(it -> {
+          ServerProcesses.wakeReplay(it.process());
+          ServerProcesses.endSlotSync(it.process());
+        });
   }
 
   private Result verify(Connection connection, int wanted, Duration took) throws SQLException {

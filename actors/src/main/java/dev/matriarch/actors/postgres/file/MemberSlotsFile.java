@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Remembers over restarts of the agent which slots are members'. One that was taken out of the
+ * Remembers over restarts of the agent which slots it maintains. One that was taken out of the
  * configuration is not known otherwise, and its slot would hold WAL until the disk is full.
  *
  * @param controlDir the agent's own directory, outside the data directory

@@ -7,7 +7,9 @@ import dev.matriarch.actors.postgres.os.ProcessId;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -22,6 +24,7 @@ import java.util.function.Supplier;
  *     behind another and then the others; and after it all of them
  * @param timeout after it PostgreSQL is stopped at once, whatever it is doing
  * @param state what the control file says; empty: it cannot be read
+ * @param dispensable the process IDs of WAL senders that are ended at once
  * @param sent whether {@code written} waits until all that stream from here have all WAL; if not,
  *     what is left of the server keeps still for a moment from then on ({@link Attempt#keepStill})
  * @param written is told once that it has written its last WAL, mostly while its last processes
@@ -32,6 +35,7 @@ public record DrainingStop(
     Duration drain,
     Duration timeout,
     Supplier<Optional<ControlData.State>> state,
+    Set<Integer> dispensable,
     boolean sent,
     Consumer<ControlData> written) {
   private static final String LACKING = "not every standby or subscriber had received all WAL";
@@ -90,7 +94,12 @@ public record DrainingStop(
     }
 
     Outcome run() throws InterruptedException {
+      var senders = dispensable.isEmpty() ? List.<ProcessId>of() : ShutdownBlockers.all(postmaster);
       postmaster.signal(PosixCalls.SIGINT);
+      // Only now, so that their clients cannot connect again.
+      senders.stream()
+          .filter(it -> dispensable.contains(it.pid()))
+          .forEach(it -> it.signal(PosixCalls.SIGTERM));
       while (System.nanoTime() < ends) {
         var slice = Math.min(SLICE.toNanos(), ends - System.nanoTime());
         if (ProcessExit.await(exit, Duration.ofNanos(slice))) {

@@ -38,6 +38,9 @@ public final class ServerProcesses {
       Pattern.compile(
           "postgres: (.*: )?startup *((recovering|waiting for) [0-9A-F]{24})?[ \\x00]*");
 
+  private static final Pattern SLOT_SYNC =
+      Pattern.compile("postgres: (.*: )?slotsync worker[ \\x00]*");
+
   /** Those that a shutdown ends when nobody writes any more. */
   private static final Pattern LAST =
       Pattern.compile(
@@ -93,6 +96,16 @@ public final class ServerProcesses {
    */
   public static boolean wakeReplay(ProcessId postmaster) {
     return startup(postmaster).filter(it -> it.signal(PosixCalls.SIGHUP)).isPresent();
+  }
+
+  /**
+   * Ends the worker that synchronizes logical slots. A promotion waits for it, and in some versions
+   * it keeps waiting for a primary that no longer answers.
+   */
+  public static void endSlotSync(ProcessId postmaster) {
+    eachChild(postmaster)
+        .filter(it -> isTitled(it, SLOT_SYNC))
+        .forEach(it -> it.signal(PosixCalls.SIGTERM));
   }
 
   /** The postmaster's children that any shutdown but a smart one ends first, by SIGTERM. */

@@ -20,11 +20,18 @@ public final class MemberSlots {
        WHERE slot_name = ? AND slot_type = 'physical' AND NOT active AND NOT temporary\
       """;
 
-  /** Log is kept from now on, not only from the first connection on. */
+  /** A slot that reserves WAL retains it from now on, not only from its first connection. */
   private static final String CREATE =
       """
-      SELECT pg_create_physical_replication_slot(?, true)
+      SELECT pg_create_physical_replication_slot(?, ? OR pg_is_in_recovery())
        WHERE NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = ?)\
+      """;
+
+  private static final String ADVANCE =
+      """
+      SELECT pg_replication_slot_advance(slot_name, greatest(?::pg_lsn, restart_lsn))
+        FROM pg_replication_slots
+       WHERE slot_name = ? AND slot_type = 'physical' AND NOT active AND pg_is_in_recovery() = ?\
       """;
 
   /** All in one round trip; what cannot be made keeps those after it from being made. */
@@ -42,22 +49,23 @@ public final class MemberSlots {
   public static Outcome apply(Connection connection, SlotPlan plan) {
     var done = new ArrayList<String>();
     var failed = new ArrayList<String>();
-    for (var name : plan.drop()) {
-      attempt("drop slot " + name, () -> Sql.execute(connection, DROP, name), done, failed);
-    }
-    for (var name : plan.recreate()) {
-      attempt(
-          "recreate slot " + name,
-          () -> {
-            Sql.execute(connection, DROP, name);
-            Sql.execute(connection, CREATE, name, name);
-          },
-          done,
-          failed);
-    }
-    for (var name : plan.create()) {
-      attempt(
-          "create slot " + name, () -> Sql.execute(connection, CREATE, name, name), done, failed);
+    for (var step : plan.steps()) {
+      switch (step) {
+        case SlotPlan.Step.Drop(var name) ->
+            attempt("drop slot " + name, () -> Sql.execute(connection, DROP, name), done, failed);
+        case SlotPlan.Step.Create(var name, var reserves) ->
+            attempt(
+                "create slot " + name,
+                () -> Sql.execute(connection, CREATE, name, reserves, name),
+                done,
+                failed);
+        case SlotPlan.Step.Advance(var name, var to, var onStandby) ->
+            attempt(
+                "advance slot " + name,
+                () -> Sql.execute(connection, ADVANCE, to.format(), name, onStandby),
+                done,
+                failed);
+      }
     }
     return failed.isEmpty()
         ? new Outcome.Done(String.join(", ", done))

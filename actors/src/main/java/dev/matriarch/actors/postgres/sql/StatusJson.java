@@ -41,14 +41,31 @@ final class StatusJson {
     for (var node : parse(json)) {
       slots.add(
           new ReplicationSlot(
-              node.path("name").asText(),
-              node.path("physical").asBoolean(),
+              node.path("slot_name").asText(),
               node.path("active").asBoolean(),
               node.path("temporary").asBoolean(),
-              text(node, "restart").map(Lsn::parse),
-              node.path("lost").asBoolean()));
+              text(node, "restart_lsn").map(Lsn::parse),
+              node.path("wal_status").asText().equals("lost")
+                  || node.path("conflicting").asBoolean()
+                  || text(node, "invalidation_reason").isPresent(),
+              Optional.of(node.path("sender")).filter(JsonNode::isInt).map(JsonNode::asInt),
+              text(node, "xmin").or(() -> text(node, "catalog_xmin")).isPresent(),
+              text(node, "catalog_xmin").map(Long::valueOf),
+              node.path("awaited").asBoolean(),
+              Optional.of(node)
+                  .filter(it -> it.path("slot_type").asText().equals("logical"))
+                  .map(StatusJson::decoding)));
     }
     return List.copyOf(slots);
+  }
+
+  private static ReplicationSlot.Decoding decoding(JsonNode slot) {
+    return new ReplicationSlot.Decoding(
+        slot.path("database").asText(""),
+        slot.path("plugin").asText(""),
+        slot.path("failover").asBoolean(),
+        slot.path("synced").asBoolean(),
+        text(slot, "confirmed_flush_lsn").map(Lsn::parse));
   }
 
   private static JsonNode parse(Optional<String> json) throws SQLException {

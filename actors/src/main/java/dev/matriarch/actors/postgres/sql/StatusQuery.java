@@ -40,6 +40,8 @@ public final class StatusQuery implements AutoCloseable {
    * in one of the two states stand behind CASE. The inserting timeline of a primary is in the name
    * of its current log file; the control file shows it only after the next checkpoint.
    *
+   * <p>A slot is read as a whole row, because its columns depend on the version.
+   *
    * <p>Agents keep sessions open that speak the replication protocol and stream nothing.
    *
    * <p>A receiver calls itself streaming from its first moment on, also where the sender turns it
@@ -77,11 +79,12 @@ public final class StatusQuery implements AutoCloseable {
                 'state', state, 'syncState', sync_state, 'syncPriority', sync_priority,
                 'sent', sent_lsn, 'written', write_lsn, 'flushed', flush_lsn,
                 'replayed', replay_lsn)) FROM pg_stat_replication WHERE application_name <> '%s'),
-             (SELECT json_agg(json_build_object(
-                'name', slot_name, 'physical', slot_type = 'physical', 'active', active,
-                'temporary', temporary, 'restart', restart_lsn,
-                'lost', coalesce(wal_status = 'lost', false)))
-                FROM pg_replication_slots)
+             (SELECT json_agg(to_jsonb(s) || jsonb_build_object(
+                'sender', (SELECT pid FROM pg_stat_replication
+                            WHERE pid = s.active_pid AND state IN ('catchup', 'streaming')),
+                'awaited', s.slot_name = ANY (string_to_array(translate(
+                  current_setting('synchronized_standby_slots', true), ' "', ''), ',')))
+                ORDER BY s.slot_name) FROM pg_replication_slots s)
         FROM r LEFT JOIN pg_stat_wal_receiver w ON true\
       """
           .formatted(PgConnection.SHORT_JOB);

@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -300,6 +301,7 @@ class DrainingStopTest {
             DRAIN,
             PgFixture.PATIENCE,
             () -> Optional.of(control(primary).state()),
+            Set.of(),
             sent,
             written)
         .run();

@@ -5,15 +5,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.postgres.PgFixture;
 import dev.matriarch.actors.postgres.PgFixture.Node;
+import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.slot.SlotPlan;
+import dev.matriarch.protocol.slot.SlotView;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AfterAll;
@@ -49,7 +55,7 @@ class MemberSlotsTest {
     assertThat(names()).contains("c");
     var third = apply(List.of("b"), second.lastWanted(), Duration.ofHours(1).plus(TTL));
     assertThat(names()).containsExactlyInAnyOrder("b", "foreigner");
-    assertThat(apply(List.of("b"), third.lastWanted(), Duration.ofHours(9)).isEmpty()).isTrue();
+    assertThat(apply(List.of("b"), third.lastWanted(), Duration.ofHours(9)).steps()).isEmpty();
     node.execute("SELECT pg_drop_replication_slot('foreigner')");
     node.execute("SELECT pg_drop_replication_slot('b')");
   }
@@ -67,8 +73,7 @@ class MemberSlotsTest {
       return node.status().slots().stream()
           .anyMatch(slot -> slot.name().equals("lost") && slot.lost());
     });
-    assertThat(apply(List.of("lost"), Map.of(), Duration.ofHours(1)).recreate())
-        .containsExactly("lost");
+    assertThat(apply(List.of("lost"), Map.of(), Duration.ofHours(1)).steps()).hasSize(2);
     assertThat(node.status().slots())
         .filteredOn(slot -> slot.name().equals("lost"))
         .singleElement()
@@ -80,7 +85,7 @@ class MemberSlotsTest {
   void slotThatCameIntoUseSinceThePlanIsKept() throws Exception {
     node.execute("SELECT pg_create_physical_replication_slot('busy', true)");
     var plan = plan(List.of(), Map.of("busy", Duration.ZERO), TTL);
-    assertThat(plan.drop()).containsExactly("busy");
+    assertThat(plan.steps()).containsExactly(new SlotPlan.Step.Drop("busy"));
     var standby = fixture.node("standby");
     assertDone(standby.clone(node));
     standby.configure("primary_slot_name = 'busy'");
@@ -129,11 +134,23 @@ class MemberSlotsTest {
   private static SlotPlan plan(
       Collection<String> wanted, Map<String, Duration> lastWanted, Duration now)
       throws SQLException {
-    var others = new TreeMap<String, SlotPlan.Member>();
-    wanted.forEach(it -> others.put(it, SlotPlan.Member.WITH_POSTGRES));
-    return SlotPlan.of(
-        new SlotPlan.View(
-            others, SlotPlan.Place.PRIMARY, true, TTL, node.status().slots(), lastWanted, now));
+    var peers = new TreeMap<NodeId, SlotView.Peer>();
+    wanted.forEach(
+        it -> peers.put(new NodeId(it), new SlotView.Peer(false, Tags.NONE, Optional.empty())));
+    var view =
+        new SlotView(
+            new NodeId("a"),
+            Tags.NONE,
+            SlotView.Place.PRIMARY,
+            DynamicSettingsReader.read(Map.of()).settings(),
+            peers,
+            Optional.empty(),
+            Set.of(),
+            node.status().slots(),
+            Optional.empty(),
+            false,
+            false);
+    return SlotPlan.of(view, lastWanted, now);
   }
 
   private static List<String> names() throws SQLException {

@@ -71,7 +71,7 @@ class StatusQueryTest {
           assertThat(sender.flushed()).isPresent();
         });
     assertThat(status.slots())
-        .extracting(slot -> slot.name() + slot.restartLsn().isPresent() + slot.physical())
+        .extracting(slot -> slot.name() + slot.restartLsn().isPresent() + slot.isPhysical())
         .containsExactlyInAnyOrder("kepttruetrue", "unusedfalsetrue");
     assertThat(status.systemIdentifier()).isEqualTo(ask(standby).systemIdentifier());
   }

@@ -119,6 +119,17 @@ public final class AgentClient implements AutoCloseable {
     return first("/history");
   }
 
+  /** The cluster's replication slots. An agent that is too old to tell answers with its status. */
+  public JsonNode slots() {
+    members();
+    return List.copyOf(known).stream()
+        .flatMap(agent -> said(agent, "/slots").stream())
+        .filter(JsonNode::isArray)
+        .findFirst()
+        .orElseThrow(
+            () -> new CliFailure("no agent reports replication slots. Upgrade the agents."));
+  }
+
   /**
    * What each member tells of the fail-overs, since a winner may know more than the others. One
    * that does not answer is left out, and so is one that is too old to tell: it answers with its

@@ -231,6 +231,7 @@ class KeyFormsTest {
         Optional.of(new Rehearsal(true, Optional.of("no login"), Optional.empty())),
         Optional.empty(),
         Optional.empty(),
+        Optional.empty(),
         Optional.empty());
   }
 

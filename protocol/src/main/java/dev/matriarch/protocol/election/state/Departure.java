@@ -4,7 +4,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * How the last leader went away. For the log only: nothing is decided by it.
+ * How the last leader went away. Leadership does not depend on it.
  *
  * @param released it gave its lease up; otherwise it counts as lost
  * @param because the reason that it gave, or the evidence of its loss

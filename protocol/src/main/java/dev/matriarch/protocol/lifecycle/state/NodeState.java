@@ -18,6 +18,7 @@ import dev.matriarch.protocol.lifecycle.state.server.GuardianWatch;
 import dev.matriarch.protocol.lifecycle.state.server.Rejoining;
 import dev.matriarch.protocol.lifecycle.state.server.Retries;
 import dev.matriarch.protocol.lifecycle.state.server.SeenPostgres;
+import dev.matriarch.protocol.lifecycle.state.server.SlotWatch;
 import dev.matriarch.protocol.lifecycle.state.server.WalFence;
 import dev.matriarch.protocol.lifecycle.state.server.Work;
 import dev.matriarch.protocol.model.NodeId;
@@ -60,6 +61,7 @@ public record NodeState(
     SyncProgress sync,
     CommitWatch commits,
     Writes writes,
+    SlotWatch slots,
     ElectionRequests requests,
     Reported reported) {
   private static final Duration ABSENT_UNTIL_LOST = Duration.ofMillis(500);
@@ -87,6 +89,7 @@ public record NodeState(
         SyncProgress.NONE,
         CommitWatch.NONE,
         Writes.UNKNOWN,
+        SlotWatch.NONE,
         ElectionRequests.NONE,
         Reported.NOTHING);
   }

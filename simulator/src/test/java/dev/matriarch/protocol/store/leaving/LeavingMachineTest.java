@@ -110,6 +110,7 @@ class LeavingMachineTest {
         it.rehearsal(),
         Optional.empty(),
         Optional.empty(),
+        Optional.empty(),
         Optional.empty());
   }
 

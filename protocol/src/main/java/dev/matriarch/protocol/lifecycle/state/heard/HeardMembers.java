@@ -3,6 +3,7 @@ package dev.matriarch.protocol.lifecycle.state.heard;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.sync.IncarnationName;
@@ -21,6 +22,7 @@ import java.util.TreeMap;
  * @param all the members that are reachable
  * @param witnesses members without PostgreSQL, reachable or not
  * @param addresses the last known PostgreSQL address of each member, reachable or not
+ * @param tags the last known tags of each member that has any, reachable or not
  * @param atLook the leader's status when the last local observation ended
  * @param beforeLook the same for the observation before
  */
@@ -28,16 +30,20 @@ public record HeardMembers(
     SortedMap<NodeId, MemberStatus> all,
     Set<NodeId> witnesses,
     SortedMap<NodeId, Endpoint> addresses,
+    Map<NodeId, Tags> tags,
     Optional<MemberStatus> atLook,
     Optional<MemberStatus> beforeLook) {
   public static final HeardMembers NOBODY =
       new HeardMembers(
-          new TreeMap<>(), Set.of(), new TreeMap<>(), Optional.empty(), Optional.empty());
+          new TreeMap<>(), Set.of(), new TreeMap<>(), Map.of(), Optional.empty(), Optional.empty());
 
   public HeardMembers heard(SortedMap<NodeId, MemberStatus> now) {
     var without = new HashSet<>(witnesses);
     var at = new TreeMap<>(addresses);
+    var tagged = new HashMap<>(tags);
     for (var status : now.values()) {
+      tagged.compute(
+          status.node(), (_, _) -> status.tags().values().isEmpty() ? null : status.tags());
       if (status.postgres().isEmpty()) {
         without.add(status.node());
       } else {
@@ -45,12 +51,12 @@ public record HeardMembers(
         at.put(status.node(), status.postgres().get());
       }
     }
-    return new HeardMembers(now, without, at, atLook, beforeLook);
+    return new HeardMembers(now, without, at, tagged, atLook, beforeLook);
   }
 
   /** A local observation has ended. Observations do not overlap. */
   public HeardMembers looked(Optional<MemberStatus> leader) {
-    return new HeardMembers(all, witnesses, addresses, leader, atLook);
+    return new HeardMembers(all, witnesses, addresses, tags, leader, atLook);
   }
 
   /**

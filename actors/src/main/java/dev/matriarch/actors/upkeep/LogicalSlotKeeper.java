@@ -1,0 +1,253 @@
+package dev.matriarch.actors.upkeep;
+
+import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.actors.postgres.connection.PgConnection;
+import dev.matriarch.actors.postgres.file.SlotFiles;
+import dev.matriarch.actors.postgres.os.BlockingWork;
+import dev.matriarch.actors.postgres.os.NodeInbox;
+import dev.matriarch.actors.postgres.sql.LogicalSlots;
+import dev.matriarch.config.dynamic.EffectiveParameters;
+import dev.matriarch.config.yaml.Quantity;
+import dev.matriarch.protocol.lifecycle.StandbyProvisions;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.node.state.NodeTask;
+import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.slot.CopyRestarts;
+import dev.matriarch.protocol.slot.CreatedSlots;
+import dev.matriarch.protocol.slot.LogicalPlan;
+import dev.matriarch.protocol.slot.SlotView;
+import dev.matriarch.protocol.status.MemberStatus;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Carries out the {@link LogicalPlan}, one at a time. Its steps can take minutes, so it runs apart
+ * from the physical slots. Touched by the supervisor only.
+ */
+final class LogicalSlotKeeper {
+  private static final Logger LOG = LoggerFactory.getLogger(LogicalSlotKeeper.class);
+  private static final Duration EVERY = Duration.ofSeconds(2);
+
+  /** Each failure is also a line in PostgreSQL's log. */
+  private static final Duration AFTER_FAILURE = Duration.ofSeconds(10);
+
+  private static final String SUBJECT = "logical slots";
+
+  /** How a plan has ended. */
+  private record Result(List<String> failures, Optional<SlotFiles.Change> change) {}
+
+  private final PostgresHost host;
+  private final NodeInbox inbox;
+  private final Problems problems;
+  private Set<String> copies;
+  private Set<String> seen = Set.of();
+  private List<String> failures = List.of();
+  private boolean working;
+  private Duration nextAt = Duration.ZERO;
+  private Duration nextMarkAt = Duration.ZERO;
+  private Optional<NodeId> leader = Optional.empty();
+  private Optional<SlotFiles.Change> prepared = Optional.empty();
+  private Optional<Duration> restartNeededSince = Optional.empty();
+  private Optional<Duration> restartedAt = Optional.empty();
+
+  /**
+   * Begins nothing yet.
+   *
+   * @param copies slots that the previous agent may have copied
+   */
+  LogicalSlotKeeper(PostgresHost host, NodeInbox inbox, Problems problems, Set<String> copies) {
+    this.host = host;
+    this.inbox = inbox;
+    this.problems = problems;
+    this.copies = copies;
+  }
+
+  /** The file copies, which the next agent has to know as well. */
+  Set<String> copies() {
+    return copies;
+  }
+
+  void look(NodeState node, Duration now) {
+    if (!leader.equals(node.leader())) {
+      leader = node.leader();
+      restartNeededSince = Optional.empty();
+      host.site().slotFiles().cancel();
+    }
+    var change = prepared;
+    prepared = Optional.empty();
+    if (change.isEmpty() && (working || now.compareTo(nextAt) < 0)) {
+      return;
+    }
+    if (node.postgres().status().isEmpty() || !node.work().isIdle()) {
+      return;
+    }
+    var view = StandbyProvisions.slotView(node);
+    seen = CreatedSlots.seen(view, seen);
+    var plan = LogicalPlan.of(view, copies);
+    copies = plan.copies();
+    if (!plan.needsRestart()) {
+      restartNeededSince = Optional.empty();
+    } else if (change.isPresent() && restartNeededSince.isPresent()) {
+      restart(node, change.get(), now);
+      return;
+    } else if (restartNeededSince.isEmpty()) {
+      restartNeededSince = Optional.of(now);
+    }
+    nextAt = now.plus(EVERY);
+    var restarts = isRestartDue(node, now);
+    if (plan.steps().isEmpty() && !restarts) {
+      report(List.of());
+    } else if (view.place() != SlotView.Place.PRIMARY
+        || (leads(node) && unmarked(node).isEmpty())) {
+      begin(plan, node, view.leader().flatMap(MemberStatus::postgres).filter(_ -> restarts));
+    }
+  }
+
+  /** The change of the record by which the leader notes that permanent slots exist. */
+  Optional<RecordChange> mark(NodeState node, Duration now) {
+    if (node.dynamic().slots().logical().isEmpty()
+        || now.compareTo(nextMarkAt) < 0
+        || !leads(node)) {
+      return Optional.empty();
+    }
+    var names = unmarked(node);
+    if (names.isEmpty()) {
+      return Optional.empty();
+    }
+    nextMarkAt = now.plus(EVERY);
+    var config = node.record().orElseThrow().config();
+    var ttlMs = node.dynamic().ttl().toMillis();
+    return Optional.of(
+        new RecordChange.Configure(CreatedSlots.marked(config, names), ttlMs, Optional.of(config)));
+  }
+
+  private Set<String> unmarked(NodeState node) {
+    var existing = CreatedSlots.seen(StandbyProvisions.slotView(node), seen);
+    return CreatedSlots.unmarked(node.dynamic().slots(), existing::contains);
+  }
+
+  private static boolean leads(NodeState node) {
+    return node.holdsLease()
+        && node.record().flatMap(ClusterRecord::systemIdentifier).isPresent()
+        && node.postgres().primary().filter(it -> it.timeline() == node.timeline()).isPresent();
+  }
+
+  private boolean isRestartDue(NodeState node, Duration now) {
+    return node.tasks().asked().isEmpty()
+        && restartNeededSince
+            .filter(it ->
+                CopyRestarts.isDue(
+                    node.self(),
+                    node.members().all().values(),
+                    now.minus(it),
+                    restartedAt.map(now::minus)))
+            .isPresent();
+  }
+
+  private void restart(NodeState node, SlotFiles.Change change, Duration now) {
+    if (isRestartDue(node, now)) {
+      var names = new TreeSet<>(change.remove());
+      change.add().forEach(it -> names.add(it.name()));
+      LOG.info(
+          "restarting the standby to update its copies of the logical replication slots {}",
+          String.join(", ", names));
+      restartedAt = Optional.of(now);
+      host.site().slotFiles().schedule(change);
+      inbox.send(at -> new NodeInput.TaskAsked(at, NodeTask.RESTART));
+    }
+  }
+
+  /** With a {@code source} it also prepares the restart. */
+  private void begin(LogicalPlan plan, NodeState node, Optional<Endpoint> source) {
+    working = true;
+    var dynamic = node.dynamic();
+    var from = leader;
+    Consumer<Result> ended = result -> inbox.run(now -> ended(result, from, now));
+    BlockingWork.start(
+        "logical-slots",
+        () -> {
+          var failed = new ArrayList<String>();
+          plan.steps().forEach(it -> take(it, failed));
+          return new Result(
+              failed,
+              source.isPresent() ? prepare(plan, source.get(), dynamic, failed) : Optional.empty());
+        },
+        ended,
+        e ->
+            ended.accept(
+                new Result(
+                    List.of("could not copy the logical replication slots: " + e.getMessage()),
+                    Optional.empty())));
+  }
+
+  private void take(LogicalPlan.Step step, List<String> failed) {
+    if (new LogicalSlots(host.local()).apply(step) instanceof Outcome.Failed(var reason)) {
+      failed.add(reason);
+      return;
+    }
+    switch (step) {
+      case LogicalPlan.Step.Create _ ->
+          LOG.info("created the logical replication slot {}", step.name());
+      case LogicalPlan.Step.Drop _ ->
+          LOG.info("dropped the obsolete logical replication slot {} on this standby", step.name());
+      case LogicalPlan.Step.Advance _ -> {}
+    }
+  }
+
+  private Optional<SlotFiles.Change> prepare(
+      LogicalPlan plan, Endpoint source, DynamicSettings dynamic, List<String> failed)
+      throws SQLException, IOException {
+    var settings = host.settings();
+    var parameters = EffectiveParameters.of(dynamic, settings, host.agent().scope());
+    var slotsMax =
+        Math.toIntExact(
+            Quantity.integer(parameters.getOrDefault("max_replication_slots", "")).orElse(0L));
+    var primary =
+        new LogicalSlots(PgConnection.to(source, settings.rewind().orElse(settings.superuser())));
+    var usable = new ArrayList<SlotFiles.Copy>();
+    for (var copy :
+        plan.fetch().isEmpty() ? List.<SlotFiles.Copy>of() : primary.read(plan.fetch())) {
+      host.site()
+          .slotFiles()
+          .obstacle(copy, slotsMax)
+          .ifPresentOrElse(
+              it ->
+                  failed.add(
+                      "could not copy the logical replication slot %s: %s"
+                          .formatted(copy.name(), it)),
+              () -> usable.add(copy));
+    }
+    return Optional.of(new SlotFiles.Change(usable, plan.discard(), slotsMax))
+        .filter(it -> !it.add().isEmpty() || !it.remove().isEmpty());
+  }
+
+  private void ended(Result result, Optional<NodeId> from, Duration now) {
+    working = false;
+    prepared = result.change().filter(_ -> from.equals(leader));
+    if (!result.failures().isEmpty()) {
+      nextAt = now.plus(AFTER_FAILURE);
+    }
+    report(result.failures());
+  }
+
+  private void report(List<String> current) {
+    current.stream().filter(it -> !failures.contains(it)).forEach(LOG::warn);
+    failures = current;
+    problems.report(SUBJECT, current.stream().findFirst());
+  }
+}

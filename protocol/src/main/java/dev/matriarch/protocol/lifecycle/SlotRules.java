@@ -1,0 +1,127 @@
+package dev.matriarch.protocol.lifecycle;
+
+import dev.matriarch.protocol.election.state.Departure;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.server.SlotWatch;
+import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.ReplicationSlot;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.settings.SlotSettings;
+import dev.matriarch.protocol.slot.SlotCopies;
+import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.SlotReport;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** What logical replication slots change about a node's settings and its candidacy. */
+final class SlotRules {
+  /** A member that has the slots needs less than this to win an election. */
+  private static final Duration HEAD_START = Duration.ofSeconds(2);
+
+  private SlotRules() {}
+
+  /** Before each decision. */
+  static void advance(NodeTurn turn) {
+    var node = turn.node();
+    var watch = turn.slots;
+    var copies = SlotCopies.NONE;
+    var copying = SlotSettings.Copying.NONE;
+    if (!turn.member.witness() && (!watch.copying().equals(copying) || hasLogicalSlots(node))) {
+      var view = StandbyProvisions.slotView(node);
+      var observed = node.postgres().status().isPresent();
+      copies = observed ? watch.copies().next(view) : watch.copies();
+      copying = SlotCopies.copying(view, observed, watch.copying());
+    }
+    var yieldsUntil =
+        node.leader().isPresent()
+            ? Optional.<Duration>empty()
+            : watch.yieldsUntil().or(() -> Optional.of(endOfHeadStart(turn, node)));
+    // During an election the members are fenced, and report no slots for a moment.
+    var isCalm = node.leader().isPresent() && !node.election().view().quiet();
+    turn.slots =
+        new SlotWatch(
+            copies, copying, isCalm ? lacksSlots(node, copies) : watch.lacksSlots(), yieldsUntil);
+    if (!turn.dynamic.slots().copying().equals(copying)) {
+      turn.dynamic = turn.dynamic.with(turn.dynamic.slots().with(copying));
+    }
+  }
+
+  /**
+   * The head start begins when an election can. In asynchronous mode that is when the lease has
+   * expired; with etcd each member waits for that by its own last read.
+   */
+  private static Duration endOfHeadStart(NodeTurn turn, NodeState node) {
+    var end = turn.after(HEAD_START);
+    if (node.record().filter(ClusterRecord::isElected).isEmpty()) {
+      return end.plus(node.dynamic().loopWait());
+    }
+    return node.isSynchronous() ? end : end.plus(node.dynamic().ttl());
+  }
+
+  private static boolean hasLogicalSlots(NodeState node) {
+    return hasLogical(node.postgres().status().map(InstanceStatus::slots))
+        || hasLogical(node.leaderStatus().flatMap(MemberStatus::slots).map(SlotReport::slots));
+  }
+
+  private static boolean hasLogical(Optional<List<ReplicationSlot>> slots) {
+    return slots.filter(all -> all.stream().anyMatch(it -> !it.isPhysical())).isPresent();
+  }
+
+  /**
+   * Whether this standby is no candidate for now, because its promotion would lose a logical slot
+   * that another standby has. That holds under a leader too: an election may begin before this node
+   * could report a change. A leader that steps down has chosen its successor already.
+   */
+  static boolean yields(NodeState node, Duration now) {
+    var view = node.election().view();
+    return node.slots().lacksSlots()
+        && !node.holdsLease()
+        && node.slots().yieldsUntil().filter(it -> now.compareTo(it) >= 0).isEmpty()
+        && view.departure().filter(Departure::released).isEmpty()
+        && !view.heir()
+        && !node.isNamedSuccessor();
+  }
+
+  private static boolean lacksSlots(NodeState node, SlotCopies copies) {
+    var own = ready(node, copies);
+    for (var other : node.members().all().values()) {
+      if (!other.node().equals(node.self()) && other.couldKeepMoreSlots(own)) {
+        return !node.holdsLease();
+      }
+    }
+    return false;
+  }
+
+  static Optional<SlotReport> report(NodeState node) {
+    return node.postgres()
+        .status()
+        .map(it -> new SlotReport(limited(node, it.slots()), ready(node, node.slots().copies())));
+  }
+
+  /** Slots that other members depend on come first. */
+  private static List<ReplicationSlot> limited(NodeState node, List<ReplicationSlot> slots) {
+    if (slots.size() <= SlotReport.SLOTS_MAX) {
+      return slots;
+    }
+    var configured = node.dynamic().slots().logical();
+    return slots.stream()
+        .sorted(
+            Comparator.comparing(
+                it -> !(it.isPhysical() || it.hasFailover() || configured.containsKey(it.name()))))
+        .limit(SlotReport.SLOTS_MAX)
+        .toList();
+  }
+
+  private static Set<String> ready(NodeState node, SlotCopies copies) {
+    var slots = node.postgres().status().map(InstanceStatus::slots);
+    return node.postgres()
+        .standby()
+        .filter(_ -> hasLogical(slots))
+        .flatMap(InstanceStatus.Standby::replayed)
+        .<Set<String>>map(it -> copies.ready(slots.orElseThrow(), it))
+        .orElse(Set.of());
+  }
+}

@@ -1,0 +1,119 @@
+package dev.matriarch.protocol.slot;
+
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.postgres.ReplicationSlot;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/**
+ * What to do about a node's logical slots. On a primary they are only created, never dropped. A
+ * standby keeps file copies of the permanent slots that PostgreSQL does not synchronize.
+ *
+ * @param steps taken while the server runs
+ * @param fetch slots whose files are to be copied from the leader, which takes a restart
+ * @param discard synchronized slots that PostgreSQL no longer updates. It refuses to drop them on a
+ *     standby, so that takes a restart too
+ * @param copies the file copies on this standby; input of the next plan
+ */
+public record LogicalPlan(
+    List<Step> steps,
+    SortedSet<String> fetch,
+    SortedSet<String> discard,
+    SortedSet<String> copies) {
+
+  /** One change of a slot. */
+  public sealed interface Step {
+    String name();
+
+    /** On a primary, with the {@code failover} option if PostgreSQL has it. */
+    record Create(String name, String database, String plugin) implements Step {}
+
+    /** On a standby. */
+    record Drop(String name) implements Step {}
+
+    /** On a standby. */
+    record Advance(String name, String database, Lsn to) implements Step {}
+  }
+
+  /**
+   * Plans the next steps.
+   *
+   * @param copiesBefore {@link #copies} of the previous plan
+   */
+  public static LogicalPlan of(SlotView view, Set<String> copiesBefore) {
+    var plan =
+        new LogicalPlan(new ArrayList<>(), new TreeSet<>(), new TreeSet<>(), new TreeSet<>());
+    if (view.place() == SlotView.Place.PRIMARY) {
+      plan.create(view);
+      return plan;
+    }
+    var configured = view.settings().slots().logical();
+    view.existing().stream()
+        .filter(it -> !it.isPhysical() && !it.hasFailover())
+        .map(ReplicationSlot::name)
+        .filter(it -> copiesBefore.contains(it) || configured.containsKey(it))
+        .filter(it -> view.peers().keySet().stream().map(SlotNames::of).noneMatch(it::equals))
+        .forEach(it -> plan.copies.add(it));
+    // Until it streams from another leader, a former primary may be elected again.
+    if (view.place() == SlotView.Place.STANDBY && view.streams() && view.leader().isPresent()) {
+      view.existing().forEach(it -> plan.follow(view, it));
+      configured.keySet().stream()
+          .filter(it -> view.find(it).isEmpty() && SlotCopies.original(view, it).isPresent())
+          .filter(_ -> !view.paused())
+          .forEach(it -> plan.fetch.add(it));
+    }
+    return plan;
+  }
+
+  public boolean needsRestart() {
+    return !fetch.isEmpty() || !discard.isEmpty();
+  }
+
+  private void create(SlotView view) {
+    view.settings()
+        .slots()
+        .logical()
+        .forEach((name, slot) -> {
+          if (!slot.created() && view.find(name).isEmpty()) {
+            steps.add(new Step.Create(name, slot.database(), slot.plugin()));
+          }
+        });
+  }
+
+  private void follow(SlotView view, ReplicationSlot slot) {
+    if (slot.isSynced()) {
+      var isOperators = view.settings().parameters().containsKey("sync_replication_slots");
+      if (view.mayDrop(slot) && !SlotCopies.areWanted(view) && !isOperators) {
+        discard.add(slot.name());
+      }
+    } else if (slot.hasFailover()) {
+      // A former primary's own slot stops the synchronization of all slots.
+      drop(view, slot);
+    } else if (copies.contains(slot.name()) && view.leaderSlots().isPresent()) {
+      SlotCopies.originalOf(view, slot)
+          .ifPresentOrElse(it -> advance(view, slot, it), () -> drop(view, slot));
+    }
+  }
+
+  private void drop(SlotView view, ReplicationSlot slot) {
+    if (view.mayDrop(slot)) {
+      steps.add(new Step.Drop(slot.name()));
+    }
+  }
+
+  /** PostgreSQL moves {@code catalog_xmin} only when a slot is advanced a second time. */
+  private void advance(SlotView view, ReplicationSlot copy, ReplicationSlot original) {
+    var own = copy.confirmed().orElseThrow();
+    var to =
+        Collections.min(
+            List.of(original.confirmed().orElseThrow(), view.replayed().orElse(Lsn.ZERO)));
+    var lags = !SlotCopies.hasReached(copy, original.catalogXmin().orElse(0L));
+    if (view.isIdle(copy) && (to.compareTo(own) > 0 || (to.equals(own) && lags))) {
+      steps.add(new Step.Advance(copy.name(), copy.decoding().orElseThrow().database(), to));
+    }
+  }
+}

@@ -1,0 +1,118 @@
+package dev.matriarch.protocol.slot;
+
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.postgres.ReplicationSlot;
+import dev.matriarch.protocol.settings.SlotSettings.Copying;
+import dev.matriarch.protocol.status.MemberStatus;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/**
+ * Which copies of logical slots a standby could serve after a promotion.
+ *
+ * <p>PostgreSQL itself checks the slots that it synchronizes. A file copy is older than its
+ * original, so the primary may have removed catalog rows that it needs. Once the standby's feedback
+ * has reached the primary no more are removed, and the copy is safe when it has advanced to where
+ * the original was at that time.
+ *
+ * @param timeline of the leader to which {@code horizons} applies
+ * @param horizons the {@code catalog_xmin} that each file copy has to reach
+ */
+public record SlotCopies(int timeline, Map<String, Long> horizons) {
+  public static final SlotCopies NONE = new SlotCopies(0, Map.of());
+
+  /** After an observation of the local server. Without a leader, what was proven still holds. */
+  public SlotCopies next(SlotView view) {
+    if (view.place() == SlotView.Place.PRIMARY) {
+      return NONE;
+    }
+    var current = view.leader().flatMap(MemberStatus::timeline).orElse(timeline);
+    var next = new TreeMap<>(current == timeline ? horizons : Map.<String, Long>of());
+    next.keySet().removeIf(it -> view.find(it).filter(ReplicationSlot::isUsable).isEmpty());
+    var feedback =
+        view.leaderSlots()
+            .flatMap(it -> it.find(SlotNames.of(view.self())))
+            .flatMap(ReplicationSlot::catalogXmin);
+    for (var copy : view.existing()) {
+      if (view.streams() && feedback.filter(it -> hasReached(copy, it)).isPresent()) {
+        originalOf(view, copy)
+            .flatMap(ReplicationSlot::catalogXmin)
+            .ifPresent(it -> next.putIfAbsent(copy.name(), it));
+      }
+    }
+    return new SlotCopies(current, next);
+  }
+
+  /** The copies that are ready on a standby that has replayed WAL up to {@code replayed}. */
+  public SortedSet<String> ready(List<ReplicationSlot> existing, Lsn replayed) {
+    return existing.stream()
+        .filter(it -> it.isUsable() && (it.isSynced() || isProven(it, replayed)))
+        .map(ReplicationSlot::name)
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  private boolean isProven(ReplicationSlot copy, Lsn replayed) {
+    var horizon = horizons.get(copy.name());
+    return horizon != null
+        && hasReached(copy, horizon)
+        && copy.confirmed().filter(it -> it.compareTo(replayed) <= 0).isPresent();
+  }
+
+  /**
+   * What the local server has to be configured for. PostgreSQL drops a synchronized slot whose
+   * original is gone, so synchronization stays on while there is one.
+   *
+   * @param observed whether the local server's slots are known
+   */
+  public static Copying copying(SlotView view, boolean observed, Copying before) {
+    var isPrimary = view.place() == SlotView.Place.PRIMARY;
+    if (!view.settings().useSlots() || (!isPrimary && !areWanted(view))) {
+      return Copying.NONE;
+    }
+    var isKnown = observed && (isPrimary || view.leader().isPresent());
+    var slots = new ArrayList<>(view.existing());
+    view.leaderSlots().ifPresent(it -> slots.addAll(it.slots()));
+    var configured = view.settings().slots().logical();
+    return new Copying(
+        slots.stream().anyMatch(ReplicationSlot::hasFailover) || (!isKnown && before.byServer()),
+        slots.stream().anyMatch(it -> !it.hasFailover() && configured.containsKey(it.name()))
+            || (!isKnown && before.byFile()));
+  }
+
+  static boolean areWanted(SlotView view) {
+    return view.settings().useSlots() && SlotTags.getsLogicalCopies(view.tags());
+  }
+
+  /** The leader's slot of that name, if this standby is to have a file copy of it. */
+  static Optional<ReplicationSlot> original(SlotView view, String name) {
+    var configured = view.settings().slots().logical().get(name);
+    return configured == null || !areWanted(view)
+        ? Optional.empty()
+        : view.leaderSlots()
+            .flatMap(it -> it.find(name))
+            .filter(it -> it.isUsable() && !it.hasFailover() && configured.describes(it))
+            .filter(it -> !view.settings().slots().ignores(it));
+  }
+
+  /** Empty if {@code copy} is invalid, or is not a copy of a slot that the leader has now. */
+  static Optional<ReplicationSlot> originalOf(SlotView view, ReplicationSlot copy) {
+    var configured = view.settings().slots().logical().get(copy.name());
+    return configured != null
+            && configured.describes(copy)
+            && copy.isUsable()
+            && !copy.hasFailover()
+        ? original(view, copy.name())
+        : Optional.empty();
+  }
+
+  /** Transaction IDs wrap around, and are compared modulo 2^32. */
+  static boolean hasReached(ReplicationSlot slot, long xid) {
+    return slot.catalogXmin().filter(it -> (int) (it - xid) >= 0).isPresent();
+  }
+}

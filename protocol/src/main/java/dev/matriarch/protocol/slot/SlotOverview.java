@@ -1,0 +1,199 @@
+package dev.matriarch.protocol.slot;
+
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.postgres.PgRole;
+import dev.matriarch.protocol.postgres.ReplicationSlot;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.SyncSet;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.SlotSettings;
+import dev.matriarch.protocol.slot.SlotSummary.State;
+import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.NodeView;
+import dev.matriarch.protocol.status.SlotReport;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Judges the cluster's replication slots by what the members report.
+ *
+ * @param members those that are reachable
+ * @param all the names of all members, reachable or not
+ */
+public record SlotOverview(
+    DynamicSettings settings,
+    Optional<NodeId> leader,
+    Optional<SyncSet> sync,
+    List<MemberStatus> members,
+    Set<NodeId> all) {
+
+  private record Verdict(State state, String reason) {}
+
+  public static SlotOverview of(NodeView view) {
+    return new SlotOverview(
+        view.settings(),
+        view.leader(),
+        view.record().flatMap(ClusterRecord::sync),
+        view.members().keySet().stream().flatMap(it -> view.heard(it).stream()).toList(),
+        view.everybody());
+  }
+
+  /** The slots that exist on any member, and those of the settings; ordered by name. */
+  public List<SlotSummary> slots() {
+    var names = new TreeSet<>(settings.slots().physical());
+    names.addAll(settings.slots().logical().keySet());
+    members.forEach(member ->
+        member.slots().ifPresent(report -> report.slots().forEach(it -> names.add(it.name()))));
+    return names.stream().map(this::summary).toList();
+  }
+
+  private SlotSummary summary(String name) {
+    var retained = new TreeMap<NodeId, Long>();
+    var readyOn = new TreeSet<NodeId>();
+    var found = new ArrayList<ReplicationSlot>();
+    for (var member : members) {
+      slot(member, name)
+          .ifPresent(slot -> {
+            found.add(leads(member) ? 0 : found.size(), slot);
+            retained.put(member.node(), retainedBytes(slot, member));
+            if (!leads(member) && isReadyOn(member, slot)) {
+              readyOn.add(member.node());
+            }
+          });
+    }
+    var definition =
+        found.isEmpty()
+            ? Optional.ofNullable(settings.slots().logical().get(name))
+            : found
+                .getFirst()
+                .decoding()
+                .map(it -> new SlotSettings.Logical(it.database(), it.plugin(), true));
+    var verdict = judge(name, readyOn);
+    var active = found.stream().anyMatch(it -> it.sender().isPresent());
+    return new SlotSummary(
+        name, definition, verdict.state(), verdict.reason(), active, readyOn, retained);
+  }
+
+  /** The WAL that a slot retains on the member that has it. */
+  public static long retainedBytes(ReplicationSlot slot, MemberStatus member) {
+    return slot.restartLsn()
+        .filter(_ -> !slot.lost())
+        .flatMap(from -> member.newest().map(from::bytesBehind))
+        .orElse(0L);
+  }
+
+  private Verdict judge(String name, Set<NodeId> readyOn) {
+    var report =
+        members.stream()
+            .filter(it -> leads(it) && it.role() == PgRole.PRIMARY)
+            .findFirst()
+            .flatMap(MemberStatus::slots);
+    if (report.isEmpty()) {
+      return new Verdict(State.WAITING, "no primary reports its slots");
+    }
+    var configured = Optional.ofNullable(settings.slots().logical().get(name));
+    var found = report.get().find(name);
+    if (found.isEmpty()) {
+      return missing(name, configured, readyOn);
+    }
+    var slot = found.get();
+    if (slot.lost()) {
+      return new Verdict(State.LOST, "PostgreSQL has invalidated it");
+    }
+    if (configured.filter(it -> !it.describes(slot)).isPresent()) {
+      return new Verdict(
+          State.NOT_KEPT, "its type, database or plugin differs from its definition in slots");
+    }
+    return whyNotKept(slot)
+        .map(it -> new Verdict(State.NOT_KEPT, it))
+        .orElseGet(() -> copies(name, slot.isPhysical(), readyOn, awaited(slot, report.get())));
+  }
+
+  private Verdict missing(
+      String name, Optional<SlotSettings.Logical> configured, Set<NodeId> readyOn) {
+    if (configured.filter(SlotSettings.Logical::created).isPresent()) {
+      return new Verdict(State.LOST, "it no longer exists on the primary");
+    }
+    if (leader.map(SlotNames::of).equals(Optional.of(name))) {
+      return copies(name, true, readyOn, "");
+    }
+    return configured.isPresent() || settings.slots().physical().contains(name)
+        ? new Verdict(State.WAITING, "the primary has not created it yet")
+        : new Verdict(State.NOT_KEPT, "it does not exist on the primary");
+  }
+
+  private Optional<String> whyNotKept(ReplicationSlot slot) {
+    var name = slot.name();
+    if (slot.temporary()) {
+      return Optional.of("it is temporary");
+    }
+    if (settings.slots().ignores(slot) && !slot.hasFailover()) {
+      return Optional.of("it matches ignore_slots");
+    }
+    if (slot.isPhysical() && settings.slots().physical().contains(name)) {
+      return Optional.empty();
+    }
+    var isKept =
+        slot.isPhysical()
+            ? all.stream().map(SlotNames::of).anyMatch(name::equals)
+            : slot.hasFailover() || settings.slots().logical().containsKey(name);
+    if (!isKept) {
+      return Optional.of(
+          slot.isPhysical()
+              ? "it is not listed in slots"
+              : "it has no failover option and is not listed in slots");
+    }
+    return Optional.of("postgresql.use_slots is off").filter(_ -> !settings.useSlots());
+  }
+
+  private Verdict copies(String name, boolean physical, Set<NodeId> readyOn, String whenReady) {
+    var candidates =
+        members.stream()
+            .filter(it -> !leads(it) && it.postgres().isPresent() && it.tags().mayLead())
+            .filter(it -> sync.filter(set -> set.copies() > 1 && !it.isIn(set)).isEmpty())
+            .filter(it -> physical || SlotTags.getsLogicalCopies(it.tags()))
+            .map(MemberStatus::node)
+            .toList();
+    var lacking =
+        candidates.stream()
+            .filter(it -> !readyOn.contains(it) && !SlotNames.of(it).equals(name))
+            .map(NodeId::value)
+            .toList();
+    if (candidates.isEmpty()) {
+      return new Verdict(State.WAITING, "no standby could take it over");
+    }
+    return lacking.isEmpty()
+        ? new Verdict(State.READY, whenReady)
+        : new Verdict(State.WAITING, "no usable copy on " + String.join(", ", lacking));
+  }
+
+  private static String awaited(ReplicationSlot slot, SlotReport primary) {
+    var names =
+        primary.slots().stream()
+            .filter(ReplicationSlot::awaited)
+            .map(ReplicationSlot::name)
+            .toList();
+    if (slot.isPhysical()) {
+      return "";
+    }
+    return slot.hasFailover() && !names.isEmpty()
+        ? "its consumer waits for " + String.join(", ", names)
+        : "its consumer can get ahead of the standbys";
+  }
+
+  private boolean leads(MemberStatus member) {
+    return leader.equals(Optional.of(member.node()));
+  }
+
+  private static Optional<ReplicationSlot> slot(MemberStatus member, String name) {
+    return member.slots().flatMap(it -> it.find(name));
+  }
+
+  private static boolean isReadyOn(MemberStatus member, ReplicationSlot slot) {
+    return slot.isPhysical() ? slot.isUsable() : member.readySlots().contains(slot.name());
+  }
+}

@@ -1,0 +1,75 @@
+package dev.matriarch.protocol.slot;
+
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Tags;
+import dev.matriarch.protocol.postgres.ReplicationSlot;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.SlotReport;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+
+/**
+ * What the decisions about a node's replication slots depend on.
+ *
+ * @param peers the other members, reachable or not
+ * @param leader another member whose PostgreSQL is running as primary on the record's timeline
+ * @param awaited the slots of the members that commits may wait for
+ * @param existing the slots of the local server
+ * @param replayed of a standby on the record's timeline
+ * @param streams whether this standby streams the record's timeline
+ * @param paused the operator manages this server, so nothing is dropped
+ */
+public record SlotView(
+    NodeId self,
+    Tags tags,
+    Place place,
+    DynamicSettings settings,
+    SortedMap<NodeId, Peer> peers,
+    Optional<MemberStatus> leader,
+    Set<String> awaited,
+    List<ReplicationSlot> existing,
+    Optional<Lsn> replayed,
+    boolean streams,
+    boolean paused) {
+
+  /** What the node is to the others. */
+  public enum Place {
+    PRIMARY,
+    STANDBY,
+    /** A standby that is about to be the primary: the others stream from it already. */
+    SUCCESSOR,
+    /** A standby that is being elected or promoted: its promotion creates the slots. */
+    PROMOTED_NOW
+  }
+
+  /**
+   * Another member.
+   *
+   * @param witness false for a member that was never reachable: it may have PostgreSQL
+   * @param tags as last reported
+   * @param status absent: it is unreachable, or not on the record's timeline
+   */
+  public record Peer(boolean witness, Tags tags, Optional<MemberStatus> status) {}
+
+  /** Absent without a leader, and under Patroni or an agent of an earlier version. */
+  Optional<SlotReport> leaderSlots() {
+    return leader.flatMap(MemberStatus::slots);
+  }
+
+  Optional<ReplicationSlot> find(String name) {
+    return existing.stream().filter(it -> it.name().equals(name)).findFirst();
+  }
+
+  /** Whether the agent may drop the slot now, provided that the slot is the agent's. */
+  boolean mayDrop(ReplicationSlot slot) {
+    return !paused && isIdle(slot);
+  }
+
+  boolean isIdle(ReplicationSlot slot) {
+    return !slot.active() && !slot.temporary() && !settings.slots().ignores(slot);
+  }
+}

@@ -1,0 +1,215 @@
+package dev.matriarch.protocol.slot;
+
+import static dev.matriarch.protocol.slot.SlotScene.A;
+import static dev.matriarch.protocol.slot.SlotScene.B;
+import static dev.matriarch.protocol.slot.SlotScene.C;
+import static dev.matriarch.protocol.slot.SlotScene.REPLAYED;
+import static dev.matriarch.protocol.slot.SlotScene.holder;
+import static dev.matriarch.protocol.slot.SlotScene.logical;
+import static dev.matriarch.protocol.slot.SlotScene.megabytes;
+import static dev.matriarch.protocol.slot.SlotScene.physical;
+import static dev.matriarch.protocol.slot.SlotScene.primary;
+import static dev.matriarch.protocol.slot.SlotScene.report;
+import static dev.matriarch.protocol.slot.SlotScene.standby;
+import static dev.matriarch.protocol.slot.SlotScene.status;
+import static dev.matriarch.protocol.slot.SlotScene.with;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.protocol.model.Tags;
+import dev.matriarch.protocol.postgres.PgRole;
+import dev.matriarch.protocol.postgres.ReplicationSlot;
+import dev.matriarch.protocol.settings.SlotSettings.Copying;
+import dev.matriarch.protocol.slot.LogicalPlan.Step;
+import dev.matriarch.protocol.status.SuccessorRules;
+import dev.matriarch.protocol.sync.StandbyNames;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class LogicalSlotsTest {
+  private static final ReplicationSlot FAILOVER = logical(9, 700, true, false);
+  private static final ReplicationSlot SYNCED = logical(9, 700, true, true);
+  private static final ReplicationSlot PLAIN = logical(9, 700, false, false);
+  private static final Step DROP = new Step.Drop("cdc");
+
+  @Test
+  void aPermanentSlotIsCreatedOnceAndNeverDroppedOnThePrimary() {
+    assertThat(plan(primary().defines(false)).steps())
+        .containsExactly(new Step.Create("cdc", "shop", "pgoutput"));
+    assertThat(plan(primary().defines(true)).steps()).isEmpty();
+    assertThat(LogicalPlan.of(primary(with(PLAIN, false, true)).view(), Set.of("cdc")).steps())
+        .isEmpty();
+  }
+
+  @Test
+  void aSlotCountsAsCreatedOnceALeaderHadItOrMayHaveHadIt() {
+    assertThat(CreatedSlots.seen(standby().defines(false).view(), Set.of())).isEmpty();
+    assertThat(CreatedSlots.seen(standby(PLAIN).defines(false).view(), Set.of()))
+        .containsExactly("cdc");
+    var patroni = standby().ledBy(status(B, PgRole.PRIMARY, 1, Tags.NONE, Optional.empty()));
+    assertThat(CreatedSlots.seen(patroni.defines(false).view(), Set.of())).containsExactly("cdc");
+    assertThat(CreatedSlots.seen(primary().defines(false).view(), Set.of("cdc", "removed")))
+        .containsExactly("cdc");
+  }
+
+  @Test
+  void aFormerPrimaryDropsItsFailoverSlotOnlyOnceItStreamsFromAnotherLeader() {
+    var scene = standby(SYNCED).has(FAILOVER);
+    assertThat(plan(scene).steps()).containsExactly(DROP);
+    scene.paused = true;
+    assertThat(plan(scene).steps()).isEmpty();
+    scene.paused = false;
+    scene.streams = false;
+    assertThat(plan(scene).steps()).isEmpty();
+    assertThat(plan(standby(FAILOVER).has(SYNCED)).steps()).isEmpty();
+  }
+
+  @Test
+  void onlyPermanentSlotsWithoutFailoverAreCopiedAsFilesAndOnlyToDirectStandbys() {
+    assertThat(plan(standby(PLAIN).defines(true)).fetch()).containsExactly("cdc");
+    assertThat(plan(standby(PLAIN)).needsRestart()).isFalse();
+    assertThat(plan(standby(FAILOVER).defines(true)).needsRestart()).isFalse();
+    for (var tags :
+        List.of(
+            Map.<String, Object>of("replicatefrom", "c"),
+            Map.<String, Object>of("nostream", true))) {
+      var child = standby(PLAIN).defines(true);
+      child.tags = new Tags(tags);
+      assertThat(plan(child).needsRestart()).isFalse();
+      assertThat(SlotCopies.copying(child.view(), true, new Copying(true, true)))
+          .isEqualTo(Copying.NONE);
+      assertThat(plan(child.has(PLAIN)).steps()).containsExactly(DROP);
+      assertThat(plan(child.has(SYNCED)).discard()).containsExactly("cdc");
+    }
+  }
+
+  @Test
+  void aFileCopyFollowsItsOriginalAndIsDroppedWhenInvalidOrObsolete() {
+    var ahead = standby(logical(99, 800, false, false)).defines(true);
+    assertThat(plan(ahead.has(PLAIN)).steps())
+        .containsExactly(new Step.Advance("cdc", "shop", megabytes(REPLAYED)));
+    assertThat(plan(standby(PLAIN).defines(true).has(PLAIN)).steps()).isEmpty();
+    assertThat(plan(ahead.has(with(PLAIN, false, true))).steps()).containsExactly(DROP);
+
+    var undefined = standby(PLAIN).has(PLAIN);
+    assertThat(LogicalPlan.of(undefined.view(), Set.of("cdc")).steps()).containsExactly(DROP);
+    assertThat(plan(undefined).steps()).as("not the agent's copy").isEmpty();
+  }
+
+  @Test
+  void aSynchronizedCopyIsReadyUnlessTemporaryOrInvalid() {
+    var end = megabytes(REPLAYED);
+    assertThat(SlotCopies.NONE.ready(List.of(SYNCED), end)).containsExactly("cdc");
+    assertThat(
+            SlotCopies.NONE.ready(
+                List.of(with(SYNCED, true, false), with(SYNCED, false, true), FAILOVER, PLAIN),
+                end))
+        .isEmpty();
+  }
+
+  @Test
+  void aFileCopyIsReadyOnceItHasPassedWhatItsFeedbackDidNotProtect() {
+    var end = megabytes(REPLAYED);
+    var original = logical(20, 5, false, false);
+    var beforeWraparound = logical(9, 0xFFFF_FFF0L, false, false);
+    var silent = standby(original, physical("a", 9, true, Optional.empty())).defines(true);
+    assertThat(SlotCopies.NONE.next(silent.has(original).view()).ready(List.of(original), end))
+        .isEmpty();
+
+    var heard =
+        standby(original, physical("a", 9, true, beforeWraparound.catalogXmin())).defines(true);
+    var copies = SlotCopies.NONE.next(heard.has(beforeWraparound).view());
+    assertThat(copies.ready(List.of(beforeWraparound), end)).isEmpty();
+    assertThat(copies.ready(List.of(original), end)).containsExactly("cdc");
+    assertThat(copies.ready(List.of(original), megabytes(19))).as("ahead of the replay").isEmpty();
+
+    heard.leader = Optional.empty();
+    assertThat(copies.next(heard.view())).isEqualTo(copies);
+    heard.ledBy(status(C, PgRole.PRIMARY, 2, Tags.NONE, report(Set.of(), original)));
+    assertThat(copies.next(heard.view()).ready(List.of(original), end))
+        .as("under a new leader")
+        .isEmpty();
+  }
+
+  @Test
+  void synchronizationStaysOnWithoutALeaderAndWhileACopyRemains() {
+    var on = new Copying(true, false);
+    assertThat(SlotCopies.copying(standby(FAILOVER).view(), true, Copying.NONE)).isEqualTo(on);
+    assertThat(SlotCopies.copying(standby().has(SYNCED).view(), true, Copying.NONE)).isEqualTo(on);
+    var scene = standby();
+    assertThat(SlotCopies.copying(scene.view(), true, on)).isEqualTo(Copying.NONE);
+    scene.leader = Optional.empty();
+    assertThat(SlotCopies.copying(scene.view(), true, on)).isEqualTo(on);
+  }
+
+  @Test
+  void consumersWaitForAllNamedStandbys() {
+    var names = new StandbyNames(false, 1, List.of("db-2_00000000000000ff", "Db.3"));
+    assertThat(AwaitedSlots.of(names)).containsExactly("db_2", "db_3");
+    assertThat(AwaitedSlots.of(StandbyNames.NONE)).isEmpty();
+    assertThat(AwaitedSlots.of(StandbyNames.HOLD)).containsExactly(AwaitedSlots.PLACEHOLDER);
+  }
+
+  @Test
+  void standbysRestartInTheOrderOfTheirNamesAndRarely() {
+    var members = List.of(holder(A), holder(C));
+    assertThat(CopyRestarts.isDue(A, members, Duration.ZERO, Optional.empty())).isTrue();
+    assertThat(CopyRestarts.isDue(C, members, Duration.ZERO, Optional.empty())).isFalse();
+    assertThat(CopyRestarts.isDue(C, members, Duration.ofSeconds(5), Optional.empty())).isTrue();
+    assertThat(
+            CopyRestarts.isDue(A, members, Duration.ofHours(1), Optional.of(Duration.ofMinutes(9))))
+        .isFalse();
+  }
+
+  @Test
+  void aStandbyWithMoreSlotsIsPreferredAsSuccessor() {
+    assertThat(
+            SuccessorRules.best(
+                A,
+                List.of(holder(B, "x"), holder(C, "x", "y")),
+                _ -> true,
+                SuccessorRules.BY_OWN_WORD))
+        .contains(C);
+    assertThat(
+            SuccessorRules.best(
+                A,
+                List.of(holder(B, "z"), holder(C, "x", "y")),
+                _ -> true,
+                SuccessorRules.BY_OWN_WORD))
+        .contains(B);
+  }
+
+  @Test
+  void operatorsSeeWhetherASlotWouldSurvive() {
+    assertThat(overview(true, Set.of("cdc"), FAILOVER).state()).isEqualTo(SlotSummary.State.READY);
+    assertThat(overview(true, Set.of(), FAILOVER))
+        .extracting(SlotSummary::state, SlotSummary::reason, SlotSummary::retainedBytes)
+        .containsExactly(
+            SlotSummary.State.WAITING, "no usable copy on b", Map.of(A, 41L << 20, B, 41L << 20));
+    assertThat(overview(false, Set.of(), PLAIN).state()).isEqualTo(SlotSummary.State.NOT_KEPT);
+    assertThat(overview(true, Set.of()).state()).isEqualTo(SlotSummary.State.LOST);
+    assertThat(overview(false, Set.of(), with(FAILOVER, false, true)).state())
+        .isEqualTo(SlotSummary.State.LOST);
+  }
+
+  private static SlotSummary overview(
+      boolean defined, Set<String> ready, ReplicationSlot... ofLeader) {
+    var members =
+        List.of(
+            status(A, PgRole.PRIMARY, 1, Tags.NONE, report(Set.of(), ofLeader)),
+            status(B, PgRole.REPLICA, 1, Tags.NONE, report(ready, SYNCED)),
+            status(C, PgRole.REPLICA, 1, new Tags(Map.of("nofailover", true)), report(Set.of())));
+    var scene = defined ? primary().defines(true) : primary();
+    return new SlotOverview(
+            scene.view().settings(), Optional.of(A), Optional.empty(), members, Set.of(A, B, C))
+        .slots()
+        .getFirst();
+  }
+
+  private static LogicalPlan plan(SlotScene scene) {
+    return LogicalPlan.of(scene.view(), Set.of());
+  }
+}

@@ -8,6 +8,7 @@ import dev.matriarch.simulator.etcd.mutation.StoreRule;
 import dev.matriarch.simulator.mark.WalkReport;
 import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.stage.Stage;
+import dev.matriarch.simulator.world.Slots;
 import dev.matriarch.simulator.world.World;
 import java.util.Arrays;
 import java.util.Locale;
@@ -42,13 +43,24 @@ public final class Walk {
             out.accept(
                 String.format(
                     Locale.ROOT, "%9.3f s  %s  %s", world.time.nowUs() / 1e6, node, text))));
-    return run(seed, world);
+    return run(seed, world, off.isEmpty() && Slots.areIn(seed));
   }
 
-  private static WalkReport run(long seed, World<?> world) {
+  private static WalkReport run(long seed, ElectionWorld world) {
+    return run(
+        seed,
+        world,
+        world.mutation == Mutation.NONE ? Slots.areIn(seed) : world.mutation.needsSlots());
+  }
+
+  private static WalkReport run(long seed, World<?> world, boolean hasSlots) {
     var failure = Optional.<WalkReport.Failure>empty();
     try {
+      if (hasSlots) {
+        world.slots.begin(seed);
+      }
       world.run();
+      world.slots.end();
     } catch (RuntimeException e) {
       var kind =
           switch (e) {

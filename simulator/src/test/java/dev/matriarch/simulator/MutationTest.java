@@ -49,6 +49,9 @@ class MutationTest {
     NOTICED_LAST_BY.put(Mutation.STREAMED_TIMELINE_FORGOTTEN, 27L);
     NOTICED_LAST_BY.put(Mutation.PROVEN_BEFORE_IN_FORCE, 217L);
     NOTICED_LAST_BY.put(Mutation.NO_CATCH_UP, 1009L);
+    NOTICED_LAST_BY.put(Mutation.CONSUMERS_DO_NOT_WAIT, 15L);
+    NOTICED_LAST_BY.put(Mutation.AWAITED_SLOT_RESERVES_WAL, 65L);
+    NOTICED_LAST_BY.put(Mutation.SLOT_COPIES_IGNORED, 14L);
   }
 
   static Stream<Mutation> mutations() {

@@ -324,12 +324,33 @@ public enum Mutation {
       Needs.SYNCHRONOUS,
       Shows.VIOLATION,
       "catch-up",
-      "a setting is relied on only after all earlier WAL has been replicated");
+      "a setting is relied on only after all earlier WAL has been replicated"),
+
+  // Replication slots.
+  CONSUMERS_DO_NOT_WAIT(
+      Needs.SLOTS,
+      Shows.VIOLATION,
+      "consumers-wait",
+      "a logical consumer waits for all synchronous standbys"),
+  AWAITED_SLOT_RESERVES_WAL(
+      Needs.SLOTS,
+      Shows.VIOLATION,
+      "unreserved-slot",
+      "only a synchronous standby sets the position of its slot on the primary"),
+  LOST_SLOT_RECREATED(
+      Needs.SLOTS, Shows.VIOLATION, "slot-once", "a permanent logical slot is created only once"),
+  SLOT_COPIES_IGNORED(
+      Needs.SLOTS,
+      Shows.NOT_WELL,
+      "slots-first",
+      "a standby that has the logical slots is promoted first");
 
   private enum Needs {
     EITHER,
     ASYNCHRONOUS,
     SYNCHRONOUS,
+    /** In synchronous mode. */
+    SLOTS,
     DISTURBANCES
   }
 
@@ -369,6 +390,11 @@ public enum Mutation {
   /** Which mode shows that the rule is off; empty: there is no mutation. */
   public Optional<Boolean> needsSynchronousMode() {
     return needs == Needs.EITHER ? Optional.empty() : Optional.of(needs != Needs.ASYNCHRONOUS);
+  }
+
+  /** Whether only a run with replication slots shows that the rule is off. */
+  public boolean needsSlots() {
+    return needs == Needs.SLOTS;
   }
 
   /** Whether its absence shows as a failover in a cluster where nothing has failed. */

@@ -145,7 +145,14 @@ final class Probe {
     var senders = postgres.replication.connected().stream().map(this::sender).toList();
     var started = Instant.ofEpochSecond(postgres.life());
     return new Observation.Seen.Up(
-        new InstanceStatus(wal.systemIdentifier(), 0, started, role, List.of(), senders, List.of()),
+        new InstanceStatus(
+            wal.systemIdentifier(),
+            0,
+            started,
+            role,
+            List.of(),
+            senders,
+            world.slots.observed(host)),
         false);
   }
 

@@ -209,7 +209,7 @@ public final class Replication {
   public Optional<Long> acknowledgeable() {
     var end =
         inForce.mayBeUnset() ? postgres.wal.map(Wal::end) : inForce.waiting().map(this::heldBy);
-    return end.filter(it -> it > begunAt);
+    return world.slots.exposed(host, end).filter(it -> it > begunAt);
   }
 
   /** With {@code FIRST}, only the first of the connected standbys count. */

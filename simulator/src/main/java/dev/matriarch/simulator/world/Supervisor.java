@@ -162,6 +162,7 @@ public final class Supervisor {
       case NodeEffect.Decided(var decision, _) -> note(decision);
       case NodeEffect.Publish(_, var pollIn) -> {
         publish();
+        world.slots.keep(host, node);
         pollWithin(pollIn);
       }
       case NodeEffect.Answer(var id, var answer) -> {

@@ -30,6 +30,7 @@ public abstract class World<H extends Host> {
   public final VirtualTime time = new VirtualTime();
   public final Marks marks = new Marks();
   public final Trace trace;
+  public final Slots slots = new Slots(this);
 
   /** False once the faults have ended. */
   public boolean hostile = true;

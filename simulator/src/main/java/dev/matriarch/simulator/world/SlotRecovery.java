@@ -1,0 +1,121 @@
+package dev.matriarch.simulator.world;
+
+import dev.matriarch.protocol.slot.AwaitedSlots;
+import dev.matriarch.protocol.slot.SlotNames;
+import dev.matriarch.simulator.basis.Dice;
+import dev.matriarch.simulator.basis.NotWell;
+import dev.matriarch.simulator.basis.Wal;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+
+/** What must hold for replication slots once the cluster is healthy, and through one more fault. */
+record SlotRecovery(World<?> world, Slots slots, Dice dice) {
+  private static final long PATIENCE_US = 60_000_000;
+  private static final long LOOK_EVERY_US = 100_000;
+
+  /** Long enough for every member to report its slots, and to be able to vote. */
+  private static final long SETTLE_US = 3_000_000;
+
+  void awaited() {
+    var end = primary().flatMap(it -> it.postgres.wal).map(Wal::end).orElse(0L);
+    if (!await(() -> missing(end).isEmpty())) {
+      throw new NotWell("after the faults " + missing(end).orElseThrow());
+    }
+    var primary = primary().orElseThrow();
+    var standbys = standbys(primary);
+    var awaited = AwaitedSlots.of(primary.postgres.replication.inForce.names());
+    var synchronous =
+        standbys.stream().filter(it -> awaited.contains(SlotNames.of(it.id))).toList();
+    if (standbys.size() > 1 && !synchronous.isEmpty()) {
+      failOver(primary, dice.of(synchronous));
+    }
+  }
+
+  private Optional<String> missing(long end) {
+    return primary().map(it -> missing(it, end)).orElse(Optional.of("there is no primary"));
+  }
+
+  private Optional<String> missing(Host primary, long end) {
+    if (!server(primary).hasUsableLogical()) {
+      return Optional.of("the primary has no logical slot");
+    }
+    var standbys = standbys(primary);
+    var streaming = standbys.stream().map(it -> it.postgres.replication.name()).toList();
+    if (streaming.containsAll(primary.postgres.replication.inForce.names().names())
+        && slots.readFrom(primary) < end) {
+      return Optional.of("the logical consumer does not catch up");
+    }
+    var members = new ArrayList<>(standbys.stream().map(it -> SlotNames.of(it.id)).toList());
+    members.add(SlotNames.of(primary.id));
+    for (var standby : standbys) {
+      if (server(standby).logical != ServerSlots.Logical.SYNCED) {
+        return Optional.of(standby.id + " has no copy of the logical slot");
+      }
+      for (var name : members) {
+        var at = server(standby).position(name);
+        var isKept = standby.tags().mayLead() && !name.equals(SlotNames.of(standby.id));
+        if (isKept ? at < end : at >= 0) {
+          return Optional.of(
+              "%s has the slot %s at %d, and the WAL ended at %d"
+                  .formatted(standby.id, name, at, end));
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Only {@code holder} has a copy when the primary's host fails. */
+  private void failOver(Host primary, Host holder) {
+    standbys(primary).forEach(it -> server(it).synchronizes = it.equals(holder));
+    await(() ->
+        standbys(primary).stream()
+            .allMatch(it -> it.equals(holder) || !server(it).hasUsableLogical()));
+    world.time.runUntil(world.time.nowUs() + SETTLE_US, () -> {});
+    if (!primary().equals(Optional.of(primary)) || !server(holder).hasUsableLogical()) {
+      return; // a late fault has changed the leader
+    }
+    // With etcd, a member cannot fetch WAL that only another has.
+    primary.commitsHang = true;
+    world.time.runUntil(world.time.nowUs() + 2 * LOOK_EVERY_US, () -> {});
+    primary.crash(2 * PATIENCE_US);
+    await(() -> primary().isPresent());
+    primary()
+        .filter(it -> !it.equals(holder) && holder.tags().mayLead())
+        .ifPresent(it -> {
+          throw new NotWell(
+              "%s is promoted, although only %s has the logical slot".formatted(it.id, holder.id));
+        });
+  }
+
+  private boolean await(BooleanSupplier condition) {
+    var boundUs = world.time.nowUs() + PATIENCE_US;
+    while (!condition.getAsBoolean() && world.time.nowUs() < boundUs) {
+      world.time.runUntil(world.time.nowUs() + LOOK_EVERY_US, () -> {});
+    }
+    return condition.getAsBoolean();
+  }
+
+  private Optional<Host> primary() {
+    return slots.servers().keySet().stream()
+        .filter(it -> it.postgres.isAnsweredFor())
+        .max(Comparator.comparingInt(it -> it.postgres.timeline()));
+  }
+
+  /** Without members that were left behind when the cluster left etcd. */
+  private List<Host> standbys(Host primary) {
+    return slots.servers().keySet().stream()
+        .filter(it ->
+            it.postgres.replication.follows(primary)
+                && it.postgres.replication.canStreamFrom(primary))
+        .filter(it -> server(it).leader.equals(Optional.of(primary.id)))
+        .toList();
+  }
+
+  private ServerSlots server(Host host) {
+    return Objects.requireNonNull(slots.servers().get(host));
+  }
+}

@@ -1,0 +1,215 @@
+package dev.matriarch.multijvm.slot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.os.Await;
+import dev.matriarch.multijvm.os.OsProcess;
+import dev.matriarch.multijvm.store.EtcdServers;
+import dev.matriarch.multijvm.trial.Trial;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A real subscriber reads numbered rows while the leader changes. */
+@Tag("long")
+class LogicalSlotsTest {
+  private static final String SLOT = Subscriber.SLOT;
+  private static final String DEFINITION =
+      """
+      {"slots": {"cdc": {"type": "logical", "database": "postgres", "plugin": "pgoutput"}}}\
+      """;
+
+  @ParameterizedTest(name = "PostgreSQL {0}")
+  @ValueSource(ints = {17, 18})
+  void aSubscriberGetsExactlyTheRowsThatSurviveTenChangesOfTheLeader(int version) {
+    var programs = SlotCluster.programs(version);
+    try (var cluster = SlotCluster.of("failover-slot-" + version, programs)) {
+      SlotCluster.start(cluster);
+      try (var trial = Trial.on(cluster)) {
+        var subscriber = new Subscriber(cluster, programs, "failover = true");
+        for (var round = 1; round <= 5; round++) {
+          var leader = SlotCluster.awaitReady(cluster, SLOT);
+          subscriber.awaitRowsOf(leader);
+          writeWithoutStandbys(leader, subscriber, -round);
+          subscriber.awaitRowsOf(SlotCluster.failOver(cluster, leader));
+          leader.start();
+          SlotCluster.switchOver(SlotCluster.awaitReady(cluster, SLOT), leader);
+        }
+        trial.judge();
+        subscriber.assertEquals(cluster.leader());
+      }
+    }
+  }
+
+  @Test
+  void aFrozenPrimaryDoesNotKeepASynchronizingStandbyFromBeingPromoted() {
+    var programs = SlotCluster.programs(18);
+    try (var cluster = SlotCluster.of("slot-of-frozen-primary", programs)) {
+      SlotCluster.start(cluster);
+      try (var trial = Trial.on(cluster)) {
+        var subscriber = new Subscriber(cluster, programs, "failover = true");
+        var leader = SlotCluster.awaitReady(cluster, SLOT);
+        var others = cluster.others(leader);
+        for (var standby : others) {
+          var worker =
+              standby.query(
+                  "SELECT pid FROM pg_stat_activity WHERE backend_type = 'slotsync worker'");
+          assertThat(OsProcess.title(Long.parseLong(worker.getFirst())))
+              .as("the title by which the agent finds it")
+              .matches("postgres: trial: slotsync worker *");
+        }
+        leader.freezeAgent();
+        OsProcess.signal("STOP", OsProcess.of(leader.folder()));
+        var frozen = System.nanoTime();
+        cluster.await(
+            "a row",
+            Duration.ofSeconds(20),
+            () -> trial.writes().firstSince(others, frozen).isPresent());
+        leader.crash();
+        leader.start();
+        trial.judge();
+        subscriber.assertEquals(cluster.leader());
+      }
+    }
+  }
+
+  /** A row that the failover will lose, and that the subscriber therefore must not get. */
+  private static void writeWithoutStandbys(JvmNode leader, Subscriber subscriber, int id) {
+    var senders =
+        "SELECT active_pid FROM pg_replication_slots WHERE slot_type = 'physical' AND active";
+    OsProcess.signal("STOP", leader.query(senders).stream().mapToLong(Long::parseLong).toArray());
+    leader.execute(
+        "SET synchronous_commit = local; INSERT INTO %s VALUES (%d)"
+            .formatted(subscriber.table(), id));
+    Await.holdsFor(
+        Duration.ofMillis(200),
+        () ->
+            subscriber
+                .value("SELECT count(*) FROM %s WHERE id < 0".formatted(subscriber.table()))
+                .equals("0"),
+        () -> "the subscriber has a row that no standby has");
+  }
+
+  @ParameterizedTest(name = "PostgreSQL {0}")
+  @ValueSource(ints = {13, 16, 18})
+  void aSlotWithoutTheFailoverOptionIsCopiedAndSurvivesDdlAndVacuum(int version) {
+    var programs = SlotCluster.programs(version);
+    try (var cluster = SlotCluster.of("copied-slot-" + version, programs)) {
+      SlotCluster.start(cluster);
+      try (var trial = Trial.on(cluster)) {
+        var subscriber = new Subscriber(cluster, programs, "create_slot = true");
+        SlotCluster.configure(cluster, DEFINITION);
+        var first = SlotCluster.awaitReady(cluster, SLOT);
+        changeCatalog(first, subscriber);
+        SlotCluster.switchOver(first, cluster.others(first).getFirst());
+        var second = SlotCluster.awaitReady(cluster, SLOT);
+        changeCatalog(second, subscriber);
+        trial.judge();
+        subscriber.assertEquals(second);
+
+        var third = SlotCluster.failOver(cluster, second);
+        subscriber.assertEquals(third);
+      }
+    }
+  }
+
+  private static void changeCatalog(JvmNode leader, Subscriber subscriber) {
+    leader.execute(
+        "ALTER TABLE %1$s ADD extra int; ALTER TABLE %1$s DROP extra"
+            .formatted(subscriber.table()));
+    leader.execute("VACUUM pg_attribute, pg_class");
+  }
+
+  @Test
+  void aPermanentSlotSurvivesWithEtcdAndASilentSubscriberDoesNotDelayASwitchover() {
+    assumeTrue(EtcdServers.isPossible(), "there is no etcd here: apt-get install etcd-server");
+    var programs = SlotCluster.programs(17);
+    try (var cluster = SlotCluster.of("slot-with-etcd", programs)) {
+      SlotCluster.useEtcd(cluster);
+      SlotCluster.start(cluster);
+      SlotCluster.configure(cluster, DEFINITION);
+      try (var trial = Trial.on(cluster)) {
+        cluster.await(
+            "the mark",
+            TestCluster.PATIENCE,
+            () -> cluster.leader().rest().get("/config").body().contains("\"created\": true"));
+        var subscriber = new Subscriber(cluster, programs, "create_slot = false, failover = true");
+        var first = SlotCluster.awaitReady(cluster, SLOT);
+        var worker = subscriber.worker();
+        var mark = first.logMark();
+        OsProcess.signal("STOP", worker);
+        SlotCluster.switchOver(first, cluster.others(first).getFirst());
+        OsProcess.signal("CONT", worker);
+        assertThat(first.logSince(mark))
+            .anyMatch(it -> it.contains("stopped (fast)"))
+            .noneMatch(it -> it.contains("had received all WAL"));
+
+        var second = SlotCluster.awaitReady(cluster, SLOT);
+        subscriber.awaitRowsOf(SlotCluster.failOver(cluster, second));
+        second.start();
+        trial.judge();
+        subscriber.assertEquals(cluster.leader());
+      }
+    }
+  }
+
+  @Test
+  void theStandbyWithTheSlotIsPromotedAndALostSlotIsNotRecreated() {
+    var programs = SlotCluster.programs(18);
+    try (var cluster = SlotCluster.of("slot-on-one-standby", programs)) {
+      SlotCluster.start(cluster);
+      var first = cluster.leader();
+      // Of equals, the first by name would be promoted.
+      var without = cluster.others(first).getFirst();
+      var holder = cluster.others(first).getLast();
+      neverSynchronize(without);
+      neverSynchronize(first);
+      SlotCluster.configure(cluster, DEFINITION);
+      try (var trial = Trial.on(cluster)) {
+        cluster.await(
+            "the slot",
+            TestCluster.PATIENCE,
+            () ->
+                SlotCluster.slot(first, SLOT).path("reason").asText().startsWith("no usable copy"));
+        var subscriber = new Subscriber(cluster, programs, "create_slot = false, failover = true");
+        cluster.await(
+            "a copy on " + holder,
+            TestCluster.PATIENCE,
+            () -> {
+              first.execute("CHECKPOINT");
+              return SlotCluster.slot(without, SLOT).path("ready_on").size() == 1
+                  && SlotCluster.slot(first, SLOT).path("ready_on").size() == 1;
+            });
+        assertThat(first.operate("slots")).contains("waiting", "no usable copy on " + without);
+        assertThat(SlotCluster.ask("/switchover", first, without).body())
+            .contains("has no usable copy of the logical slot cdc");
+
+        assertThat(SlotCluster.failOver(cluster, first)).isEqualTo(holder);
+        subscriber.awaitRowsOf(holder);
+        first.start();
+        trial.judge();
+        subscriber.assertEquals(holder);
+      }
+      SlotCluster.whole(cluster);
+      assertThat(SlotCluster.ask("/failover", holder, without).ok()).isTrue();
+      SlotCluster.whole(cluster);
+      assertThat(SlotCluster.slot(without, SLOT).path("state").asText()).isEqualTo("lost");
+      assertThat(without.rest().get("/metrics").body()).contains("slot=\"cdc\",state=\"lost\"");
+      cluster.await(
+          "the former primary to drop its copy",
+          TestCluster.PATIENCE,
+          () ->
+              holder.query("SELECT 1 FROM pg_replication_slots WHERE slot_name = 'cdc'").isEmpty());
+    }
+  }
+
+  private static void neverSynchronize(JvmNode node) {
+    node.execute("ALTER SYSTEM SET sync_replication_slots = off");
+    node.execute("SELECT pg_reload_conf()");
+  }
+}

@@ -1,0 +1,149 @@
+package dev.matriarch.multijvm.slot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.abort;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.Place;
+import dev.matriarch.multijvm.cluster.PostgresPrograms;
+import dev.matriarch.multijvm.cluster.Rest;
+import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.os.Await;
+import dev.matriarch.multijvm.os.FreePorts;
+import dev.matriarch.multijvm.os.Launch;
+import dev.matriarch.multijvm.os.OsProcess;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+
+/** What the tests of replication slots do to a cluster of three in quorum mode. */
+final class SlotCluster {
+  private SlotCluster() {}
+
+  static PostgresPrograms programs(int version) {
+    try {
+      return PostgresPrograms.of(version);
+    } catch (IllegalStateException e) {
+      if ("true".equals(System.getenv("CI"))) {
+        throw e;
+      }
+      return abort(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** Not started. */
+  static TestCluster of(String name, PostgresPrograms programs) {
+    var cluster = TestCluster.inQuorumMode(name, 3, "postgresql.parameters.wal_level", "logical");
+    cluster.nodes().forEach(it -> it.setPrograms(programs));
+    return cluster;
+  }
+
+  /** Starts one etcd server on free ports; it ends with the cluster. */
+  static void useEtcd(TestCluster cluster) {
+    var etcd = new Place("127.0.0.1", FreePorts.next(), FreePorts.next(), 0, Optional.empty());
+    new Launch(
+            List.of(
+                "etcd",
+                "--data-dir=" + cluster.folder().resolve("etcd"),
+                "--listen-client-urls=http://" + etcd.rest(),
+                "--advertise-client-urls=http://" + etcd.rest(),
+                "--listen-peer-urls=http://" + etcd.agent()))
+        .start(cluster.logs().resolve("etcd.log"));
+    cluster.await("etcd", TestCluster.PATIENCE, () -> new Rest(etcd).get("/health").ok());
+    cluster.leaveLeaseTo(etcd.rest());
+  }
+
+  static void start(TestCluster cluster) {
+    cluster.startAll();
+    whole(cluster).execute("CREATE PUBLICATION everything FOR ALL TABLES");
+  }
+
+  static JvmNode whole(TestCluster cluster) {
+    var leader = cluster.awaitWhole();
+    cluster.awaitQuorum(leader, 2);
+    return leader;
+  }
+
+  static void configure(TestCluster cluster, String json) {
+    var answer = cluster.leader().rest().patch("/config", json, TestCluster.PATIENCE);
+    assertThat(answer.ok()).as(answer.body()).isTrue();
+  }
+
+  /** Its entry in {@code GET /slots}. */
+  static JsonNode slot(JvmNode node, String name) {
+    return node.rest().json("/slots").stream()
+        .flatMap(JsonNode::valueStream)
+        .filter(it -> it.path("name").asText().equals(name))
+        .findFirst()
+        .orElse(MissingNode.getInstance());
+  }
+
+  /**
+   * Waits until the slot is ready on both standbys. A logical slot advances only at a record of the
+   * running transactions, which a checkpoint writes.
+   */
+  static JvmNode awaitReady(TestCluster cluster, String name) {
+    var leader = whole(cluster);
+    Await.until(
+        "slot %s to be ready".formatted(name),
+        TestCluster.PATIENCE,
+        () -> {
+          var slot = slot(leader, name);
+          var isReady =
+              slot.path("state").asText().equals("ready") && slot.path("ready_on").size() == 2;
+          if (!isReady) {
+            leader.execute("CHECKPOINT");
+          }
+          return isReady;
+        },
+        () -> leader.rest().get("/slots").body() + "\n" + cluster.state());
+    return whole(cluster);
+  }
+
+  static Rest.Answer ask(String request, JvmNode leader, JvmNode candidate) {
+    var body = "{\"leader\": \"%s\", \"candidate\": \"%s\"}".formatted(leader, candidate);
+    return leader.rest().post(request, body, TestCluster.PATIENCE);
+  }
+
+  static void switchOver(JvmNode leader, JvmNode candidate) {
+    assertThat(ask("/switchover", leader, candidate).body())
+        .isEqualTo("Successfully switched over to \"%s\"", candidate);
+  }
+
+  /** Returns the new leader; the old one stays down. */
+  static JvmNode failOver(TestCluster cluster, JvmNode leader) {
+    leader.crash();
+    return cluster.awaitWhole(cluster.others(leader));
+  }
+
+  /** A connection string that finds the primary. */
+  static String primary(TestCluster cluster, String user, String password) {
+    var ports =
+        cluster.nodes().stream().map(it -> Integer.toString(it.place().postgresPort())).toList();
+    return "host=%s port=%s dbname=postgres user=%s password=%s target_session_attrs=read-write connect_timeout=2"
+        .formatted(
+            String.join(",", Collections.nCopies(ports.size(), "127.0.0.1")),
+            String.join(",", ports),
+            user,
+            password);
+  }
+
+  static Path directory(TestCluster cluster, String name) {
+    var directory = cluster.folder().resolve(name);
+    OsProcess.require(
+        List.of("install", "-d", "-o", "postgres", "-g", "postgres", directory.toString()));
+    return directory;
+  }
+
+  static Launch asPostgres(TestCluster cluster, String... command) {
+    var words =
+        new ArrayList<>(
+            List.of("setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"));
+    words.addAll(List.of(command));
+    return new Launch(words).from(cluster.folder());
+  }
+}

@@ -4,7 +4,7 @@ groups:
   - name: matriarch
     rules:
       - alert: MatriarchNoPrimary
-        expr: max by (scope) (patroni_primary) < 1
+        expr: max by (scope) (patroni_primary) < 1 unless max by (scope) (patroni_standby_leader) == 1
         for: 10s
         labels: {severity: critical}
         annotations:
@@ -65,6 +65,13 @@ groups:
         annotations:
           summary: "{{ $labels.scope }}: {{ $value | humanize1024 }}B of WAL would be lost if the leader failed now"
           manual: production/replication-modes.md#failure-tolerance
+      - alert: MatriarchSourceNotReplicating
+        expr: patroni_standby_leader == 1 unless matriarch_replicating == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.scope }}: the standby leader {{ $labels.name }} is not replicating from the source cluster"
+          manual: production/standby-clusters.md#when-the-source-fails
       - alert: MatriarchSecondSiteMissing
         expr: max by (scope) (matriarch_second_site_missing) > 0
         for: 1m
@@ -72,6 +79,27 @@ groups:
         annotations:
           summary: "{{ $labels.scope }}: no synchronous standby is on a second site"
           manual: production/sites.md#when-a-site-is-lost
+      - alert: MatriarchSlotRetainsWal
+        expr: matriarch_slot_retained_bytes > 4 * 1024 * 1024 * 1024
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.scope }}: slot {{ $labels.slot }} retains {{ $value | humanize1024 }}B of WAL on {{ $labels.name }}"
+          manual: production/replication-slots.md#retained-wal
+      - alert: MatriarchSlotNotReady
+        expr: matriarch_slot_state{type="logical", state="waiting"} > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.scope }}: logical slot {{ $labels.slot }} would not survive a failover"
+          manual: production/replication-slots.md#slot-states
+      - alert: MatriarchSlotLost
+        expr: matriarch_slot_state{state="lost"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.scope }}: slot {{ $labels.slot }} is lost, and its consumer must be reinitialized"
+          manual: production/replication-slots.md#a-lost-slot
       - alert: MatriarchPaused
         expr: max by (scope) (patroni_is_paused) > 0
         for: 1h

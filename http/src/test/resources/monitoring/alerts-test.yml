@@ -73,3 +73,31 @@ tests:
         exp_alerts:
           - exp_labels: {scope: well, name: b, file: restapi.certfile, severity: critical}
             exp_annotations: {summary: 'well: a certificate in restapi.certfile on b expires within a day, or has expired', manual: 'production/tls.md#renewing-a-certificate'}
+  - interval: 1m
+    input_series:
+      - {series: 'matriarch_slot_retained_bytes{scope="well", name="a", slot="b"}', values: '1000x40'}
+      - {series: 'matriarch_slot_retained_bytes{scope="well", name="b", slot="cdc"}', values: '5368709120x40'}
+      - {series: 'matriarch_slot_state{scope="well", name="a", slot="b", type="physical", state="waiting"}', values: '1x40'}
+      - {series: 'matriarch_slot_state{scope="well", name="a", slot="cdc", type="logical", state="waiting"}', values: '1x40'}
+      - {series: 'patroni_primary{scope="copy", name="c"}', values: '0x40'}
+      - {series: 'patroni_standby_leader{scope="copy", name="c"}', values: '1x40'}
+      - {series: 'matriarch_replicating{scope="copy", name="c"}', values: '1x20 0x20'}
+    alert_rule_test:
+      - {eval_time: 35m, alertname: MatriarchSlotLost}
+      - {eval_time: 35m, alertname: MatriarchNoPrimary}
+      - {eval_time: 15m, alertname: MatriarchSourceNotReplicating}
+      - eval_time: 35m
+        alertname: MatriarchSourceNotReplicating
+        exp_alerts:
+          - exp_labels: {scope: copy, name: c, severity: critical}
+            exp_annotations: {summary: 'copy: the standby leader c is not replicating from the source cluster', manual: 'production/standby-clusters.md#when-the-source-fails'}
+      - eval_time: 15m
+        alertname: MatriarchSlotRetainsWal
+        exp_alerts:
+          - exp_labels: {scope: well, name: b, slot: cdc, severity: warning}
+            exp_annotations: {summary: 'well: slot cdc retains 5GiB of WAL on b', manual: 'production/replication-slots.md#retained-wal'}
+      - eval_time: 35m
+        alertname: MatriarchSlotNotReady
+        exp_alerts:
+          - exp_labels: {scope: well, name: a, slot: cdc, type: logical, state: waiting, severity: warning}
+            exp_annotations: {summary: 'well: logical slot cdc would not survive a failover', manual: 'production/replication-slots.md#slot-states'}

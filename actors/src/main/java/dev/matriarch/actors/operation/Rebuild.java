@@ -184,7 +184,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
                       // By the name of the standby it could confirm commits of which half a copy
                       // is left.
                       host.agent().name().value() + " copy",
-                      // A standby has no slots for members.
+                      // A standby advances its slots itself.
                       Optional.of(SlotNames.of(host.agent().name()))
                           .filter(_ ->
                               dynamic.useSlots()

@@ -71,8 +71,7 @@ public final class DynamicSettingsReader {
           Map.entry("retry_timeout", IgnoredKeys.NEEDLESS),
           Map.entry("failsafe_mode", IgnoredKeys.NEEDLESS),
           Map.entry("primary_stop_timeout", STOPS),
-          Map.entry("master_stop_timeout", STOPS),
-          Map.entry("ignore_slots", IgnoredKeys.NEEDLESS));
+          Map.entry("master_stop_timeout", STOPS));
 
   private DynamicSettingsReader() {}
 
@@ -113,6 +112,8 @@ public final class DynamicSettingsReader {
       unused.put("check_timeline", "candidates are always compared by timeline and WAL position");
     }
     var pause = root.flag("pause", false);
+    var useSlots = postgresql.flag("use_slots", true);
+    var parameters = parameters(postgresql, warnings);
     var settings =
         new DynamicSettings(
             ttl,
@@ -132,9 +133,9 @@ public final class DynamicSettingsReader {
             pause,
             members(root.lines("maintenance")),
             postgresql.flag("use_pg_rewind", true),
-            postgresql.flag("use_slots", true),
-            SlotKeys.read(root, warnings, unused),
-            parameters(postgresql, warnings),
+            useSlots,
+            SlotKeys.read(root, useSlots, parameters, warnings, unused),
+            parameters,
             postgresql.lines("pg_hba"),
             scripts(postgresql, unused),
             StandbyClusterKeys.read(root, warnings, unused));

@@ -53,13 +53,13 @@ function reasons(member, explained) {
   }
   const { leader, candidate, synchronous, source } = explained;
   return el('dl', { class: 'why' },
-    member.role === 'leader'
+    member.role.endsWith('leader')
       ? why('Leader', leader)
       : why(candidate.holds ? 'Failover candidate' : 'Not a failover candidate', candidate),
-    member.role !== 'leader' && member.host &&
+    !member.role.endsWith('leader') && member.host &&
       why(synchronous.holds ? 'Synchronous' : 'Not synchronous', synchronous),
     source && why('WAL source', source),
-    member.role === 'leader' && why('Replication', { holds: true, because: synchronous.because }));
+    member.role.endsWith('leader') && why('Replication', { holds: true, because: synchronous.because }));
 }
 
 function facts(member) {
@@ -96,12 +96,12 @@ function orders(member, couldLead) {
   return el('p', { class: 'orders' },
     couldLead && button('switchover', member, 'Switch over …', `Switch over to ${name}`),
     button('restart', member, 'Restart …', `Restart PostgreSQL on ${name}`),
-    member.role !== 'leader' && button('rebuild', member, 'Reinitialize …', `Reinitialize ${name}`));
+    !member.role.endsWith('leader') && button('rebuild', member, 'Reinitialize …', `Reinitialize ${name}`));
 }
 
 /** The member that it streams from, unless that is the leader or the streams form a cycle. */
 function parent(member, all) {
-  const upstream = (child) => all.find((it) => it.name === child?.upstream && it.role !== 'leader');
+  const upstream = (child) => all.find((it) => it.name === child?.upstream && !it.role.endsWith('leader'));
   const top = all.reduce((it) => upstream(it), member);
   return top ? undefined : upstream(member);
 }
@@ -110,7 +110,7 @@ function card(member, picture) {
   const all = picture.cluster.members;
   const children = all.filter((it) => parent(it, all) === member);
   const explained = picture.explain.find((it) => it.name === member.name);
-  const leads = member.role === 'leader';
+  const leads = member.role.endsWith('leader');
   const wire = line(member, ['sync_standby', 'quorum_standby'].includes(member.role));
   return el('article', {
     id: `member-${member.name}`,
@@ -136,7 +136,7 @@ function card(member, picture) {
 
 export function members(picture) {
   const all = picture.cluster.members;
-  const leader = all.find((it) => it.role === 'leader');
+  const leader = all.find((it) => it.role.endsWith('leader'));
   const others = all.filter((it) => it !== leader && !parent(it, all));
   return [
     el('div', { class: 'top' },

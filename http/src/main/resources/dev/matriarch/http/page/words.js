@@ -25,6 +25,7 @@ export function time(text) {
 
 const ROLES = {
   leader: 'Leader',
+  standby_leader: 'Standby leader',
   sync_standby: 'Synchronous standby',
   quorum_standby: 'Quorum standby',
   replica: 'Replica',

@@ -30,8 +30,13 @@ public final class WriteHistory implements AutoCloseable {
 
   /** Creates the table on the leader and starts to write. */
   public static WriteHistory of(TestCluster cluster, JvmNode leader) {
+    return of(cluster.nodes(), leader);
+  }
+
+  /** The nodes may belong to a cluster and its standby cluster. */
+  public static WriteHistory of(List<JvmNode> nodes, JvmNode leader) {
     var history = new WriteHistory(WriteLog.create(leader.target()));
-    for (var node : cluster.nodes()) {
+    for (var node : nodes) {
       var plan = new RowWriter.Plan(node.name(), TIMEOUT, ROW_PAUSE, RETRY);
       history.writers.add(RowWriter.inTurn(List.of(node.target()), plan, history.log));
     }

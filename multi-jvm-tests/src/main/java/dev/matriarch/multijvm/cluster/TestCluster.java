@@ -2,6 +2,7 @@ package dev.matriarch.multijvm.cluster;
 
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.FreePorts;
+import dev.matriarch.multijvm.os.Launch;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.Reaper;
 import dev.matriarch.multijvm.os.UncheckedFiles;
@@ -436,5 +437,21 @@ public final class TestCluster implements AutoCloseable {
       network.ifPresent(Network::close);
       UncheckedFiles.delete(folder);
     }
+  }
+
+  /** Starts one etcd server on loopback, which ends with the cluster, and returns its address. */
+  public String useOwnEtcd() {
+    var etcd = new Place("127.0.0.1", FreePorts.next(), FreePorts.next(), 0, Optional.empty());
+    new Launch(
+            List.of(
+                "etcd",
+                "--data-dir=" + folder().resolve("etcd"),
+                "--listen-client-urls=http://" + etcd.rest(),
+                "--advertise-client-urls=http://" + etcd.rest(),
+                "--listen-peer-urls=http://" + etcd.agent()))
+        .start(logs().resolve("etcd.log"));
+    await("etcd", PATIENCE, () -> new Rest(etcd).get("/health").ok());
+    leaveLeaseTo(etcd.rest());
+    return etcd.rest();
   }
 }

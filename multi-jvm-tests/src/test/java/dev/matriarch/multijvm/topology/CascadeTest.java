@@ -80,8 +80,8 @@ class CascadeTest {
       trial.awaitRow();
       leader.start();
       trial.judge();
-      marks.forEach(
-          (node, mark) -> assertThat(node.logSince(mark)).noneMatch(it -> it.contains("cloning")));
+      marks.forEach((node, mark) ->
+          assertThat(node.logSince(mark)).noneMatch(it -> it.contains("creating a replica")));
     }
   }
 

@@ -32,8 +32,6 @@ import java.util.stream.Stream;
 
 /** What this member reports about itself to the other members and to operators. */
 public final class MemberReport {
-  /** With etcd, only Patroni can lead a cluster that has one of these settings. */
-  private static final List<String> UNSUPPORTED = List.of("slots");
 
   private MemberReport() {}
 
@@ -99,7 +97,8 @@ public final class MemberReport {
         Optional.of(
                 Stream.concat(agent.problems().stream(), FeedRules.problem(node).stream()).toList())
             .filter(it -> !it.isEmpty()),
-        primary.flatMap(_ -> agent.archiveBacklog()));
+        primary.flatMap(_ -> agent.archiveBacklog()),
+        SlotRules.report(node));
   }
 
   private static Optional<String> replicationState(NodeState node, InstanceStatus.Standby standby) {
@@ -126,11 +125,11 @@ public final class MemberReport {
     if (node.isInMaintenance()) {
       return own.inMaintenance();
     }
-    return node.record()
-        .filter(it -> !it.isElected())
-        .flatMap(it -> UNSUPPORTED.stream().filter(it.config()::containsKey).findFirst())
-        .map(own::asBystander)
-        .orElse(own);
+    // Patroni does not report its slots in the form that this agent needs to follow them.
+    var leavesSlotsToPatroni =
+        node.record().filter(it -> !it.isElected() && it.config().containsKey("slots")).isPresent()
+            && node.members().all().values().stream().anyMatch(it -> it.ability().isEmpty());
+    return leavesSlotsToPatroni ? own.asBystander("slots") : own;
   }
 
   /** Why this node could not lead, as far as other members cannot see it. */

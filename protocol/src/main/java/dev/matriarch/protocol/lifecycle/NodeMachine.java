@@ -98,6 +98,7 @@ public record NodeMachine(
     SwitchoverRules.advance(turn);
     WriteRules.judge(turn);
     FeedRules.advance(turn);
+    SlotRules.advance(turn);
 
     var view = PolicyView.of(turn);
     if (turn.stop.asked() && HandsOffRules.leavesRunning(view)) {

@@ -26,7 +26,7 @@ public record StandbyCluster(
   public static final String KEY = "standby_cluster";
 
   /** As in Patroni, a section without any of these keys has no effect. */
-  public static boolean isIn(Map<String, Object> config) {
+  public static boolean isIn(Map<?, ?> config) {
     return config.get(KEY) instanceof Map<?, ?> section
         && Stream.of("host", "port", "restore_command")
             .map(section::get)

@@ -39,7 +39,8 @@ public final class SuccessorRules {
 
   /**
    * The one with the most WAL; of equals the one with the higher priority, then one on the leader's
-   * site, then the first by name.
+   * site, then the first by name. A member that would lose a logical slot which another has is
+   * passed over.
    *
    * @param able who could take over, beside that the tags must allow it: that depends on why the
    *     leader goes
@@ -55,9 +56,14 @@ public final class SuccessorRules {
             .filter(it -> it.node().equals(leader))
             .findAny()
             .flatMap(it -> it.tags().site());
-    return members.stream()
-        .filter(it -> !it.node().equals(leader) && it.tags().mayLead())
-        .filter(able)
+    var candidates =
+        members.stream()
+            .filter(it -> !it.node().equals(leader) && it.tags().mayLead())
+            .filter(able)
+            .toList();
+    return candidates.stream()
+        .filter(
+            it -> candidates.stream().noneMatch(other -> other.couldKeepMoreSlots(it.readySlots())))
         .max(
             byWal
                 .thenComparingInt(it -> it.tags().failoverPriority())

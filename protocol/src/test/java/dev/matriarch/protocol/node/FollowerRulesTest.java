@@ -93,8 +93,8 @@ class FollowerRulesTest extends HaPolicySpace {
 
   @Test
   void aStartingStandbyConfirmsNoCommitBeforeItsWalIsMeasured() {
-    var view = standbyAt(FORK, TIMELINE - 1);
-    view.instance = new Instance.Starting(Optional.of(OURS), false);
+    var starting = new Instance.Starting(Optional.of(OURS), false);
+ var view = view(starting, standbyAt(FORK, TIMELINE - 1).build().lease(), new HaView.GuardianDeadline.None());
     view.sealed = HaView.Seal.CLOSED;
     assertThat(HaPolicy.decide(view.build()))
         .isEqualTo(new Decision.Follow(OTHER, false, "b is the leader"));

@@ -4,6 +4,7 @@ import dev.matriarch.protocol.postgres.WritePath;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.settings.StandbyCluster;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import dev.matriarch.simulator.basis.Guardian;
@@ -60,8 +61,8 @@ public record Conditions(
         ClusterRecord.isPause(config),
         Set.of(),
         true,
-        false,
-        Collections.emptySortedSet(),
+        true,
+        SlotSettings.DEFAULT,
         Collections.emptySortedMap(),
         List.of(),
         Collections.emptySortedMap(),

@@ -80,7 +80,8 @@ public record ClusterReport(
     }
 
     public boolean replicates() {
-      return ClusterReport.replicates(state(), json.path("tags"));
+      return ClusterReport.replicates(state(), json.path("tags"))
+          || (leads() && state().equals(MemberStatus.FROM_ARCHIVE));
     }
 
     public String text(String key) {

@@ -38,7 +38,8 @@ public final class ChosenMembers {
     boolean has(Member member) {
       return switch (this) {
         case ANY -> true;
-        case LEADER, PRIMARY -> member.role().equals("leader");
+        case LEADER -> member.leads();
+        case PRIMARY -> member.role().equals("leader");
         case STANDBY_LEADER -> member.role().equals("standby_leader");
         case REPLICA, STANDBY -> !member.leads();
       };

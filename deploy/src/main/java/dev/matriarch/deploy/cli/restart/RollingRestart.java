@@ -75,7 +75,7 @@ public final class RollingRestart {
   }
 
   private static boolean lowersLimits(Member member) {
-    return member.leads() && !LimitChange.of(member).lowered().isEmpty();
+    return member.role().equals("leader") && !LimitChange.of(member).lowered().isEmpty();
   }
 
   private void carryOut(Member member) {
@@ -136,7 +136,8 @@ public final class RollingRestart {
     }
     return cluster.members().stream()
         .filter(it -> !it.isWitness())
-        .filter(it -> it.leads() ? !it.state().equals("running") : !it.replicates())
+        .filter(
+            it -> it.leads() ? !it.state().equals("running") && !it.replicates() : !it.replicates())
         .map(it ->
             it.isSilent()
                 ? "%s is unreachable".formatted(it.name())
@@ -164,7 +165,11 @@ public final class RollingRestart {
 
   /** A primary becomes a standby only by a start: with the switchover it has been restarted. */
   private void handOver(Member leader) {
-    out.println("Switching over from the leader %s, which restarts it".formatted(leader.name()));
+    var isPrimary = leader.role().equals("leader");
+    out.println(
+        "Switching over from the leader "
+            + leader.name()
+            + (isPrimary ? ", which restarts it" : ""));
     var start = ServerStart.of(agents, leader);
     var reply =
         agents.post(Optional.of(leader.agent()), "/switchover", Map.of("leader", leader.name()));
@@ -174,6 +179,11 @@ public final class RollingRestart {
               .formatted(leader.name(), reply.status(), reply.text()));
     }
     out.println("  " + reply.text());
+    if (!isPrimary) {
+      awaitAllWell(Optional::empty);
+      restart(agents.cluster().member(leader.name()).orElseThrow(), "replica");
+      return;
+    }
     awaitAllWell(start::notStreaming);
     out.println("  %s was restarted and is streaming".formatted(leader.name()));
   }

@@ -103,7 +103,7 @@ final class TopScreen {
       var name = it.path("name").asText();
       var isChosen = name.equals(chosen);
       add(
-          (isChosen ? REVERSED : "") + (it.path("role").asText().equals("leader") ? BOLD : ""),
+          (isChosen ? REVERSED : "") + (it.path("role").asText().endsWith("leader") ? BOLD : ""),
           form.formatted(
               name,
               it.path("role").asText().replace('_', ' '),

@@ -3,6 +3,7 @@ package dev.matriarch.protocol.lifecycle.state.heard;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.sync.IncarnationName;
@@ -21,7 +22,7 @@ import java.util.TreeMap;
  * @param all the members that are reachable
  * @param witnesses members without PostgreSQL, reachable or not
  * @param addresses the last known PostgreSQL address of each member, reachable or not
- * @param sites the last known site of each member; empty text for one without
+ * @param tags the last known tags of each member, reachable or not
  * @param atLook the leader's status when the last local observation ended
  * @param beforeLook the same for the observation before
  */
@@ -29,7 +30,7 @@ public record HeardMembers(
     SortedMap<NodeId, MemberStatus> all,
     Set<NodeId> witnesses,
     SortedMap<NodeId, Endpoint> addresses,
-    Map<NodeId, String> sites,
+    Map<NodeId, Tags> tags,
     Optional<MemberStatus> atLook,
     Optional<MemberStatus> beforeLook) {
   public static final HeardMembers NOBODY =
@@ -39,9 +40,9 @@ public record HeardMembers(
   public HeardMembers heard(SortedMap<NodeId, MemberStatus> now) {
     var without = new HashSet<>(witnesses);
     var at = new TreeMap<>(addresses);
-    var places = new HashMap<>(sites);
+    var tagged = new HashMap<>(tags);
     for (var status : now.values()) {
-      places.put(status.node(), status.tags().site().orElse(""));
+      tagged.put(status.node(), status.tags());
       if (status.postgres().isEmpty()) {
         without.add(status.node());
       } else {
@@ -49,12 +50,12 @@ public record HeardMembers(
         at.put(status.node(), status.postgres().get());
       }
     }
-    return new HeardMembers(now, without, at, places, atLook, beforeLook);
+    return new HeardMembers(now, without, at, tagged, atLook, beforeLook);
   }
 
   /** A local observation has ended. Observations do not overlap. */
   public HeardMembers looked(Optional<MemberStatus> leader) {
-    return new HeardMembers(all, witnesses, addresses, sites, leader, atLook);
+    return new HeardMembers(all, witnesses, addresses, tags, leader, atLook);
   }
 
   /**
@@ -93,6 +94,13 @@ public record HeardMembers(
     }
     var node = IncarnationName.parse(name).map(it -> it.node()).orElseGet(() -> new NodeId(name));
     return Optional.of(node).filter(it -> all.containsKey(it));
+  }
+
+  /** The last known site of each member; empty text for one without. */
+  public Map<NodeId, String> sites() {
+    var sites = new HashMap<NodeId, String>();
+    tags.forEach((member, its) -> sites.put(member, its.site().orElse("")));
+    return sites;
   }
 
   public Optional<MemberStatus> of(NodeId node) {

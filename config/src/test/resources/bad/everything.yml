@@ -16,7 +16,7 @@ cluster:
 bootstrap:
   method: restore
   initdb: {nested: {a: 1}}
-  dcs: {standby_cluster: {host: 10.9.9.9}}
+  dcs: {standby_cluster: {hots: 10.9.9.9}}
 postgresql:
   listen: 10.0.0.1:5432:x
   connect_address: 10.0.0.1,10.0.0.2:5432

@@ -4,8 +4,8 @@ import dev.matriarch.actors.link.Joiner;
 import dev.matriarch.actors.link.LeaderProbe;
 import dev.matriarch.actors.link.LinkRecovery;
 import dev.matriarch.actors.link.Peers;
+import dev.matriarch.actors.postgres.HostResources;
 import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.Site;
 import dev.matriarch.actors.postgres.file.AgentDirectory;
 import dev.matriarch.actors.postgres.os.Latest;
 import dev.matriarch.config.settings.AgentSettings;
@@ -194,7 +194,9 @@ public final class Node {
     var host =
         settings
             .postgresql()
-            .map(_ -> new PostgresHost(parts.source(), Site.of(parts.source(), parts.guardian())));
+            .map(_ ->
+                new PostgresHost(
+                    parts.source(), HostResources.of(parts.source(), parts.guardian())));
     supervisor = context.spawn(Supervisor.create(node, host, election, publisher), "supervisor");
     operator =
         context.spawn(

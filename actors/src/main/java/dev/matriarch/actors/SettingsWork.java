@@ -180,7 +180,8 @@ record SettingsWork(
   }
 
   private static List<String> misplaced(PostgresHost host, List<String> keys) {
-    if (!(host.site().tools().find() instanceof PostgresInstallation.Search.Found(var tools))) {
+    if (!(host.resources().tools().find()
+        instanceof PostgresInstallation.Search.Found(var tools))) {
       return List.of();
     }
     return new ParameterTrial(tools.binaries())

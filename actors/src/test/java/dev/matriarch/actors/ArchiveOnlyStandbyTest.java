@@ -58,7 +58,7 @@ class ArchiveOnlyStandbyTest {
     var a = agent("a", parameters, "");
     var identifier = bootstrap(a);
     if (pgBackRest) {
-      var create = "%s --pg1-path=%s --pg1-port=%d stanza-create";
+
       var owner = Optional.of(Files.getOwner(a.host.dataDir()).getName());
 
       TestInstance.run(
@@ -66,7 +66,8 @@ class ArchiveOnlyStandbyTest {
           "sh",
           "-c",
           "PGHOST=127.0.0.1 PGPASSFILE=%s ".formatted(a.host.settings().pgpass())
-              + create.formatted(program, a.host.dataDir(), a.host.endpoint().port()));
+              + "%s --pg1-path=%s --pg1-port=%d stanza-create"
+                  .formatted(program, a.host.dataDir(), a.host.endpoint().port()));
     }
     var b = agent("b", parameters, "");
     var c = agent("c", parameters, NOSTREAM);

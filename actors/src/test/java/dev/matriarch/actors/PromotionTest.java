@@ -78,7 +78,7 @@ class PromotionTest {
 
     TestHost.eventually(
         "the data directory is to be replaced",
-        () -> hostB.postgres.site().mark().isOf(RebuildMark.Work.DISOWNED));
+        () -> hostB.postgres.resources().mark().isOf(RebuildMark.Work.DISOWNED));
     kit.stop(again.supervisor);
     assertThat(hostB.dataDir().resolve("standby.signal")).as("it was not started").doesNotExist();
   }

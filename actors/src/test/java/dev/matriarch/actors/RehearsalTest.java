@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.actors.postgres.FailoverRehearsal;
+import dev.matriarch.actors.postgres.HostResources;
 import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.Site;
 import dev.matriarch.actors.postgres.TestPlace;
 import dev.matriarch.actors.postgres.data.Promote;
 import dev.matriarch.config.SettingsLoader;
@@ -131,7 +131,7 @@ class RehearsalTest {
     var text = Files.readString(hostB.root().resolve("agent.yml")).replace("super:", "wrong:");
     var file = Files.writeString(hostB.root().resolve("wrong.yml"), text);
     var wrong = ((SettingsResult.Loaded) SettingsLoader.load(file)).settings();
-    var host = new PostgresHost(() -> wrong, hostB.postgres.site());
+    var host = new PostgresHost(() -> wrong, hostB.postgres.resources());
     assertThat(new FailoverRehearsal(host, hostB.dynamic(), Map.of()).run().failure().orElseThrow())
         .startsWith("cannot be fenced or promoted: ")
         .endsWith("password authentication failed for user \"postgres\"");
@@ -153,7 +153,7 @@ class RehearsalTest {
   @Test
   void aGuardianThatDoesNotRunPreventsAFence() throws Exception {
     var broken = script(hostB.root().resolve("guardian"), "echo no bash >&2; exit 127");
-    var host = new PostgresHost(() -> hostB.agent, Site.of(() -> hostB.agent, broken));
+    var host = new PostgresHost(() -> hostB.agent, HostResources.of(() -> hostB.agent, broken));
     assertThat(
             new FailoverRehearsal(host, hostB.dynamic(), Map.of())
                 .run()

@@ -170,7 +170,7 @@ class SupervisorTest {
     assertThat(hub.states).contains(PgState.CREATING_REPLICA);
     TestHost.eventually("a has b's", () -> hostA.answers("SELECT sum(x) FROM t", "3"));
     assertThat(asides()).as("it was rewound, not copied").isZero();
-    assertThat(hostA.postgres.site().mark().isSet()).isFalse();
+    assertThat(hostA.postgres.resources().mark().isSet()).isFalse();
   }
 
   @Test
@@ -196,7 +196,7 @@ class SupervisorTest {
     var identifier = bootstrap();
     var record = a.record(1, A, 1, Optional.of(identifier));
     kit.stop(a.supervisor);
-    var noted = new MemberSlotsFile(hostA.postgres.site().guardian().controlDir());
+    var noted = new MemberSlotsFile(hostA.postgres.resources().guardian().controlDir());
     var members = new MemberSlotsFile.Reading.Noted(Set.of("b", "c"));
     assertThat(noted.read()).isEqualTo(members);
     noted.note(Set.of("b", "c", "former"));
@@ -312,7 +312,7 @@ class SupervisorTest {
   }
 
   private static long checkpointsAskedFor(TestHost host) throws IOException {
-    try (var lines = Files.lines(host.postgres.site().guardian().serverLog())) {
+    try (var lines = Files.lines(host.postgres.resources().guardian().serverLog())) {
       return lines.filter(it -> it.contains("checkpoint starting: immediate force wait")).count();
     }
   }

@@ -143,7 +143,8 @@ class SwitchoverStopTest {
 
   /** Its WAL sender makes the stop take seconds. */
   private void hangingReceiver() throws Exception {
-    var tools = ((PostgresInstallation.Search.Found) host.postgres.site().tools().find()).tools();
+    var tools =
+        ((PostgresInstallation.Search.Found) host.postgres.resources().tools().find()).tools();
     var builder =
         new ProcessBuilder(
                 tools.binaries().directory().resolve("pg_receivewal").toString(),

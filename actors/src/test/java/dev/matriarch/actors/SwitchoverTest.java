@@ -223,7 +223,7 @@ class SwitchoverTest {
     // Where the numbers of timelines are to be noted; it runs on, and cannot be promoted.
     var obstacle =
         Files.createDirectory(
-            hostB.postgres.site().guardian().controlDir().resolve("reserved-timelines"));
+            hostB.postgres.resources().guardian().controlDir().resolve("reserved-timelines"));
 
     TestHost.eventually(
         "a sees it",

@@ -2,8 +2,8 @@ package dev.matriarch.actors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.actors.postgres.HostResources;
 import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.Site;
 import dev.matriarch.actors.postgres.TestPlace;
 import dev.matriarch.actors.postgres.TestPorts;
 import dev.matriarch.actors.postgres.TestPrograms;
@@ -87,7 +87,7 @@ public final class TestHost implements AutoCloseable {
           case SettingsResult.Invalid(var problems, _) -> throw new AssertionError(problems);
         };
     AgentDirectory.prepare(agent.cluster().dataDir());
-    postgres = new PostgresHost(() -> agent, Site.of(() -> agent, GUARDIAN));
+    postgres = new PostgresHost(() -> agent, HostResources.of(() -> agent, GUARDIAN));
   }
 
   public NodeId name() {
@@ -115,7 +115,7 @@ public final class TestHost implements AutoCloseable {
   }
 
   Optional<Guardian> guardian() {
-    return Guardian.find(postgres.site().guardian().controlDir());
+    return Guardian.find(postgres.resources().guardian().controlDir());
   }
 
   public long postmaster() throws IOException {

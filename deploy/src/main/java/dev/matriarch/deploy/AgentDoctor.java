@@ -3,8 +3,8 @@ package dev.matriarch.deploy;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.matriarch.actors.postgres.HostResources;
 import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.Site;
 import dev.matriarch.actors.postgres.StartCheck;
 import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.actors.postgres.process.RunningPostmaster;
@@ -146,7 +146,7 @@ final class AgentDoctor {
         .postgresql()
         .filter(it -> RunningPostmaster.find(it.dataDir()).isPresent())
         .map(_ ->
-            new StartCheck(new PostgresHost(file, Site.of(file, guardian)))
+            new StartCheck(new PostgresHost(file, HostResources.of(file, guardian)))
                 .ofRestart(dynamic.get())
                 .map(why ->
                     Check.RESTART.error(

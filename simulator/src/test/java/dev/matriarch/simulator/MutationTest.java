@@ -52,6 +52,8 @@ class MutationTest {
     NOTICED_LAST_BY.put(Mutation.CONSUMERS_DO_NOT_WAIT, 16L);
     NOTICED_LAST_BY.put(Mutation.AWAITED_SLOT_RESERVES_WAL, 16L);
     NOTICED_LAST_BY.put(Mutation.SLOT_COPIES_IGNORED, 14L);
+    NOTICED_LAST_BY.put(Mutation.SECOND_SITE_OPTIONAL, 19L);
+    NOTICED_LAST_BY.put(Mutation.DEMOTED_WITHOUT_WAITING, 12L);
   }
 
   static Stream<Mutation> mutations() {

@@ -65,7 +65,7 @@ record CloneFromBackup(
       var agent = host.agent();
       var user = tools.user().switchTo();
       filled =
-          new ReplicaScript(method, user, agent.scope(), host.settings(), host.site().mark())
+          new ReplicaScript(method, user, agent.scope(), host.settings(), host.resources().mark())
               .withoutLeader();
       if (!(filled instanceof Outcome.Failed(var reason))
           || Thread.currentThread().isInterrupted()) {
@@ -106,7 +106,7 @@ record CloneFromBackup(
   /** Another copy of the same backup would start no better, and would fill the disk. */
   private Outcome keepCopy(Outcome failure) {
     try {
-      host.site().mark().clear();
+      host.resources().mark().clear();
       return failure;
     } catch (IOException e) {
       return new Outcome.Failed("could not remove the rebuild marker file: " + e);

@@ -127,7 +127,7 @@ final class FenceWork {
     if (fence.isPresent()) {
       return new Made.Ready(fence.get());
     }
-    return switch (host.site().tools().find()) {
+    return switch (host.resources().tools().find()) {
       case PostgresInstallation.Search.Missing(var reason) -> new Made.Missing(reason);
       case PostgresInstallation.Search.Found(var tools) -> {
         var made =

@@ -118,7 +118,7 @@ public final class Operations {
         yield plain(
             Operation.START_PRIMARY,
             () -> {
-              var last = host.site().synchrony().forConfiguration();
+              var last = host.resources().synchrony().forConfiguration();
               return host.startPrimary(
                   dynamic, last.map(atRestart).orElse(names), deadlineMs::get, watching);
             });
@@ -239,7 +239,7 @@ public final class Operations {
     node.members().addresses().forEach((member, at) -> hosts.put(member, at.host()));
     hosts.keySet().removeAll(node.members().witnesses());
     hosts.remove(node.self());
-    if (host.site().members().update(Set.copyOf(hosts.values()), now)) {
+    if (host.resources().members().update(Set.copyOf(hosts.values()), now)) {
       inbox.send(at -> new NodeInput.TaskAsked(at, NodeTask.CONFIGURE));
     }
   }

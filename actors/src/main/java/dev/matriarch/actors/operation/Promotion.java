@@ -57,8 +57,8 @@ record Promotion(PostgresHost host) {
     try {
       var connection = prepared.isPresent() ? prepared.get() : connect();
       try {
-        if ((names.count() > 0 || host.site().synchrony().isOurs())
-            && host.site().synchrony().prepareStandby(names, connection)
+        if ((names.count() > 0 || host.resources().synchrony().isOurs())
+            && host.resources().synchrony().prepareStandby(names, connection)
                 instanceof SyncSettingRollout.Result.NotYet(var because)) {
           return new Promote.Result.NotPromoted(
               "could not enable synchronous replication: " + because);
@@ -67,7 +67,7 @@ record Promotion(PostgresHost host) {
           takeOverArchiving(backlog);
         }
         note(order.timeline());
-        return new Promote(host.site().numbers(), slots)
+        return new Promote(host.resources().numbers(), slots)
             .run(connection, order.from(), order.timeline(), host.settings().pgCtlTimeout());
       } finally {
         PgConnection.closeLater(connection);

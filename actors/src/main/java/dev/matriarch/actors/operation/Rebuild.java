@@ -57,7 +57,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
       Supplier<Optional<NodeId>> leads,
       BooleanSupplier mayFollow,
       Consumer<Guardian> watching) {
-    return switch (host.site().tools().find()) {
+    return switch (host.resources().tools().find()) {
       case PostgresInstallation.Search.Missing(var reason) -> new Rewind.Result.TryAgain(reason);
       case PostgresInstallation.Search.Found(var tools) -> {
         if (endRecovery(tools, dynamic, watching) instanceof Outcome.Failed(var reason)) {
@@ -71,7 +71,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
                 tools.user().switchTo(),
                 host.dataDir(),
                 host.agentDir(),
-                host.site().mark(),
+                host.resources().mark(),
                 Optional.empty(),
                 host.openArchive(tools, dynamic));
         var role = host.settings().rewind().orElse(host.settings().superuser());
@@ -104,7 +104,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
    */
   private Outcome endRecovery(Tools tools, DynamicSettings dynamic, Consumer<Guardian> watching) {
     var killed =
-        !host.site().mark().isSet()
+        !host.resources().mark().isSet()
             && RunningPostmaster.find(host.dataDir()).isEmpty()
             && host.control() instanceof ControlData.Reading.Read(var control)
             && control.state() == ControlData.State.IN_ARCHIVE_RECOVERY;
@@ -175,7 +175,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
                   tools.user().switchTo(),
                   host.dataDir(),
                   host.agentDir(),
-                  host.site().mark(),
+                  host.resources().mark(),
                   host.settings().basebackup())
               .from(
                   new BaseBackup.Source(
@@ -198,7 +198,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
                   tools.user().switchTo(),
                   host.agent().scope(),
                   host.settings(),
-                  host.site().mark())
+                  host.resources().mark())
               .from(from.postgres(), watch);
     };
   }
@@ -225,7 +225,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
     try {
       new HalfCopy(host.agentDir()).over();
       if (started instanceof Outcome.Failed || host.isConsistent()) {
-        host.site().mark().clear();
+        host.resources().mark().clear();
       }
       return started;
     } catch (IOException e) {

@@ -73,7 +73,7 @@ record Shutdown(PostgresHost host, NodeInbox inbox) {
 
   private void changeSlotFiles() {
     try {
-      host.site().slotFiles().apply();
+      host.resources().slotFiles().apply();
     } catch (IOException e) {
       LOG.warn("could not update the copies of the logical replication slots: {}", e.toString());
     }

@@ -133,7 +133,7 @@ public final class ConfigurationReview {
     firstParameters = Optional.of(first);
     var problems = new ArrayList<String>();
     var effective = EffectiveParameters.of(dynamic, host.settings(), host.agent().scope());
-    if (host.site().tools().find() instanceof PostgresInstallation.Search.Found(var tools)) {
+    if (host.resources().tools().find() instanceof PostgresInstallation.Search.Found(var tools)) {
       var accepted = host.files().parameters(tools, dynamic, new PgConf.ServerRole.Primary());
       effective.keySet().stream()
           .filter(it -> !accepted.containsKey(it))

@@ -56,19 +56,19 @@ public record FailoverRehearsal(
 
   private Optional<String> directories() {
     return writable(host.dataDir())
-        .or(() -> writable(host.site().guardian().controlDir()))
+        .or(() -> writable(host.resources().guardian().controlDir()))
         .or(() -> writable(host.agentDir()));
   }
 
   /** In place first, then by a restart, which is the fallback of every fence. */
   private Optional<String> fence() {
-    return switch (host.site().tools().find()) {
+    return switch (host.resources().tools().find()) {
       case PostgresInstallation.Search.Missing(var reason) -> Optional.of(reason);
       case PostgresInstallation.Search.Found(var tools) ->
           sessions(tools)
               .or(this::configuration)
               .or(() -> failure(host.fencedStart(tools, dynamic).readConfiguration()))
-              .or(() -> host.site().guardian().rehearse());
+              .or(() -> host.resources().guardian().rehearse());
     };
   }
 

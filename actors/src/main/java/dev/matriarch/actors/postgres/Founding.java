@@ -252,6 +252,6 @@ record Founding(PostgresHost host) {
   }
 
   private RebuildMark mark() {
-    return host.site().mark();
+    return host.resources().mark();
   }
 }

@@ -46,9 +46,9 @@ import java.util.function.Supplier;
  *
  * @param source of the settings in force, which change when the member's file is read again; it has
  *     PostgreSQL
- * @param site where things are on this host
+ * @param resources where things are on this host
  */
-public record PostgresHost(Supplier<AgentSettings> source, Site site) {
+public record PostgresHost(Supplier<AgentSettings> source, HostResources resources) {
   /** Work on the local disk may take as long as it likes; a disk that hangs is not helped so. */
   public static final Duration LOCAL_WORK = Duration.ofDays(7);
 
@@ -74,7 +74,7 @@ public record PostgresHost(Supplier<AgentSettings> source, Site site) {
   ServerFiles files() {
     var agent = agent(); // once: it may be replaced meanwhile
     return new ServerFiles(
-        agent, agent.postgresql().orElseThrow(), site.synchrony(), site.members());
+        agent, agent.postgresql().orElseThrow(), resources.synchrony(), resources.members());
   }
 
   public Path dataDir() {
@@ -94,10 +94,10 @@ public record PostgresHost(Supplier<AgentSettings> source, Site site) {
         return new Outcome.Failed("could not write the PostgreSQL configuration: " + e);
       }
     }
-    if (site.mark().isOf(RebuildMark.Work.FOUNDING)) {
+    if (resources.mark().isOf(RebuildMark.Work.FOUNDING)) {
       stop(true); // what recovers a backup ends with its agent
     }
-    return new LeftoverCleanup(agentDir(), site.guardian().controlDir(), settings()).remove();
+    return new LeftoverCleanup(agentDir(), resources.guardian().controlDir(), settings()).remove();
   }
 
   public IncarnationFile incarnationFile() {
@@ -105,7 +105,7 @@ public record PostgresHost(Supplier<AgentSettings> source, Site site) {
   }
 
   public ArchiveGapFile archiveGap() {
-    return new ArchiveGapFile(site.guardian().controlDir());
+    return new ArchiveGapFile(resources.guardian().controlDir());
   }
 
   public PromotionFile promotionFile() {
@@ -140,8 +140,8 @@ public record PostgresHost(Supplier<AgentSettings> source, Site site) {
       Consumer<Guardian> watching) {
     return withTools(tools -> {
       var primary = new PgConf.ServerRole.Primary();
-      if (names.count() > 0 || site.synchrony().isOurs()) {
-        var set = site.synchrony().beforeStart(names);
+      if (names.count() > 0 || resources.synchrony().isOurs()) {
+        var set = resources.synchrony().beforeStart(names);
         if (set instanceof Outcome.Failed) {
           return set;
         }
@@ -152,21 +152,21 @@ public record PostgresHost(Supplier<AgentSettings> source, Site site) {
 
   /** Learns which parameters PostgreSQL refuses, and whether it is fit for the settings. */
   public void tryParameters(DynamicSettings dynamic) {
-    if (site.tools().find() instanceof PostgresInstallation.Search.Found(var tools)) {
+    if (resources.tools().find() instanceof PostgresInstallation.Search.Found(var tools)) {
       files().tryOut(tools, dynamic);
     }
   }
 
   /** What PostgreSQL would refuse of these settings, a sentence each. */
   public List<String> refused(DynamicSettings dynamic) {
-    return site.tools().find() instanceof PostgresInstallation.Search.Found(var tools)
+    return resources.tools().find() instanceof PostgresInstallation.Search.Found(var tools)
         ? files().refused(tools, dynamic)
         : List.of();
   }
 
   /** How a change of the settings would lock agents out, a sentence each. */
   public List<String> lockouts(DynamicSettings before, DynamicSettings after) {
-    if (!(site.tools().find() instanceof PostgresInstallation.Search.Found(var tools))) {
+    if (!(resources.tools().find() instanceof PostgresInstallation.Search.Found(var tools))) {
       return List.of();
     }
     // What was wrong before does not block a change of something else.
@@ -195,7 +195,7 @@ public record PostgresHost(Supplier<AgentSettings> source, Site site) {
       Optional<Upstream> upstream,
       String applicationName,
       Consumer<Guardian> watching) {
-    if (site.numbers().clear() instanceof Outcome.Failed failed) {
+    if (resources.numbers().clear() instanceof Outcome.Failed failed) {
       return failed;
     }
     var role = role(dynamic, upstream, applicationName);
@@ -206,7 +206,7 @@ public record PostgresHost(Supplier<AgentSettings> source, Site site) {
   public Outcome standbyOfArchive(
       Tools tools, DynamicSettings dynamic, RestoreLimit limit, Consumer<Guardian> watching) {
     var role = new PgConf.ServerRole.StandbyOf(Optional.empty(), Optional.empty(), limit);
-    return site.numbers().clear() instanceof Outcome.Failed failed
+    return resources.numbers().clear() instanceof Outcome.Failed failed
         ? failed
         : start(tools, dynamic, role, false, () -> 0, watching);
   }
@@ -296,7 +296,7 @@ public record PostgresHost(Supplier<AgentSettings> source, Site site) {
   private PgStart starting(Tools tools, DynamicSettings dynamic, PgConf.ServerRole role) {
     files().createDirectories(tools, dynamic);
     var parameters = files().onCommandLine(tools, dynamic, role);
-    return new PgStart(site.guardian(), tools.binaries(), tools.user(), parameters);
+    return new PgStart(resources.guardian(), tools.binaries(), tools.user(), parameters);
   }
 
   public Outcome stop(boolean immediate) {
@@ -370,8 +370,8 @@ public record PostgresHost(Supplier<AgentSettings> source, Site site) {
     return new StandbyFence.Place(
         dataDir(),
         new PgConf(ConfPlace.of(settings()), tools.binaries().version()),
-        site.numbers(),
-        site.mark(),
+        resources.numbers(),
+        resources.mark(),
         local(),
         PgConnection.localReplication(settings()));
   }
@@ -413,7 +413,7 @@ public record PostgresHost(Supplier<AgentSettings> source, Site site) {
 
   /** What the control file says; a started standby knows more. */
   public ControlData.Reading control() {
-    return switch (site.tools().find()) {
+    return switch (resources.tools().find()) {
       case PostgresInstallation.Search.Found(var tools) ->
           ControlData.read(tools.binaries(), tools.user(), dataDir());
       case PostgresInstallation.Search.Missing(var reason) ->
@@ -437,7 +437,7 @@ public record PostgresHost(Supplier<AgentSettings> source, Site site) {
 
   /** Does {@code work}, or says what is missing. */
   public Outcome withTools(Work work) {
-    return switch (site.tools().find()) {
+    return switch (resources.tools().find()) {
       case PostgresInstallation.Search.Found(var tools) -> work.with(tools);
       case PostgresInstallation.Search.Missing(var reason) -> new Outcome.Failed(reason);
     };

@@ -112,7 +112,7 @@ public final class Probe {
     Optional<RunningPostmaster> running = Optional.empty();
     Seen seen;
     try {
-      if (host.site().mark().isOf(RebuildMark.Work.FOUNDING)) {
+      if (host.resources().mark().isOf(RebuildMark.Work.FOUNDING)) {
         return new Observation(
             look.epoch(), noData(true), Optional.empty(), false, Optional.empty());
       }
@@ -171,7 +171,7 @@ public final class Probe {
 
   /** A rebuild whose PostgreSQL took long to become consistent has left its mark. */
   private void consistent() {
-    var mark = host.site().mark();
+    var mark = host.resources().mark();
     if (mark.isOf(RebuildMark.Work.CLONE) || mark.isOf(RebuildMark.Work.REWIND)) {
       try {
         mark.clear();
@@ -205,7 +205,7 @@ public final class Probe {
       if (!NonEmpty.is(host.dataDir())) {
         return noData(false);
       }
-      if (host.site().mark().isSet()) {
+      if (host.resources().mark().isSet()) {
         return noData(true);
       }
     } catch (IOException e) {
@@ -220,7 +220,7 @@ public final class Probe {
   private Seen noData(boolean remains) {
     var toRestore =
         host.agent().bootstrap().method() instanceof FoundingMethod.Command
-            && !host.site().mark().isOf(RebuildMark.Work.RESTORED);
+            && !host.resources().mark().isOf(RebuildMark.Work.RESTORED);
     return new Seen.NoData(remains, toRestore, !host.agent().scripts().withoutLeader().isEmpty());
   }
 
@@ -232,7 +232,7 @@ public final class Probe {
       return new Seen.Down(control.systemIdentifier(), newest, shutdown);
     }
     try {
-      host.site().mark().set(RebuildMark.Work.DISOWNED, host.dataDir());
+      host.resources().mark().set(RebuildMark.Work.DISOWNED, host.dataDir());
       LOG.warn(
           "{} ran as primary on timeline {}, for which this member was never elected; it may have"
               + " been promoted manually. The directory will be moved aside and the member"

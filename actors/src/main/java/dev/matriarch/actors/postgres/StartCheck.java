@@ -17,7 +17,11 @@ public record StartCheck(PostgresHost host) {
 
   /** Why a restart would fail; empty if no reason is known. */
   public Optional<String> ofRestart(DynamicSettings dynamic) {
-    return host.site().tools().found().flatMap(it -> failure(it, dynamic)).or(this::invalidHba);
+    return host.resources()
+        .tools()
+        .found()
+        .flatMap(it -> failure(it, dynamic))
+        .or(this::invalidHba);
   }
 
   /**
@@ -25,7 +29,7 @@ public record StartCheck(PostgresHost host) {
    * is no reason: the change may be the repair.
    */
   public Optional<String> ofChange(DynamicSettings before, DynamicSettings after) {
-    return host.site()
+    return host.resources()
         .tools()
         .found()
         .filter(_ -> !after.parameters().equals(before.parameters()))

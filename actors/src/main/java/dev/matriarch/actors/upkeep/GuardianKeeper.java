@@ -38,7 +38,7 @@ public final class GuardianKeeper {
     this.inbox = inbox;
     link.use(new Watchdog(host.agent().watchdog()));
     link.use(GuardianClock.measure());
-    Guardian.find(host.site().guardian().controlDir())
+    Guardian.find(host.resources().guardian().controlDir())
         .ifPresent(it -> {
           // Its deadline is unknown, and at most one lease away.
           watch(it, Optional.of(now.plus(node.dynamic().ttl())));
@@ -90,7 +90,9 @@ public final class GuardianKeeper {
   public void adopt(ProcessId postmaster, Optional<Duration> deadline) {
     BlockingWork.start(
         "adopt",
-        () -> Guardian.adopt(host.site().guardian(), postmaster, deadline.map(Duration::toMillis)),
+        () ->
+            Guardian.adopt(
+                host.resources().guardian(), postmaster, deadline.map(Duration::toMillis)),
         adopted -> {
           switch (adopted) {
             case Guardian.Start.Watching(var guardian) -> started(guardian);

@@ -86,7 +86,7 @@ final class LogicalSlotKeeper {
     if (!leader.equals(node.leader())) {
       leader = node.leader();
       restartNeededSince = Optional.empty();
-      host.site().slotFiles().cancel();
+      host.resources().slotFiles().cancel();
     }
     var change = prepared;
     prepared = Optional.empty();
@@ -167,7 +167,7 @@ final class LogicalSlotKeeper {
           "restarting the standby to update its copies of the logical replication slots {}",
           String.join(", ", names));
       restartedAt = Optional.of(now);
-      host.site().slotFiles().schedule(change);
+      host.resources().slotFiles().schedule(change);
       inbox.send(at -> new NodeInput.TaskAsked(at, NodeTask.RESTART));
     }
   }
@@ -222,7 +222,7 @@ final class LogicalSlotKeeper {
     var usable = new ArrayList<SlotFiles.Copy>();
     for (var copy :
         plan.fetch().isEmpty() ? List.<SlotFiles.Copy>of() : primary.read(plan.fetch())) {
-      host.site()
+      host.resources()
           .slotFiles()
           .obstacle(copy, slotsMax)
           .ifPresentOrElse(

@@ -80,7 +80,7 @@ public final class PrimaryChores {
     reports = report -> inbox.run(_ -> done(report));
     notes =
         new SlotNotes(
-            host.site().guardian().controlDir(),
+            host.resources().guardian().controlDir(),
             names -> reports.accept(new Report.SlotsNoted(names)));
     slots = new SlotKeeper(notes.names(), now, it -> LOG.warn("replication slots: {}", it));
     logicalSlots = new LogicalSlotKeeper(host, inbox, problems, notes.names());
@@ -164,8 +164,8 @@ public final class PrimaryChores {
     if (makingRoles
         || now.minus(rolesAt).compareTo(EVERY) < 0
         || !(adopting
-            || host.site().mark().isOf(RebuildMark.Work.INITDB)
-            || host.site().mark().isOf(RebuildMark.Work.RESTORED))) {
+            || host.resources().mark().isOf(RebuildMark.Work.INITDB)
+            || host.resources().mark().isOf(RebuildMark.Work.RESTORED))) {
       return;
     }
     makingRoles = true;

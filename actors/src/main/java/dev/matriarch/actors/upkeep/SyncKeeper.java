@@ -34,7 +34,7 @@ public final class SyncKeeper {
   private Optional<String> lastProblem = Optional.empty();
 
   public SyncKeeper(PostgresHost host, NodeInbox inbox) {
-    writer = host.site().synchrony();
+    writer = host.resources().synchrony();
     this.inbox = inbox;
   }
 

@@ -113,14 +113,14 @@ class FoundingTest {
 
     assertThat(host.dataDir().resolve("postmaster.pid")).as("nobody reaches it").doesNotExist();
     assertThat(host.dataDir().resolve("recovery.signal")).doesNotExist();
-    assertThat(host.postgres.site().mark().isOf(RebuildMark.Work.RESTORED)).isTrue();
+    assertThat(host.postgres.resources().mark().isOf(RebuildMark.Work.RESTORED)).isTrue();
 
     done(host.postgres.initialise(host.dynamic(), FoundingTest::deadline, _ -> {}));
 
     assertThat(host.query("SELECT string_agg(n::text, ' ') FROM t")).isEqualTo("1 2");
     assertThat(host.query("SELECT count(*) FROM prepared")).isEqualTo("0");
     assertThat(host.query("SHOW recovery_target_time")).isEmpty();
-    assertThat(host.postgres.site().mark().isSet()).isFalse();
+    assertThat(host.postgres.resources().mark().isSet()).isFalse();
     host.execute("INSERT INTO t VALUES (3)");
     done(host.postgres.stop(false));
     done(
@@ -138,7 +138,7 @@ class FoundingTest {
         .isInstanceOfSatisfying(
             Outcome.Failed.class,
             it -> assertThat(it.reason()).contains("exited with status 3: no space", ".failed"));
-    assertThat(host.postgres.site().mark().isSet()).isFalse();
+    assertThat(host.postgres.resources().mark().isSet()).isFalse();
     assertThat(host.dataDir()).doesNotExist();
 
     for (var before : List.of("data.1.failed", "data.2.failed")) {

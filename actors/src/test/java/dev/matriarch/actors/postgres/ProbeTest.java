@@ -75,7 +75,7 @@ class ProbeTest {
         .as("where all that was written ends")
         .isGreaterThanOrEqualTo(written);
 
-    var mark = host.postgres.site().mark();
+    var mark = host.postgres.resources().mark();
     mark.set(RebuildMark.Work.CLONE, host.dataDir());
     assertThat(look()).as("half made").isEqualTo(new Seen.NoData(true));
 
@@ -153,7 +153,7 @@ class ProbeTest {
 
     assertThat(look(others)).isEqualTo(new Seen.NoData(true));
     assertThat(look(own)).as("it stays so").isEqualTo(new Seen.NoData(true));
-    assertThat(host.postgres.site().mark().isOf(RebuildMark.Work.DISOWNED)).isTrue();
+    assertThat(host.postgres.resources().mark().isOf(RebuildMark.Work.DISOWNED)).isTrue();
     assertThat(host.dataDir().resolve("PG_VERSION")).exists();
   }
 

@@ -235,7 +235,7 @@ class SyncKeeperTest {
     assertThat(keeper.node.state().sync().waitsFor()).as("nobody has looked").isEmpty();
     assertThat(keeper.pieces()).isZero();
     assertThat(keeper.asked()).isEmpty();
-    assertThat(keeper.host.site().synchrony().isOurs()).isFalse();
+    assertThat(keeper.host.resources().synchrony().isOurs()).isFalse();
     var theirs = new StandbyNames(false, 1, List.of("their tool"));
     assertThat(StandbyProvisions.atRestart(keeper.node.state()).apply(theirs)).isEqualTo(theirs);
   }
@@ -289,7 +289,8 @@ class SyncKeeperTest {
     try {
       untilProblem(keeper);
       keeper.during(A_WHILE, "nothing more", () -> scene.shown().equals(HOLDS));
-      assertThat(keeper.host.site().synchrony().forConfiguration()).contains(StandbyNames.HOLD);
+      assertThat(keeper.host.resources().synchrony().forConfiguration())
+          .contains(StandbyNames.HOLD);
       assertThat(keeper.asked()).isEmpty();
     } finally {
       scene.restartPrimary(keeper.host, StandbyNames.NONE);
@@ -303,7 +304,7 @@ class SyncKeeperTest {
     untilAsked(keeper);
     keeper.follows(B.node(), QUORUM, Optional.empty());
     keeper.during(A_WHILE, "nothing is asked", () -> keeper.asked().size() == 1);
-    assertThat(keeper.host.site().synchrony().standbys()).isEmpty();
+    assertThat(keeper.host.resources().synchrony().standbys()).isEmpty();
     keeper.leads(3, QUORUM, Optional.empty());
     keeper.until("it is asked again", () -> keeper.asked().size() == 2);
   }
@@ -359,7 +360,7 @@ class SyncKeeperTest {
     untilAsked(keeper);
     keeper.chosen();
     keeper.until("all is as it should be", keeper::isSettled);
-    assertThat(keeper.host.site().synchrony().standbys())
+    assertThat(keeper.host.resources().synchrony().standbys())
         .extracting(SyncView.Standby::incarnation)
         .containsExactly(B);
     return keeper;
@@ -367,7 +368,7 @@ class SyncKeeperTest {
 
   /** As an agent does that ends right afterwards. */
   private static void bring(StandbyNames value) {
-    assertThat(SyncScene.agent(scene.primary).site().synchrony().bring(value))
+    assertThat(SyncScene.agent(scene.primary).resources().synchrony().bring(value))
         .isInstanceOf(SyncSettingRollout.Result.InForce.class);
   }
 }

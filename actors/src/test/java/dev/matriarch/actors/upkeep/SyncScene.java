@@ -3,8 +3,8 @@ package dev.matriarch.actors.upkeep;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.TestHost;
+import dev.matriarch.actors.postgres.HostResources;
 import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.Site;
 import dev.matriarch.actors.postgres.TestPrograms;
 import dev.matriarch.actors.postgres.Upstream;
 import dev.matriarch.actors.postgres.data.BaseBackup;
@@ -64,7 +64,7 @@ public final class SyncScene implements AutoCloseable {
                     tools.user().switchTo(),
                     standby.dataDir(),
                     standby.postgres.agentDir(),
-                    standby.postgres.site().mark(),
+                    standby.postgres.resources().mark(),
                     new TreeMap<>())
                 .from(
                     new BaseBackup.Source(
@@ -87,11 +87,11 @@ public final class SyncScene implements AutoCloseable {
 
   /** The host as a new agent finds it: all that it knows is on disk. */
   public static PostgresHost agent(TestHost host) {
-    var site = host.postgres.site();
+    var site = host.postgres.resources();
     var hand = new SyncSettingWriter(host::settings, site.tools(), site.guardian().controlDir());
     return new PostgresHost(
         () -> host.agent,
-        new Site(
+        new HostResources(
             site.guardian(),
             site.mark(),
             site.numbers(),
@@ -105,7 +105,7 @@ public final class SyncScene implements AutoCloseable {
   public void settle() throws Exception {
     thaw();
     awaitStreaming();
-    assertThat(agent(primary).site().synchrony().bring(StandbyNames.NONE))
+    assertThat(agent(primary).resources().synchrony().bring(StandbyNames.NONE))
         .isInstanceOf(SyncSettingRollout.Result.InForce.class);
     assertThat(shown()).isEmpty();
   }
@@ -116,7 +116,12 @@ public final class SyncScene implements AutoCloseable {
   }
 
   private Path note() {
-    return primary.postgres.site().guardian().controlDir().resolve("synchronous-standby-names");
+    return primary
+        .postgres
+        .resources()
+        .guardian()
+        .controlDir()
+        .resolve("synchronous-standby-names");
   }
 
   // --- the servers ------------------------------------------------------------------------------

@@ -33,7 +33,7 @@ final class StandbyClusterKeys {
         section.read(
             "primary_slot_name",
             "none",
-            "a slot name of lower-case letters, digits and underscores",
+            "a valid slot name",
             it -> Optional.of(it.toString().strip()).filter(SLOT.asMatchPredicate()));
     var parameters = new TreeMap<String, String>();
     for (var name : PARAMETERS) {
@@ -58,15 +58,9 @@ final class StandbyClusterKeys {
 
   /** As in libpq: lists separated by commas, and one port for all hosts or one for each. */
   private static List<Endpoint> hosts(DynamicValues section, List<String> warnings) {
-    var names =
-        words(
-            section,
-            "host",
-            "a host name, or several separated by commas",
-            HOST.asMatchPredicate());
+    var names = words(section, "host", "a comma-separated list of hosts", HOST.asMatchPredicate());
     var ports =
-        words(
-            section, "port", "a port, or several separated by commas", StandbyClusterKeys::isPort);
+        words(section, "port", "a comma-separated list of ports", StandbyClusterKeys::isPort);
     var hosts = names.isEmpty() && !ports.isEmpty() ? List.of("localhost") : names;
     if (ports.size() > 1 && ports.size() != hosts.size()) {
       warnings.add(

@@ -10,6 +10,7 @@ import dev.matriarch.config.yaml.IgnoredKeys;
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.config.yaml.Section;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.settings.StandbyCluster;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -61,6 +62,14 @@ public final class BootstrapSection {
               .formatted(path, Quantity.shown(dynamic.ttl())));
     }
     SynchronousKeys.problems(written).forEach(dcs::problem);
+    if (written.get(StandbyCluster.KEY) instanceof Map<?, ?> source
+        && !source.isEmpty()
+        && dynamic.standbyCluster().isEmpty()) {
+      dcs.problem(
+          StandbyCluster.KEY,
+          "Specify the source's host or restore_command. Otherwise this cluster would run its own"
+              + " primary.");
+    }
     JsonSize.of(written)
         .beyond(JsonSize.SETTINGS)
         .ifPresent(

@@ -163,8 +163,7 @@ final class TakeoverTest {
         "[]",
         "{\"ttl\": 30",
         "{\"ttl\": 30} {}",
-        "{\"synchronous_mode\": \"sometimes\"}",
-        "{\"standby_cluster\": {\"host\": \"10.0.0.1\"}}"
+        "{\"synchronous_mode\": \"sometimes\"}"
       })
   void whatCannotBeUsedIsRefusedWithAWayOut(String json) throws IOException {
     assertThat(with(json))

@@ -12,6 +12,7 @@ import dev.matriarch.multijvm.os.FreePorts;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.store.EtcdServers;
 import dev.matriarch.multijvm.store.PatroniMember;
+import dev.matriarch.testkit.ClusterView;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
@@ -51,17 +52,17 @@ class StandbyClusterTest {
           "{\"host\": \"127.0.0.1\", \"port\": %d}".formatted(FreePorts.next()),
           "could not connect");
       assertRefused(first, section(east), "a member of this cluster");
-      assertRefused(first, "{\"host\": \"a b\"}", "is not a host name");
+      assertRefused(first, "{\"host\": \"a b\"}", "is not a comma-separated list of hosts");
       var all = Stream.concat(east.nodes().stream(), west.nodes().stream()).toList();
       var marks = all.stream().collect(Collectors.toMap(it -> it, JvmNode::logMark));
 
-      try (var writes = WriteHistory.of(all, first)) {
+      var writes = WriteHistory.of(all, first);
+      try (writes) {
         swap(east, west, writes);
         swap(west, east, writes);
-        writes.close();
-        assertThat(writes.twoWriters()).isEmpty();
-        assertThat(writes.unexplainedLosses(east.leader())).isEmpty();
       }
+      assertThat(writes.twoWriters()).isEmpty();
+      assertThat(writes.unexplainedLosses(east.leader())).isEmpty();
       marks.forEach((node, mark) ->
           assertThat(node.logSince(mark))
               .noneMatch(
@@ -211,34 +212,33 @@ class StandbyClusterTest {
       primary.execute("CREATE TABLE t AS SELECT 1 AS n");
       var ours = west.node(1);
       var theirs = west.node(2);
-      try (var patroni =
+      var patroni =
           PatroniMember.with(
               theirs.name(),
               theirs.place(),
               west.folder(),
               PatroniMember.file(
-                  theirs.name(), theirs.place(), west.folder(), etcd, following(slow, east)))) {
-        patroni.start();
-        west.await(
-            "Patroni as the leader",
-            TestCluster.PATIENCE,
-            () -> theirs.rest().get("/standby-leader").ok());
-        ours.start();
-        assertThat(awaitStandby(west, List.of(ours))).isEqualTo(theirs);
-        for (var next : List.of(ours, theirs, ours)) {
-          var body =
-              "{\"leader\": \"%s\", \"candidate\": \"%s\"}"
-                  .formatted(west.others(next).getFirst(), next);
-          assertThat(ours.rest().post("/switchover", body, TestCluster.PATIENCE).body())
-              .contains("Successfully");
-          primary.execute("INSERT INTO t VALUES (10)");
-          awaitSum(west, primary.query("SELECT sum(n) FROM t").getFirst());
-          assertThat(awaitStandby(west, List.of(ours))).isEqualTo(next);
-        }
-        ours.operate("promote-cluster", "--force");
-        ours.execute("INSERT INTO t VALUES (100)");
-        awaitSum(west, "131");
+                  theirs.name(), theirs.place(), west.folder(), etcd, following(slow, east)));
+      patroni.start();
+      west.await(
+          "Patroni as the leader",
+          TestCluster.PATIENCE,
+          () -> theirs.rest().get("/standby-leader").ok());
+      ours.start();
+      assertThat(awaitStandby(west, List.of(ours))).isEqualTo(theirs);
+      for (var next : List.of(ours, theirs, ours)) {
+        var body =
+            "{\"leader\": \"%s\", \"candidate\": \"%s\"}"
+                .formatted(west.others(next).getFirst(), next);
+        assertThat(ours.rest().post("/switchover", body, TestCluster.PATIENCE).body())
+            .contains("Successfully");
+        primary.execute("INSERT INTO t VALUES (10)");
+        awaitSum(west, primary.query("SELECT sum(n) FROM t").getFirst());
+        assertThat(awaitStandby(west, List.of(ours))).isEqualTo(next);
       }
+      ours.operate("promote-cluster", "--force");
+      ours.execute("INSERT INTO t VALUES (100)");
+      awaitSum(west, "131");
     }
   }
 
@@ -306,10 +306,19 @@ class StandbyClusterTest {
                     .map(heard)
                     .allMatch(all ->
                         all.size() >= living.size()
-                            && all.stream().allMatch(it -> it.state().equals("streaming"))
+                            && all.stream()
+                                .allMatch(it ->
+                                    it.state().equals("streaming") || isOlderPatroni(cluster, it))
                             && all.stream().map(ClusterView.Member::timeline).distinct().count()
                                 == 1));
     return leaders.get().getFirst();
+  }
+
+  /** Patroni 3.0 does not report whether it streams. */
+  private static boolean isOlderPatroni(TestCluster cluster, ClusterView.Member member) {
+    return member.state().equals("running")
+        && cluster.nodes().stream()
+            .anyMatch(it -> it.name().equals(member.name()) && !it.isAgentAlive());
   }
 
   private static void awaitRow(TestCluster cluster, WriteHistory writes) {

@@ -45,6 +45,7 @@ class WalFenceTest {
   void aStandbyThatMayStreamIsNotToldToBeFenced() {
     synchronous();
     node.see(standby(Optional.of(SHOWN.lsn())));
+    node.report();
     node.orders(FENCE);
     assertThat(node.report().replication().fencedFor()).isEmpty();
     assertThat(node.report().position()).contains(SHOWN);

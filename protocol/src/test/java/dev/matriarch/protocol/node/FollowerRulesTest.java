@@ -94,7 +94,11 @@ class FollowerRulesTest extends HaPolicySpace {
   @Test
   void aStartingStandbyConfirmsNoCommitBeforeItsWalIsMeasured() {
     var starting = new Instance.Starting(Optional.of(OURS), false);
- var view = view(starting, standbyAt(FORK, TIMELINE - 1).build().lease(), new HaView.GuardianDeadline.None());
+    var view =
+        view(
+            starting,
+            standbyAt(FORK, TIMELINE - 1).build().lease(),
+            new HaView.GuardianDeadline.None());
     view.sealed = HaView.Seal.CLOSED;
     assertThat(HaPolicy.decide(view.build()))
         .isEqualTo(new Decision.Follow(OTHER, false, "b is the leader"));

@@ -81,7 +81,11 @@ class SitePlanTest extends SyncViews {
               .ints(3L + random.nextInt(4), 'x', 'z' + 1)
               .mapToObj(Character::toString)
               .collect(Collectors.joining());
-      var strict = policy(SyncMode.values()[1 + random.nextInt(2)], true, 1 + random.nextInt(2));
+      var strict =
+          policy(
+              random.nextBoolean() ? SyncMode.PRIORITY : SyncMode.QUORUM,
+              true,
+              1 + random.nextInt(2));
       var world = new SyncWorld(layout.length());
       var nodes = List.copyOf(world.nodes());
       world.policy = on(strict, CrossSite.REMOTE_ONLY, layout, world.leader.node());

@@ -309,7 +309,7 @@ public enum Mutation {
       Needs.SYNCHRONOUS,
       Shows.VIOLATION,
       "passive-promise",
-      "the promise of a delayed replica that is not fenced counts for the majority only"),
+      "a delayed replica is fenced like any other while it is in the synchronous set"),
   SECOND_SITE_OPTIONAL(
       Needs.SYNCHRONOUS,
       Shows.VIOLATION,

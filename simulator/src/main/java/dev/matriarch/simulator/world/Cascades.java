@@ -128,7 +128,7 @@ public final class Cascades {
   private Stream<Host> standbys(Host leader) {
     return world.hosts().stream()
         .<Host>map(it -> it)
-        .filter(it -> it != leader && isOfCluster(it, leader));
+        .filter(it -> !it.equals(leader) && isOfCluster(it, leader));
   }
 
   private static boolean isOfCluster(Host host, Host leader) {
@@ -145,7 +145,7 @@ public final class Cascades {
       if (next.equals(Optional.of(child))) {
         return leader;
       }
-      next = next.filter(it -> it != leader).flatMap(this::tagged);
+      next = next.filter(it -> !it.equals(leader)).flatMap(this::tagged);
     }
     return tagged(child).filter(it -> isOfCluster(it, leader)).orElse(leader);
   }

@@ -45,7 +45,7 @@ class SyncSettingWriterTest {
   @BeforeEach
   void anew() throws Exception {
     scene.settle();
-    hand = SyncScene.agent(scene.primary).site().synchrony();
+    hand = SyncScene.agent(scene.primary).resources().synchrony();
   }
 
   @Test

@@ -143,7 +143,7 @@ final class MemberText {
         new Tags(tags(fields.path("tags")), Form.text(fields.path("site"))),
         Form.isTrue(fields.path("pending_restart")),
         Form.isTrue(fields.path("pause")),
-        leads
+        role.leads()
             && state == PgState.RUNNING
             && !written.equals("promoted")
             && !fields.has("checkpoint_after_promote"),

@@ -16,7 +16,7 @@ import java.util.function.Supplier;
  * Where the guardian, the mark of a rebuild, the reserved timelines and the programs are, who sets
  * for whom commits wait, where the other members connect from, and which slot files are to change.
  */
-public record Site(
+public record HostResources(
     GuardianHome guardian,
     RebuildMark mark,
     TimelineNumbers numbers,
@@ -29,11 +29,11 @@ public record Site(
    *
    * @param source see {@link PostgresHost}
    */
-  public static Site of(Supplier<AgentSettings> source, Path guardianProgram) {
+  public static HostResources of(Supplier<AgentSettings> source, Path guardianProgram) {
     var control = AgentDirectory.control(source.get().cluster().dataDir());
     var settings = source.get().postgresql().orElseThrow();
     var tools = new PostgresInstallation(settings);
-    return new Site(
+    return new HostResources(
         new GuardianHome(guardianProgram, control, settings.dataDir()),
         new RebuildMark(control),
         new TimelineNumbers(settings.dataDir(), control),

@@ -3,7 +3,7 @@ package dev.matriarch.actors.postgres;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.settings.StandbyCluster;
+import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import java.util.Optional;
 

@@ -1,7 +1,7 @@
 package dev.matriarch.config.dynamic;
 
+import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.settings.SlotSettings;
-import dev.matriarch.protocol.settings.StandbyCluster;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,8 +2,8 @@ package dev.matriarch.config.dynamic;
 
 import dev.matriarch.config.yaml.Quantity;
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.model.Tags;
-import dev.matriarch.protocol.settings.StandbyCluster;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

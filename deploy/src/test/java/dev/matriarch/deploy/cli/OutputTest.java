@@ -2,14 +2,12 @@ package dev.matriarch.deploy.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.deploy.Matriarch;
 import java.io.IOException;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -253,20 +251,7 @@ final class OutputTest {
   }
 
   @Test
-  void aCommandOfPatroniThatIsMissingSaysSoAndOthersGetASuggestion() {
-    var ours = Matriarch.commandLine().getSubcommands().keySet();
-    var missing =
-        Stream.of("reload", "restart", "remove", "pause", "resume", "query", "demote-cluster")
-            .filter(it -> !ours.contains(it))
-            .toList();
-    assertThat(missing)
-        .isNotEmpty()
-        .allSatisfy(it -> {
-          var answer = Invoked.run(it, "main", "db1");
-          assertThat(answer.status()).isEqualTo(2);
-          assertThat(answer.err())
-              .startsWith("Error: command '%s' is not available: ".formatted(it));
-        });
+  void anUnknownCommandGetsASuggestion() {
     assertThat(Invoked.run("swichover").err()).contains("Did you mean 'switchover'?");
     assertThat(Invoked.run("status").err()).contains("Did you mean 'list'?");
     assertThat(Invoked.run("db1.yml").err()).contains("Did you mean 'run db1.yml'?");

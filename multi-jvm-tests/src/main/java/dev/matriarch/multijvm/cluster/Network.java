@@ -1,12 +1,15 @@
 package dev.matriarch.multijvm.cluster;
 
+import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.Launch;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.Sockets;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -284,8 +287,9 @@ public final class Network implements AutoCloseable {
    * through VDE's wirefilter.
    *
    * @param ms in each direction; zero changes nothing
+   * @param folder for sockets
    */
-  public void delay(int node, double ms) {
+  public void delay(int node, double ms, Path folder) {
     if (ms == 0) {
       return;
     }
@@ -298,10 +302,24 @@ public final class Network implements AutoCloseable {
           ip("-n", hub, "tuntap", "add", tap, "mode", "tap");
           ip("-n", hub, "link", "set", tap, "master", master, "up");
         });
-    var pipe =
-        "dpipe vde_plug tap://in%1$d = wirefilter -d %2$s = vde_plug tap://out%1$d"
-            .formatted(node, ms);
-    new Launch(List.of(pipe.split(" ", -1))).inside(Optional.of(hub)).start(Path.of("/dev/null"));
+    // Through switches, which drop frames: a pipe in each direction deadlocks during a base backup.
+    var sockets = new ArrayList<String>();
+    for (var tap : List.of("in" + node, "out" + node)) {
+      var socket = folder.resolve(tap);
+      background(hub, "vde_switch", "--daemon", "--hub", "--tap", tap, "--sock", socket.toString());
+      Await.until(
+          "the switch",
+          Duration.ofSeconds(10),
+          () -> Files.exists(socket.resolve("ctl")),
+          socket::toString);
+      sockets.add(socket.toString());
+    }
+    background(
+        hub, "wirefilter", "--daemon", "-d", Double.toString(ms), "-v", String.join(":", sockets));
+  }
+
+  private static void background(String namespace, String... command) {
+    new Launch(List.of(command)).inside(Optional.of(namespace)).start(Path.of("/dev/null"));
   }
 
   /** All processes of a node, whoever started them. */

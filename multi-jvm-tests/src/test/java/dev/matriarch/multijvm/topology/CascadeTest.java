@@ -87,11 +87,11 @@ class CascadeTest {
 
   private static void awaitStream(TestCluster cluster, JvmNode source, JvmNode standby) {
     var sender =
-        "SELECT pid FROM pg_stat_replication WHERE state = 'streaming' AND application_name LIKE"
-            + " '%s%%'";
+        "SELECT pid FROM pg_stat_replication WHERE state = 'streaming' AND application_name LIKE '%s%%'"
+            .formatted(standby);
     cluster.await(
         "%s streaming from %s".formatted(standby, source),
         TestCluster.PATIENCE,
-        () -> source.tryQuery(sender.formatted(standby)).isPresent());
+        () -> source.tryQuery(sender).isPresent());
   }
 }

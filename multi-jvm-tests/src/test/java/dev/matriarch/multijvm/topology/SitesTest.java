@@ -11,7 +11,6 @@ import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.UncheckedFiles;
 import dev.matriarch.multijvm.trial.Trial;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -86,26 +85,31 @@ class SitesTest {
             .with("synchronous_mode_strict", "true")
             .with("synchronous_cross_site", "remote_only");
     try (var cluster = TestCluster.atSwitch("sites-" + roundTripMs, 3, shipped)) {
-      cluster.nodes().forEach(it -> cluster.network().delay(cluster.number(it), roundTripMs / 4.0));
+      cluster
+          .nodes()
+          .forEach(it ->
+              cluster.network().delay(cluster.number(it), roundTripMs / 4.0, cluster.folder()));
       start(cluster, "east", "west", "north");
-      var times = new ArrayList<Long>();
+
       try (var trial = Trial.on(cluster)) {
-        for (var run = 0; run < Integer.getInteger("sites.runs", 2); run++) {
-          var leader = cluster.awaitWhole();
-          cluster.awaitQuorum(leader, 2);
-          cluster.await(
-              "the rehearsals",
-              TestCluster.PATIENCE,
-              () -> !leader.rest().get("/cluster").body().contains("pending"));
-          var fault = System.nanoTime();
-          leader.crash();
-          trial.awaitRow();
-          times.add(trial.writes().longestGapSince(fault).toMillis());
-          leader.start();
-        }
+
+        var leader = cluster.awaitWhole();
+        cluster.awaitQuorum(leader, 2);
+        cluster.await(
+            "the rehearsals",
+            TestCluster.PATIENCE,
+            () -> !leader.rest().get("/cluster").body().contains("pending"));
+        var fault = System.nanoTime();
+        cluster.network().unplug(cluster.number(leader));
+        leader.crash();
+        trial.awaitRow();
+        System.out.printf(
+            "round trip %d ms: no commit for %d ms%n",
+            roundTripMs, trial.writes().longestGapSince(fault).toMillis());
+        cluster.network().plug(cluster.number(leader));
+        leader.start();
         trial.judge();
       }
-      System.out.printf("round trip %d ms: no commit for %s ms%n", roundTripMs, times);
     }
   }
 

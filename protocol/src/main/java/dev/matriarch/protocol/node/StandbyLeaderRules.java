@@ -20,8 +20,8 @@ import dev.matriarch.protocol.postgres.Instance.Starting;
 import dev.matriarch.protocol.postgres.Instance.Stopped;
 import dev.matriarch.protocol.postgres.Instance.Unseen;
 import dev.matriarch.protocol.postgres.Instance.Unusable;
+import dev.matriarch.protocol.record.TimelineReservation;
 import dev.matriarch.protocol.timeline.Rejoin;
-import dev.matriarch.protocol.timeline.TimelineReservation;
 import java.util.Optional;
 
 /**

@@ -3,7 +3,7 @@ package dev.matriarch.protocol.record;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.OrderedCopy;
-import dev.matriarch.protocol.settings.StandbyCluster;
+import dev.matriarch.protocol.model.StandbyCluster;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;

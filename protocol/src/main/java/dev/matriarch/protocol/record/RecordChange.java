@@ -3,7 +3,6 @@ package dev.matriarch.protocol.record;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.OrderedCopy;
-import dev.matriarch.protocol.timeline.TimelineReservation;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Map;

@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.settings;
 
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.postgres.WritePath.OnDiskFull;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.time.Duration;

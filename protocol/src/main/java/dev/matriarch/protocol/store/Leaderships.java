@@ -3,11 +3,11 @@ package dev.matriarch.protocol.store;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.record.HistoryEntry;
-import dev.matriarch.protocol.settings.StandbyCluster;
+import dev.matriarch.protocol.record.TimelineReservation;
 import dev.matriarch.protocol.store.state.StoreMemory;
 import dev.matriarch.protocol.store.state.StoreRole;
-import dev.matriarch.protocol.timeline.TimelineReservation;
 import java.util.Optional;
 
 /** The leadership that a node begins when it has acquired the leader key. */

@@ -1,6 +1,6 @@
 package dev.matriarch.simulator.etcd;
 
-import dev.matriarch.protocol.settings.StandbyCluster;
+import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.simulator.world.Host;
 import dev.matriarch.simulator.world.SourceCluster;
 import dev.matriarch.simulator.world.StandbyDrill;

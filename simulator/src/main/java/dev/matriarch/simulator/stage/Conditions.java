@@ -1,11 +1,11 @@
 package dev.matriarch.simulator.stage;
 
+import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.postgres.WritePath;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.settings.SlotSettings;
-import dev.matriarch.protocol.settings.StandbyCluster;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import dev.matriarch.simulator.basis.Guardian;
 import dev.matriarch.simulator.world.SourceCluster;

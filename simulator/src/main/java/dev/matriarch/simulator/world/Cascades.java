@@ -5,12 +5,14 @@ import dev.matriarch.simulator.basis.Dice;
 import dev.matriarch.simulator.basis.NotWell;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.Mark;
+import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.stage.Layout;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Operators who tag members with their source of WAL, and what has to come of it in the end. */
@@ -43,15 +45,20 @@ public final class Cascades {
       repeat(() -> chooseParent(anyHost()));
     }
     if (layout.passive()) {
-      var host = anyHost();
-      var tag = world.conditions.archive() && dice.hits(0.5) ? "nostream" : Tags.DELAY;
-      repeat(() -> {
-        host.fileTags =
-            host.tags().isPassive() ? host.fileTags.without(tag) : host.fileTags.with(tag, true);
-        var tags = host.fileTags;
-        host.note(() -> "*** its tags are " + tags.values());
-      });
+      // An unfenced member shows only when a winner needs its promise.
+      var count = world.mutation == Mutation.UNFENCED_PROMISE_COUNTS ? 2 * world.hosts().size() : 1;
+      IntStream.range(0, count).forEach(_ -> togglePassive(anyHost()));
     }
+  }
+
+  private void togglePassive(Host host) {
+    var tag = world.conditions.archive() && dice.hits(0.5) ? "nostream" : Tags.DELAY;
+    repeat(() -> {
+      host.fileTags =
+          host.tags().isPassive() ? host.fileTags.without(tag) : host.fileTags.with(tag, true);
+      var tags = host.fileTags;
+      host.note(() -> "*** its tags are " + tags.values());
+    });
   }
 
   private Host anyHost() {

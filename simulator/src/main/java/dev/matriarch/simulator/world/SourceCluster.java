@@ -1,7 +1,7 @@
 package dev.matriarch.simulator.world;
 
 import dev.matriarch.protocol.model.Endpoint;
-import dev.matriarch.protocol.settings.StandbyCluster;
+import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.simulator.basis.Program;
 import dev.matriarch.simulator.basis.Wal;
 import java.util.Collections;

@@ -1,12 +1,12 @@
 package dev.matriarch.simulator.world;
 
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.SyncSet;
-import dev.matriarch.protocol.settings.StandbyCluster;
-import dev.matriarch.protocol.timeline.TimelineReservation;
+import dev.matriarch.protocol.record.TimelineReservation;
 import dev.matriarch.simulator.basis.Dice;
 import dev.matriarch.simulator.basis.NotWell;
 import dev.matriarch.simulator.basis.Violation;

@@ -4,7 +4,7 @@ import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Position;
-import dev.matriarch.protocol.settings.StandbyCluster;
+import dev.matriarch.protocol.model.StandbyCluster;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -6,7 +6,7 @@ import dev.matriarch.deploy.cli.client.CliFailure;
 import dev.matriarch.deploy.cli.client.ClusterReport;
 import dev.matriarch.deploy.cli.client.TargetCluster;
 import dev.matriarch.deploy.cli.restart.Waiting;
-import dev.matriarch.protocol.settings.StandbyCluster;
+import dev.matriarch.protocol.model.StandbyCluster;
 import java.io.PrintWriter;
 import java.util.LinkedHashMap;
 import java.util.List;

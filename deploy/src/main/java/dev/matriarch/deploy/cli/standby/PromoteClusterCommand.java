@@ -4,7 +4,7 @@ import dev.matriarch.deploy.cli.client.ChangeCommand;
 import dev.matriarch.deploy.cli.client.CliFailure;
 import dev.matriarch.deploy.cli.client.ClusterName;
 import dev.matriarch.deploy.cli.client.Consent;
-import dev.matriarch.protocol.settings.StandbyCluster;
+import dev.matriarch.protocol.model.StandbyCluster;
 import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine.Command;

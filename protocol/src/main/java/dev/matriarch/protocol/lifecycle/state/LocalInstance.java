@@ -1,12 +1,12 @@
 package dev.matriarch.protocol.lifecycle.state;
 
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.postgres.WalSource;
-import dev.matriarch.protocol.settings.StandbyCluster;
 import dev.matriarch.protocol.sync.IncarnationName;
 import java.time.Duration;
 import java.util.Optional;

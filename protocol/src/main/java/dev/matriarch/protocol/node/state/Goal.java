@@ -2,9 +2,9 @@ package dev.matriarch.protocol.node.state;
 
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.ClusterRecord;
-import dev.matriarch.protocol.settings.StandbyCluster;
 import java.util.Optional;
 
 /** What this node's PostgreSQL should be, whatever state it is in. */

@@ -1,4 +1,4 @@
-package dev.matriarch.protocol.timeline;
+package dev.matriarch.protocol.record;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

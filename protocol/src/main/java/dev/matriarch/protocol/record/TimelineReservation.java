@@ -1,7 +1,4 @@
-package dev.matriarch.protocol.timeline;
-
-import dev.matriarch.protocol.record.ClusterRecord;
-import dev.matriarch.protocol.record.MajorityRecovery;
+package dev.matriarch.protocol.record;
 
 /**
  * The timeline on which a standby cluster would be promoted.

@@ -1,8 +1,5 @@
-package dev.matriarch.protocol.settings;
+package dev.matriarch.protocol.model;
 
-import dev.matriarch.protocol.model.Endpoint;
-import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.model.Tags;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

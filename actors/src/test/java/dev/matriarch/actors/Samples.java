@@ -29,7 +29,7 @@ public final class Samples {
             at,
             Optional.empty(),
             false,
-            InstanceStatus.UpstreamSetting.of(""),
+            InstanceStatus.UpstreamSetting.of("host=10.0.0.2"),
             Optional.empty());
     return new Seen.Up(
         new InstanceStatus(ID, 150_000, Instant.EPOCH, role, List.of(), List.of(), List.of()),

@@ -95,7 +95,11 @@ final class LeaderLines {
     explained = false;
     stepsDown = false;
     var who = leader.equals(self) ? "this member" : leader.value();
-    var reign = "term %d, timeline %d".formatted(record.term(), record.timeline());
+    var reign =
+        "term %d, %s"
+            .formatted(
+                record.term(),
+                record.followsSource() ? "standby cluster" : "timeline " + record.timeline());
     if (before.isEmpty()) {
       return Line.info("%s is the leader (%s)".formatted(who, reign));
     }

@@ -6,6 +6,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.status.DisplayText;
+import java.util.Optional;
 import org.slf4j.event.Level;
 
 /**
@@ -31,7 +32,8 @@ final class WorkLines {
               Decision.Fence _ ->
               Level.DEBUG;
           case Decision.Stop(var immediate, _) -> immediate && !electing ? Level.WARN : Level.INFO;
-          case Decision.GiveUp _ -> planned ? Level.INFO : Level.WARN;
+          case Decision.GiveUp(var to, _) ->
+              planned || to.equals(Optional.of(self)) ? Level.INFO : Level.WARN;
           case Decision.Resign _ -> Level.WARN;
           case Decision.Initialise _,
               Decision.Restore _,

@@ -17,8 +17,8 @@ record SlotRecovery(World<?> world, Slots slots, Dice dice) {
   private static final long PATIENCE_US = 60_000_000;
   private static final long LOOK_EVERY_US = 100_000;
 
-  /** Long enough for every member to report its slots, and to be able to vote. */
-  private static final long SETTLE_US = 3_000_000;
+  /** Long enough for every member to report its slots, and for a longer lease to run down. */
+  private static final long SETTLE_US = 12_000_000;
 
   void awaited() {
     var end = primary().flatMap(it -> it.postgres.wal).map(Wal::end).orElse(0L);
@@ -30,7 +30,10 @@ record SlotRecovery(World<?> world, Slots slots, Dice dice) {
     var awaited = AwaitedSlots.of(primary.postgres.replication.inForce.names());
     var synchronous =
         standbys.stream().filter(it -> awaited.contains(SlotNames.of(it.id))).toList();
-    if (standbys.size() > 1 && !synchronous.isEmpty()) {
+    // Without a quorum, the head start of the standby with the copy would pass unused.
+    if (standbys.size() > 1
+        && !synchronous.isEmpty()
+        && world.hosts().stream().allMatch(it -> it.on)) {
       failOver(primary, dice.of(synchronous));
     }
   }

@@ -61,7 +61,9 @@ public final class Overview {
 
   private static void addRecord(Map<String, Object> all, ClusterRecord record) {
     all.put("term", record.term());
-    all.put("timeline", record.timeline());
+    if (!record.followsSource()) {
+      all.put("timeline", record.timeline());
+    }
     var mode = SynchronousKeys.policy(record.config()).mode();
     var waits = new LinkedHashMap<String, Object>();
     waits.put("mode", mode.name().toLowerCase(Locale.ROOT));

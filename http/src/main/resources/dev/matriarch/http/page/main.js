@@ -30,7 +30,7 @@ function facts(picture) {
     ? `each commit is stored on ${synchronous.copies} of ${synchronous.members.join(', ')} before it is acknowledged`
     : 'there is no synchronous standby';
   return [
-    el('p', {}, `Term ${picture.term ?? 0}, timeline ${picture.timeline ?? 0}; ${waits}.`),
+    el('p', {}, `Term ${picture.term ?? 0}${picture.timeline ? `, timeline ${picture.timeline}` : ''}; ${waits}.`),
     el('p', {}, lease.holder
       ? `${lease.holder} holds the leader lease (ttl ${lease.ttl_ms / 1000} s) and renews it continuously.`
       : 'No member holds the leader lease.'),

@@ -1,5 +1,6 @@
 package dev.matriarch.simulator.stage;
 
+import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.postgres.WritePath;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -8,7 +9,6 @@ import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import dev.matriarch.simulator.basis.Guardian;
-import dev.matriarch.simulator.world.SourceCluster;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -32,6 +32,14 @@ public record Conditions(
     double lateLines,
     long replayMaxUs,
     boolean archive) {
+  /** The source of every simulated standby cluster. */
+  public static final StandbyCluster SOURCE =
+      new StandbyCluster(
+          List.of(new Endpoint("source", 5432)),
+          Optional.of("standby"),
+          Collections.emptySortedMap(),
+          List.of());
+
   /** How long before its deadline a guardian begins to stop PostgreSQL, on the host's clock. */
   public Duration margin() {
     var longestUs = (stopMaxUs + Guardian.LOOKS_EVERY_US) * (1 + drift / 2) + 1000;
@@ -66,6 +74,6 @@ public record Conditions(
         Collections.emptySortedMap(),
         List.of(),
         Collections.emptySortedMap(),
-        Optional.of(SourceCluster.SETTINGS).filter(_ -> StandbyCluster.isIn(config)));
+        Optional.of(SOURCE).filter(_ -> StandbyCluster.isIn(config)));
   }
 }

@@ -52,6 +52,8 @@ public final class Cascades {
   }
 
   private void togglePassive(Host host) {
+    // A delayed replica with a priority stays eligible.
+    host.fileTags = host.fileTags.without("failover_priority").without("sync_priority");
     var tag = world.conditions.archive() && dice.hits(0.5) ? "nostream" : Tags.DELAY;
     repeat(() -> {
       host.fileTags =

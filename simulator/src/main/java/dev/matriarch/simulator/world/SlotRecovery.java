@@ -61,7 +61,10 @@ record SlotRecovery(World<?> world, Slots slots, Dice dice) {
       for (var name : members) {
         var at = server(standby).position(name);
         var isKept = standby.tags().mayLead() && !name.equals(SlotNames.of(standby.id));
-        if (isKept ? at < end : at >= 0) {
+        var isParent =
+            world.hosts().stream()
+                .anyMatch(it -> it.tags().replicateFrom().equals(Optional.of(standby.id)));
+        if (isKept ? at < end : at >= 0 && !isParent) {
           return Optional.of(
               "%s has the slot %s at %d, and the WAL ended at %d"
                   .formatted(standby.id, name, at, end));
@@ -87,7 +90,9 @@ record SlotRecovery(World<?> world, Slots slots, Dice dice) {
     primary.crash(2 * PATIENCE_US);
     await(() -> primary().isPresent());
     primary()
-        .filter(it -> !it.equals(holder) && holder.tags().mayLead())
+        // A cascaded standby may have kept a copy.
+        .filter(
+            it -> !it.equals(holder) && !server(it).hasUsableLogical() && holder.tags().mayLead())
         .ifPresent(it -> {
           throw new NotWell(
               "%s is promoted, although only %s has the logical slot".formatted(it.id, holder.id));

@@ -1,30 +1,21 @@
 package dev.matriarch.simulator.world;
 
-import dev.matriarch.protocol.model.Endpoint;
-import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.simulator.basis.Program;
 import dev.matriarch.simulator.basis.Wal;
-import java.util.Collections;
-import java.util.List;
+import dev.matriarch.simulator.stage.Conditions;
 import java.util.Map;
 import java.util.Optional;
 
 /** The primary of the cluster that a standby cluster replicates. It has no agent. */
 public final class SourceCluster extends Host {
-  public static final StandbyCluster SETTINGS =
-      new StandbyCluster(
-          List.of(new Endpoint("source", 5432)),
-          Optional.of("standby"),
-          Collections.emptySortedMap(),
-          List.of());
 
-  /** What an operator writes. The simulated agents read it as {@link #SETTINGS}. */
+  /** What an operator writes. The simulated agents read it as {@link Conditions#SOURCE}. */
   public static final Map<String, Object> SECTION = Map.of("host", "source");
 
   private int newestTimeline;
 
   SourceCluster(World<?> world) {
-    super(world, SETTINGS.id(), false);
+    super(world, Conditions.SOURCE.id(), false);
   }
 
   @Override

@@ -127,6 +127,11 @@ public final class StoreWorld extends World<StoreHost> {
     return setup.patroni() == 0;
   }
 
+  @Override
+  protected boolean keepsLogicalSlot() {
+    return false;
+  }
+
   /** The setting by which a change is found again. */
   static String nameOf(long change) {
     return "c" + change;

@@ -17,8 +17,8 @@ record SlotRecovery(World<?> world, Slots slots, Dice dice) {
   private static final long PATIENCE_US = 60_000_000;
   private static final long LOOK_EVERY_US = 100_000;
 
-  /** Long enough for every member to report its slots, and for a longer lease to run down. */
-  private static final long SETTLE_US = 12_000_000;
+  /** Long enough for every member to report its slots, and to be able to vote. */
+  private static final long SETTLE_US = 3_000_000;
 
   void awaited() {
     var end = primary().flatMap(it -> it.postgres.wal).map(Wal::end).orElse(0L);
@@ -91,8 +91,11 @@ record SlotRecovery(World<?> world, Slots slots, Dice dice) {
     await(() -> primary().isPresent());
     primary()
         // A cascaded standby may have kept a copy.
-        .filter(
-            it -> !it.equals(holder) && !server(it).hasUsableLogical() && holder.tags().mayLead())
+        .filter(it ->
+            world.keepsLogicalSlot()
+                && !it.equals(holder)
+                && !server(it).hasUsableLogical()
+                && holder.tags().mayLead())
         .ifPresent(it -> {
           throw new NotWell(
               "%s is promoted, although only %s has the logical slot".formatted(it.id, holder.id));

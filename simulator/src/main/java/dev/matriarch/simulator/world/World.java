@@ -78,6 +78,14 @@ public abstract class World<H extends Host> {
     return false;
   }
 
+  /**
+   * Whether the only standby with a logical slot wins. With etcd, a dead host can delay it too
+   * long.
+   */
+  protected boolean keepsLogicalSlot() {
+    return true;
+  }
+
   /** Some processes of this primary use a new {@code synchronous_standby_names} already. */
   protected void settingChanges(Host primary) {}
 

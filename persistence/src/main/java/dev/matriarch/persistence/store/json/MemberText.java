@@ -49,7 +49,7 @@ final class MemberText {
     fields.put("state", copies.orElse(member.state().text()));
     fields.put("role", member.role().text());
     fields.put("version", PATRONI);
-    if (member.role().leads() && !member.ready()) {
+    if (member.role() == PgRole.PRIMARY && !member.ready()) {
       fields.put("checkpoint_after_promote", false);
     }
     member.newest().ifPresent(it -> fields.put("xlog_location", it.bytes()));
@@ -124,6 +124,9 @@ final class MemberText {
             .flatMap(Optional::stream)
             .max(Lsn::compareTo);
     var leads = role == PgRole.PRIMARY;
+    // Patroni's standby leader never runs that checkpoint, and keeps reporting it as missing.
+    var isCheckpointed =
+        leads && !written.equals("promoted") && !fields.has("checkpoint_after_promote");
     return new MemberStatus(
         name,
         Form.text(fields.path("version")).orElse(""),
@@ -143,10 +146,7 @@ final class MemberText {
         new Tags(tags(fields.path("tags")), Form.text(fields.path("site"))),
         Form.isTrue(fields.path("pending_restart")),
         Form.isTrue(fields.path("pause")),
-        role.leads()
-            && state == PgState.RUNNING
-            && !written.equals("promoted")
-            && !fields.has("checkpoint_after_promote"),
+        state == PgState.RUNNING && (role == PgRole.STANDBY_LEADER || isCheckpointed),
         "",
         Set.of(),
         Optional.of(Incarnation.OF_MEMBER),

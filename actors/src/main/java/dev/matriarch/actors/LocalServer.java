@@ -1,13 +1,16 @@
 package dev.matriarch.actors;
 
+import dev.matriarch.actors.operation.CheckpointBeforeStop;
 import dev.matriarch.actors.operation.CurrentOperation;
 import dev.matriarch.actors.operation.Operations;
-import dev.matriarch.actors.operation.SwitchoverCheckpoint;
+import dev.matriarch.actors.pgbouncer.PgBouncerKeeper;
 import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.Probe;
+import dev.matriarch.actors.postgres.os.BlockingWork;
 import dev.matriarch.actors.postgres.os.NodeInbox;
 import dev.matriarch.actors.postgres.os.ProcessId;
 import dev.matriarch.actors.postgres.sql.ArrivingWal;
+import dev.matriarch.actors.postgres.sql.OldestTransactions;
 import dev.matriarch.actors.upkeep.ArchiveWatch;
 import dev.matriarch.actors.upkeep.ConfigurationWatch;
 import dev.matriarch.actors.upkeep.GuardianKeeper;
@@ -62,6 +65,7 @@ final class LocalServer {
   private final Problems problems = new Problems();
   private final ArchiveWatch archive;
   private final ConfigurationWatch configuration;
+  private final PgBouncerKeeper pgBouncer;
 
   LocalServer(
       ActorContext<?> context, PostgresHost host, NodeInbox inbox, NodeState node, Duration now) {
@@ -86,7 +90,18 @@ final class LocalServer {
     chores = new PrimaryChores(host, inbox, problems, now);
     archive = new ArchiveWatch(host, problems);
     configuration = new ConfigurationWatch(host, problems);
+    pgBouncer = new PgBouncerKeeper(host, inbox, problems);
   }
+
+  void close() {
+    pgBouncer.close();
+  }
+
+  PgBouncerKeeper pgBouncer() {
+    return pgBouncer;
+  }
+
+  void perform(NodeEffect.OnAddress order) {}
 
   GuardianKeeper guardian() {
     return guardian;
@@ -135,7 +150,13 @@ final class LocalServer {
           Thread.ofVirtual().name("stop-now").start(() -> host.stop(immediate));
       case NodeEffect.Adopt(var postmaster, var deadline) ->
           guardian.adopt(ProcessId.of(postmaster), deadline);
-      case NodeEffect.RunCheckpoint() -> SwitchoverCheckpoint.begin(host, inbox);
+      case NodeEffect.RunCheckpoint() -> CheckpointBeforeStop.begin(host, inbox);
+      case NodeEffect.ListTransactions() ->
+          BlockingWork.start(
+              "oldest-transactions",
+              () -> OldestTransactions.on(host.local()),
+              oldest -> inbox.send(now -> new NodeInput.TransactionsListed(now, oldest)),
+              _ -> {});
     }
   }
 

@@ -190,7 +190,8 @@ public final class Node {
                 self,
                 settings.postgresql().isEmpty(),
                 members.keySet(),
-                settings.bootstrap().dcs()));
+                settings.bootstrap().dcs(),
+                !settings.virtualIps().isEmpty()));
     var host =
         settings
             .postgresql()

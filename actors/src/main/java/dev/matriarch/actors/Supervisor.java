@@ -30,6 +30,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -145,7 +146,15 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
 
   @Override
   public Receive<Command> createReceive() {
-    return newReceiveBuilder().onAnyMessage(this::on).build();
+    return newReceiveBuilder()
+        .onAnyMessage(this::on)
+        .onSignal(
+            PostStop.class,
+            _ -> {
+              server.ifPresent(LocalServer::close);
+              return this;
+            })
+        .build();
   }
 
   private Behavior<Command> on(Command command) {
@@ -194,6 +203,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
       journal.ended(result, before);
       failovers.ended(result, now);
     }
+    server.ifPresent(it -> it.pgBouncer().look(node));
     step.effects().forEach(effect -> perform(effect, input.now()));
   }
 
@@ -223,6 +233,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
       case NodeEffect.OnElection request -> tell(request);
       case NodeEffect.OnOperation operation -> server.ifPresent(it -> it.perform(operation, node));
       case NodeEffect.OnSync sync -> server.ifPresent(it -> it.sync().perform(sync, node, now));
+      case NodeEffect.OnAddress order -> server.ifPresent(it -> it.perform(order));
       case NodeEffect.OnWrites check -> server.ifPresent(it -> it.writes().perform(check));
     }
   }

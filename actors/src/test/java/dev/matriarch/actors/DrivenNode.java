@@ -45,7 +45,7 @@ public final class DrivenNode {
   public DrivenNode(
       NodeId self, Set<NodeId> members, Map<String, Object> config, Supplier<Duration> clock) {
     this.clock = clock;
-    state = Supervisor.MACHINE.started(new LocalMember(self, false, members, config));
+    state = Supervisor.MACHINE.started(new LocalMember(self, false, members, config, false));
   }
 
   public NodeState state() {

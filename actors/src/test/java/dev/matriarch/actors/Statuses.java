@@ -102,6 +102,8 @@ public final class Statuses {
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
         Optional.empty());
   }
 
@@ -146,6 +148,8 @@ public final class Statuses {
         Set.of(),
         incarnation,
         incarnation.map(_ -> Ability.FREE),
+        Optional.empty(),
+        Optional.empty(),
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),

@@ -69,7 +69,8 @@ public final class TestAgent {
                 host.name(),
                 false,
                 host.agent.cluster().members().keySet(),
-                host.agent.bootstrap().dcs()));
+                host.agent.bootstrap().dcs(),
+                false));
     supervisor =
         kit.spawn(Supervisor.create(node, Optional.of(host.postgres), election.ref(), publisher));
     hub.supervisors.add(supervisor);

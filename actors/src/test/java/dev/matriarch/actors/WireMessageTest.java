@@ -238,7 +238,7 @@ class WireMessageTest {
     return List.of(
         new ElectionMessage.Beat(A, VERSION, 1, 5_000, Optional.of(POSITION), true),
         new ElectionMessage.Beat(A, Version.NONE, 1, 5_000, Optional.empty(), true),
-        new ElectionMessage.Granted(B, STORE, BALLOT, 1, VERSION),
+        new ElectionMessage.Granted(B, STORE, BALLOT, 1, VERSION, true),
         new ElectionMessage.PreVote(B, 2, 9),
         new ElectionMessage.Opinion(B, 2, true, 9, candidacy),
         new ElectionMessage.Prepare(BALLOT, Optional.empty(), false),
@@ -380,6 +380,8 @@ class WireMessageTest {
                 Optional.of("no login"),
                 Optional.of("no privilege"),
                 Optional.of("refused"))),
+        Optional.empty(),
+        Optional.empty(),
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),

@@ -9,10 +9,12 @@ import dev.matriarch.config.section.BootstrapSection;
 import dev.matriarch.config.section.ClusterSection;
 import dev.matriarch.config.section.EtcdSection;
 import dev.matriarch.config.section.LogSection;
+import dev.matriarch.config.section.PgBouncerSection;
 import dev.matriarch.config.section.PostgresSection;
 import dev.matriarch.config.section.RestApiSection;
 import dev.matriarch.config.section.ScriptKeys;
 import dev.matriarch.config.section.TagsSection;
+import dev.matriarch.config.section.VirtualIpKey;
 import dev.matriarch.config.section.WatchdogSection;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.EtcdSettings;
@@ -123,6 +125,8 @@ public final class SettingsLoader {
     name.ifPresent(
         it -> TagsSection.checkSource(tags, it, byEtcd ? Set.of() : cluster.names(), findings));
     var watchdog = WatchdogSection.read(root, findings);
+    var pgBouncer = PgBouncerSection.read(root, postgres.isPresent());
+    var virtualIps = VirtualIpKey.read(root);
     var log = LogSection.read(root);
     if (root.at("consul.register_service").flatMap(YamlValue::toJson).equals(Optional.of(true))) {
       findings.unused("consul.register_service", IgnoredKeys.DISCOVERY);
@@ -159,6 +163,8 @@ public final class SettingsLoader {
             scripts,
             tags,
             watchdog,
+            pgBouncer,
+            virtualIps,
             log,
             findings.unused()));
   }

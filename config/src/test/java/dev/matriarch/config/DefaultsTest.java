@@ -11,6 +11,7 @@ import dev.matriarch.config.settings.BootstrapSettings;
 import dev.matriarch.config.settings.ClusterSettings;
 import dev.matriarch.config.settings.FoundingMethod;
 import dev.matriarch.config.settings.LogSettings;
+import dev.matriarch.config.settings.PgBouncerSettings;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.config.settings.PostgresSettings.Credentials;
 import dev.matriarch.config.settings.RestApiSettings;
@@ -88,6 +89,8 @@ class DefaultsTest {
                 Path.of("/dev/watchdog"),
                 Duration.ofSeconds(-1),
                 false),
+            PgBouncerSettings.NONE,
+            List.of(),
             new LogSettings("INFO", false, Optional.empty(), 4, 25_000_000, Map.of()),
             Map.of());
 

@@ -450,6 +450,8 @@ public final class Views {
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),
-        slots.filter(_ -> node.equals(self)));
+        slots.filter(_ -> node.equals(self)),
+        Optional.empty(),
+        Optional.empty());
   }
 }

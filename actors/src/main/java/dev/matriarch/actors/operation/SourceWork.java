@@ -11,21 +11,19 @@ import dev.matriarch.actors.postgres.sql.SourceServer;
 import dev.matriarch.config.settings.ReplicaMethod;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
-import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Operation;
-import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.ClusterRecord;
-import dev.matriarch.protocol.timeline.Divergence;
-import dev.matriarch.protocol.timeline.Rejoin;
+import dev.matriarch.protocol.timeline.RejoinRules;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -79,60 +77,41 @@ record SourceWork(
     return host.follow(node.dynamic(), Upstream.of(source, first), false);
   }
 
-  private SourceServer.Search find() {
+  /** Uses a server of the source, or says why there is none. */
+  private <T> T withServer(Function<SourceServer, T> use, Function<String, T> otherwise) {
     var identifier = node.record().flatMap(ClusterRecord::systemIdentifier);
-    return SourceServer.find(source, host.settings().replication(), identifier);
+    return switch (SourceServer.find(source, host.settings().replication(), identifier)) {
+      case SourceServer.Search.Found(var server) -> use.apply(server);
+      case SourceServer.Search.Unreachable(var why) -> otherwise.apply(why);
+      case SourceServer.Search.Foreign(var why) -> otherwise.apply(why);
+    };
   }
 
   private OperationResult judge() {
-    if (source.hosts().isEmpty()) {
-      return judgeByArchive();
-    }
-    return switch (find()) {
-      case SourceServer.Search.Unreachable(var why) -> waiting(why);
-      case SourceServer.Search.Foreign(var why) -> waiting(why);
-      case SourceServer.Search.Found(var server) -> {
-        if (!server.isPrimary() && source.hosts().size() > 1) {
-          yield waiting("none of %s is a primary".formatted(source.addresses()));
-        }
-        // It may yet reach the local timeline, as during a swap of the two clusters.
-        if (!server.isPrimary() && server.end().timeline() < node.timeline()) {
-          yield waiting("%s is a standby on an earlier timeline".formatted(server.endpoint()));
-        }
-        var upstream = Upstream.of(source, server.endpoint());
-        yield new WalComparison(host).with(upstream, server.end().timeline(), node).get();
-      }
-    };
+    return source.hosts().isEmpty() ? judgeByArchive() : withServer(this::judge, this::waiting);
+  }
+
+  private OperationResult judge(SourceServer server) {
+    var timeline = server.end().timeline();
+    var upstream = Upstream.of(source, server.endpoint());
+    return RejoinRules.beforeSource(
+            source, server.endpoint(), server.isPrimary(), timeline, node.timeline())
+        .map(it -> WalComparison.result(it, against()))
+        .orElseGet(() -> new WalComparison(host).with(upstream, timeline, node).get());
   }
 
   /**
    * PostgreSQL keeps the history files that it restores, also of timelines that it cannot enter.
    */
   private OperationResult judgeByArchive() {
-    var own = node.postgres().standby().map(InstanceStatus.Standby::position);
+    var own = node.postgres().standby().map(it -> new WalComparison(host).exact(it.position()));
     var newest = TimelineFiles.newest(host.dataDir());
-    var comparison = new WalComparison(host);
-    if (own.isPresent()
-        && newest.filter(it -> it.timeline() > own.get().timeline()).isPresent()
-        && Divergence.judge(comparison.exact(own.get()), newest.get())
-            instanceof Divergence.Diverged(var why)) {
-      var text = "the local WAL has diverged from the archive's: " + why;
-      return scripts().isEmpty()
-          ? waiting(text + ". Set standby_cluster.create_replica_methods to restore a backup")
-          : judged(Rejoin.CLONE, Optional.of(text));
-    }
-    return judged(Rejoin.FOLLOW, Optional.empty());
+    return WalComparison.result(
+        RejoinRules.againstArchive(own, newest, !scripts().isEmpty()), against());
   }
 
-  /** Nothing is known against the local data, so it stays as it is. */
   private OperationResult waiting(String why) {
-    return judged(Rejoin.FOLLOW, Optional.of(why));
-  }
-
-  private OperationResult judged(Rejoin rejoin, Optional<String> obstacle) {
-    var outcome = new Outcome.Done(obstacle.orElse("the local WAL matches the archive"));
-    return new OperationResult(
-        Operation.JUDGE, outcome, new Learned.Judged(rejoin, against(), obstacle));
+    return WalComparison.result(new RejoinRules.Verdict.Wait(why), against());
   }
 
   private OperationResult.Against against() {
@@ -140,17 +119,15 @@ record SourceWork(
   }
 
   private OperationResult rewind() {
-    return switch (find()) {
-      case SourceServer.Search.Unreachable(var why) -> notRewound(why);
-      case SourceServer.Search.Foreign(var why) -> notRewound(why);
-      case SourceServer.Search.Found(var server) -> {
-        var upstream = Upstream.of(source, server.endpoint());
-        var timeline = server.end().timeline();
-        yield Operations.rewound(
-            rebuild.rewind(node.dynamic(), upstream, timeline, leads, mayFollow, watching),
-            against());
-      }
-    };
+    return withServer(
+        server -> {
+          var upstream = Upstream.of(source, server.endpoint());
+          var timeline = server.end().timeline();
+          return Operations.rewound(
+              rebuild.rewind(node.dynamic(), upstream, timeline, leads, mayFollow, watching),
+              against());
+        },
+        this::notRewound);
   }
 
   /** The standby starts again, and serves reads until the source is back. */
@@ -175,18 +152,16 @@ record SourceWork(
           : new CloneFromBackup(host, node.dynamic(), scripts(), RestoreLimit.NONE, () -> false)
               .run(mayFollow, watching);
     }
-    return switch (find()) {
-      case SourceServer.Search.Unreachable(var why) -> new Outcome.Failed(why);
-      case SourceServer.Search.Foreign(var why) -> new Outcome.Failed(why);
-      case SourceServer.Search.Found(var server) ->
-          rebuild.copy(
-              node.dynamic(),
-              methods(),
-              List.of(Upstream.of(source, server.endpoint())),
-              leads,
-              mayFollow,
-              watching);
-    };
+    return withServer(
+        server ->
+            rebuild.copy(
+                node.dynamic(),
+                methods(),
+                List.of(Upstream.of(source, server.endpoint())),
+                leads,
+                mayFollow,
+                watching),
+        Outcome.Failed::new);
   }
 
   private List<ReplicaMethod> methods() {

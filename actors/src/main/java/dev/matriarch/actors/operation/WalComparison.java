@@ -16,6 +16,7 @@ import dev.matriarch.protocol.timeline.Divergence;
 import dev.matriarch.protocol.timeline.Divergence.LocalWal;
 import dev.matriarch.protocol.timeline.Divergence.Origin;
 import dev.matriarch.protocol.timeline.Rejoin;
+import dev.matriarch.protocol.timeline.RejoinRules;
 import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.sql.SQLException;
 import java.util.Optional;
@@ -45,24 +46,18 @@ record WalComparison(PostgresHost host) {
                   && (control.walLogHints() || control.dataChecksums());
           var local =
               running.map(it -> isInexact ? exact(it.end()) : it).orElseGet(() -> stopped(control));
-          // pg_rewind would remove files that a standby which is behind the fork does not have yet.
-          var mayBeBehind =
-              node.followsSource()
-                  && upstream.source().isEmpty()
-                  && local.end().timeline() > timeline;
+          var isStandbyLeader = node.followsSource() && upstream.source().isEmpty();
           var result =
-              judged(
-                  local,
-                  upstream,
-                  timeline,
-                  canRewind && !mayBeBehind ? Rejoin.REWIND : Rejoin.CLONE,
-                  against);
+              result(compared(local, upstream, timeline, canRewind, isStandbyLeader), against);
           var follows =
               result.learned() instanceof Learned.Judged judged && judged.rejoin() == Rejoin.FOLLOW;
           yield running
               .filter(_ -> follows)
               .flatMap(_ -> removed(upstream).gap())
-              .map(it -> unfit(it.text(isNewCopy), it.rejoin(isNewCopy), against))
+              .map(it ->
+                  result(
+                      new RejoinRules.Verdict.Unfit(it.rejoin(isNewCopy), it.text(isNewCopy)),
+                      against))
               .orElse(result);
         }
       };
@@ -102,41 +97,34 @@ record WalComparison(PostgresHost host) {
     return new RemovedWal(host.local(), PgConnection.to(leader.postgres(), role));
   }
 
-  private OperationResult judged(
-      LocalWal local, Upstream leader, int timeline, Rejoin back, OperationResult.Against against) {
+  private RejoinRules.Verdict compared(
+      LocalWal local, Upstream leader, int timeline, boolean canRewind, boolean isStandbyLeader) {
     var source = PgConnection.to(leader.postgres(), host.settings().replication());
-    TimelineHistory history;
     try {
-      history =
+      var history =
           new ReplicationProtocol(source).timelineHistory(timeline).orElse(TimelineHistory.EMPTY);
+      return RejoinRules.against(
+          local, new Divergence.LeaderWal(timeline, history), canRewind, isStandbyLeader);
     } catch (SQLException e) {
-      return OperationResult.of(
-          Operation.JUDGE,
-          new Outcome.Failed("could not read the leader's timeline history: " + e.getMessage()));
+      return new RejoinRules.Verdict.Unknown(
+          "could not read the leader's timeline history: " + e.getMessage());
     }
-    return switch (Divergence.judge(local, new Divergence.LeaderWal(timeline, history))) {
-      case Divergence.Same() -> fit("the local WAL is on the leader's timeline", against);
-      case Divergence.Behind() -> fit("the local WAL has not diverged from the leader's", against);
-      case Divergence.Diverged(var why) ->
-          unfit("the local WAL has diverged from the leader's: " + why, back, against);
-      case Divergence.RewindDecides(var why) ->
-          unfit("only pg_rewind can determine whether a rewind is required: " + why, back, against);
-      case Divergence.Unknown(var why) ->
+  }
+
+  static OperationResult result(RejoinRules.Verdict verdict, OperationResult.Against against) {
+    return switch (verdict) {
+      case RejoinRules.Verdict.Fit(var why) -> judged(why, Rejoin.FOLLOW, false, against);
+      case RejoinRules.Verdict.Wait(var why) -> judged(why, Rejoin.FOLLOW, true, against);
+      case RejoinRules.Verdict.Unfit(var rejoin, var why) -> judged(why, rejoin, true, against);
+      case RejoinRules.Verdict.Unknown(var why) ->
           OperationResult.of(Operation.JUDGE, new Outcome.Failed(why));
     };
   }
 
-  private static OperationResult fit(String detail, OperationResult.Against against) {
+  private static OperationResult judged(
+      String why, Rejoin rejoin, boolean isObstacle, OperationResult.Against against) {
+    var obstacle = Optional.of(why).filter(_ -> isObstacle);
     return new OperationResult(
-        Operation.JUDGE,
-        new Outcome.Done(detail),
-        new Learned.Judged(Rejoin.FOLLOW, against, Optional.empty()));
-  }
-
-  private static OperationResult unfit(String why, Rejoin rejoin, OperationResult.Against against) {
-    return new OperationResult(
-        Operation.JUDGE,
-        new Outcome.Done(why),
-        new Learned.Judged(rejoin, against, Optional.of(why)));
+        Operation.JUDGE, new Outcome.Done(why), new Learned.Judged(rejoin, against, obstacle));
   }
 }

@@ -46,7 +46,8 @@ class LeaderLinesTest {
             Optional.empty(),
             overdue,
             departure,
-            false);
+            false,
+            Optional.empty());
     return lines.changed(
         ME, view, List.of(Statuses.at(ME, "0/5000"), Statuses.at(C, "0/4000")), NOW);
   }

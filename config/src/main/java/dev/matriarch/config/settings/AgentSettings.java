@@ -4,6 +4,7 @@ import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -29,6 +30,8 @@ public record AgentSettings(
     ScriptSettings scripts,
     Tags tags,
     WatchdogSettings watchdog,
+    PgBouncerSettings pgBouncer,
+    List<String> virtualIps,
     LogSettings log,
     Map<String, String> unused) {
 
@@ -55,6 +58,8 @@ public record AgentSettings(
         scripts,
         tags,
         watchdog,
+        pgBouncer,
+        virtualIps,
         log,
         unused);
   }
@@ -71,6 +76,8 @@ public record AgentSettings(
         scripts,
         tags,
         watchdog,
+        pgBouncer,
+        virtualIps,
         log,
         unused);
   }

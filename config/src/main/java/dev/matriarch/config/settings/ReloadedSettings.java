@@ -38,6 +38,8 @@ public record ReloadedSettings(AgentSettings inForce, List<String> forNextStart)
           postgres("authentication.replication.username", it -> it.replication().username()),
           postgres("authentication.rewind.username", it -> it.rewind().map(Credentials::username)),
           new Fixed("watchdog", AgentSettings::watchdog),
+          new Fixed("pgbouncer.socket", it -> it.pgBouncer().sockets()),
+          new Fixed("virtual_ip", AgentSettings::virtualIps),
           new Fixed("log.type", it -> it.log().json()),
           new Fixed("log.dir", it -> it.log().dir()),
           new Fixed("log.file_size", it -> it.log().fileSizeBytes()),
@@ -73,6 +75,8 @@ public record ReloadedSettings(AgentSettings inForce, List<String> forNextStart)
             file.scripts(),
             file.tags(),
             before.watchdog(),
+            pgBouncer(before.pgBouncer(), file.pgBouncer()),
+            before.virtualIps(),
             log(before.log(), file.log()),
             file.unused());
     // A section that came or went says it all.
@@ -122,6 +126,10 @@ public record ReloadedSettings(AgentSettings inForce, List<String> forNextStart)
   /** A password is that of its role. */
   private static Credentials role(Credentials before, Credentials file) {
     return before.username().equals(file.username()) ? file : before;
+  }
+
+  private static PgBouncerSettings pgBouncer(PgBouncerSettings before, PgBouncerSettings file) {
+    return before.sockets().equals(file.sockets()) ? file : before;
   }
 
   private static LogSettings log(LogSettings before, LogSettings file) {

@@ -219,6 +219,16 @@ public final class Section {
         .orElse(List.of());
   }
 
+  /** A text, or a list of texts. */
+  public List<String> oneOrMore(String key) {
+    return readAny(
+            key,
+            "text or list",
+            "Specify one value, or a list with each line beginning with '- '.",
+            it -> it instanceof Scalar one ? Optional.of(List.of(one.text())) : texts(it))
+        .orElse(List.of());
+  }
+
   /** Parameters of PostgreSQL: names in lower case, booleans as on and off. */
   public SortedMap<String, String> parameters(String key) {
     var result = new TreeMap<String, String>();

@@ -17,6 +17,7 @@ import dev.matriarch.protocol.status.Silence;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -140,6 +141,12 @@ final class ClusterJson {
     member.scheduledRestart().ifPresent(it -> row.put("scheduled_restart", it));
     putTags(row, member);
     putWork(row, member);
+    member
+        .poolers()
+        .ifPresent(it ->
+            row.put(
+                "pgbouncer",
+                it.stream().map(one -> one.state().name().toLowerCase(Locale.ROOT)).toList()));
     if (!leads) {
       member
           .tags()

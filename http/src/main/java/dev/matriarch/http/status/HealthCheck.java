@@ -17,7 +17,8 @@ enum HealthCheck {
   QUORUM,
   ASYNC,
   READ_ONLY_QUORUM,
-  READ_ONLY_SYNC;
+  READ_ONLY_SYNC,
+  PGBOUNCER;
 
   /** The check that a path names; empty for every other path. */
   static Optional<HealthCheck> of(String path) {
@@ -49,6 +50,7 @@ enum HealthCheck {
   private static Optional<HealthCheck> exact(String path) {
     return switch (path) {
       case "/sync", "/synchronous" -> Optional.of(SYNC);
+      case "/pgbouncer" -> Optional.of(PGBOUNCER);
       case "/quorum" -> Optional.of(QUORUM);
       case "/async", "/asynchronous" -> Optional.of(ASYNC);
       case "/read-only-quorum" -> Optional.of(READ_ONLY_QUORUM);

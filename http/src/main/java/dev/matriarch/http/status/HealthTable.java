@@ -6,6 +6,8 @@ import dev.matriarch.http.status.NodeSnapshot.SyncPart;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
+import dev.matriarch.protocol.status.NodeView;
+import dev.matriarch.protocol.status.PoolerReport;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -87,7 +89,17 @@ final class HealthTable {
       case ASYNC -> inPart(SyncPart.NONE, query, picture) && tagsMatch(query, picture);
       case READ_ONLY_QUORUM -> readOnlyIn(SyncPart.QUORUM, query, picture);
       case READ_ONLY_SYNC -> readOnlyIn(SyncPart.SYNC, query, picture);
+      case PGBOUNCER -> poolersRoute(picture.view()) && tagsMatch(query, picture);
     };
+  }
+
+  private static boolean poolersRoute(NodeView view) {
+    return view.self()
+            .poolers()
+            .filter(it -> it.stream().allMatch(PoolerReport::routes))
+            .isPresent()
+        && !view.settings().maintenance().contains(view.self().node())
+        && view.settings().standbyCluster().isEmpty();
   }
 
   /** In maintenance with nothing known of the cluster, the local role is all there is to go by. */

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.election;
 
+import dev.matriarch.protocol.election.state.AddressLease;
 import dev.matriarch.protocol.election.state.Departure;
 import dev.matriarch.protocol.election.state.ElectionInput;
 import dev.matriarch.protocol.election.state.ElectionMessage;
@@ -68,7 +69,8 @@ public record ElectionMachine(
         0,
         stored.promised().term(),
         0,
-        new ElectionRole.Idle(now));
+        new ElectionRole.Idle(now),
+        AddressLease.since(now));
   }
 
   public ElectionStep step(ElectionState state, ElectionInput input) {
@@ -183,7 +185,8 @@ public record ElectionMachine(
         state.hearing().leaderPosition().filter(_ -> lease instanceof LeaseView.Vacant),
         DetectionRules.overdueSince(turn),
         lease instanceof LeaseView.Vacant ? departure(state, now) : Optional.empty(),
-        false);
+        false,
+        state.address().until().filter(_ -> lease instanceof LeaseView.Mine));
   }
 
   private Optional<Departure> departure(ElectionState state, Duration now) {

@@ -118,6 +118,7 @@ final class LeaderRules {
       return;
     }
     var voter = new Voter(granted.from(), granted.store());
+    AddressLeaseRules.granted(turn, leading, granted, voter);
     var answered =
         answered(
             turn, granted.patient() ? leading : hurried(turn, leading), granted.number(), voter);
@@ -232,6 +233,7 @@ final class LeaderRules {
                 ? Duration.ZERO // the hand-over itself says when it may stand again
                 : turn.timing().roundTimeout().multipliedBy(3);
     turn.idle(turn.now.plus(rest).plus(turn.jitter), "the leader has stepped down");
+    AddressLeaseRules.givenUp(turn);
     turn.sendToAll(
         new ElectionMessage.Release(
             leading.lease().ballot(),

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.election;
 
+import dev.matriarch.protocol.election.state.AddressLease;
 import dev.matriarch.protocol.election.state.Candidacy;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionMessage;
@@ -40,6 +41,7 @@ final class Transition {
   long highestTerm;
   long rounds;
   ElectionRole standing;
+  AddressLease address;
 
   private final ElectionState before;
   private final List<ElectionEffect> effects = new ArrayList<>();
@@ -60,6 +62,7 @@ final class Transition {
     highestTerm = before.highestTerm();
     rounds = before.rounds();
     standing = before.standing();
+    address = before.address();
   }
 
   NodeId self() {
@@ -213,7 +216,8 @@ final class Transition {
             unfencedTerm,
             highestTerm,
             rounds,
-            standing);
+            standing,
+            address);
     var save = voter.equals(before.voter()) ? Optional.<VoterState>empty() : Optional.of(voter);
     return new ElectionStep(after, save, effects);
   }

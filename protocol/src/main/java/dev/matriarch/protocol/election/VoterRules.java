@@ -187,7 +187,8 @@ final class VoterRules {
             turn.voter.store(),
             ballot,
             knows ? beat.number() : ElectionMessage.Granted.NOTHING,
-            turn.voter.version()));
+            turn.voter.version(),
+            knows && AddressLeaseRules.grant(turn, beat.from())));
   }
 
   private static LeaderContact heard(Transition turn, Optional<Position> position) {
@@ -206,6 +207,7 @@ final class VoterRules {
       return;
     }
     turn.grant = new Grant(turn.grant.holder(), turn.now);
+    AddressLeaseRules.released(turn, release.from());
     var word =
         release
             .successor()

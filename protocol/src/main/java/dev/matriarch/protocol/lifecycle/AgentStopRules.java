@@ -3,12 +3,14 @@ package dev.matriarch.protocol.lifecycle;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.client.ClientHold;
 import dev.matriarch.protocol.lifecycle.state.request.AgentStop;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.status.PoolerReport;
 import dev.matriarch.protocol.status.SuccessorRules;
 import dev.matriarch.protocol.sync.SyncSetExit;
 import java.time.Duration;
@@ -50,9 +52,8 @@ final class AgentStopRules {
     var verdict =
         SyncSetExit.judge(
             node.syncSet().filter(_ -> streams), me, stop.since().map(turn.now::minus));
-    turn.stop =
-        new AgentStop(
-            true, Optional.of(since), verdict != SyncSetExit.Verdict.WAIT, stop.streamed());
+    var mayProceed = verdict != SyncSetExit.Verdict.WAIT && areClientsHeld(turn);
+    turn.stop = new AgentStop(true, Optional.of(since), mayProceed, stop.streamed());
     switch (verdict) {
       case FREE, WAIT -> {}
       case OUT -> turn.info("this member is no longer a synchronous standby; stopping PostgreSQL");
@@ -61,13 +62,21 @@ final class AgentStopRules {
     }
   }
 
+  private static boolean areClientsHeld(NodeTurn turn) {
+    var node = turn.node();
+    return node.isPaused()
+        || !PoolerView.hasOtherCandidate(node)
+        || HoldRules.await(turn, ClientHold.Cause.AGENT_STOP, true)
+            instanceof HoldRules.Verdict.Proceed;
+  }
+
   /** The member that would lead best in place of this one. */
   static Optional<NodeId> successor(NodeState node) {
     return SuccessorRules.atShutdown(
         node.self(), node.members().all().values(), node.stop().streamed(), node.syncSet());
   }
 
-  /** The agent may exit once PostgreSQL was observed to be down and the lease is gone. */
+  /** The agent may exit once PostgreSQL is down, the lease is gone and PgBouncer is resumed. */
   static void finish(NodeTurn turn, Instance instance) {
     if (!turn.stop.asked()) {
       return;
@@ -76,7 +85,8 @@ final class AgentStopRules {
     if ((instance.isDown() || node.isForeign(instance))
         && node.work().isIdle()
         && (node.member().witness() || node.postgres().observed().isPresent())
-        && !node.holdsLease()) {
+        && !node.holdsLease()
+        && node.clients().poolers().stream().noneMatch(PoolerReport::holds)) {
       turn.emitLast(new NodeEffect.Stopped(false));
     }
   }

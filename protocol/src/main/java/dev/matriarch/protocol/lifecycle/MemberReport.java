@@ -4,6 +4,7 @@ import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.formation.FormationView;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.Reported;
+import dev.matriarch.protocol.lifecycle.state.client.ClientHold;
 import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
@@ -98,7 +99,9 @@ public final class MemberReport {
                 Stream.concat(agent.problems().stream(), FeedRules.problem(node).stream()).toList())
             .filter(it -> !it.isEmpty()),
         primary.flatMap(_ -> agent.archiveBacklog()),
-        SlotRules.report(node));
+        SlotRules.report(node),
+        node.clients().hold().flatMap(ClientHold::published),
+        Optional.of(node.clients().poolers()).filter(it -> !it.isEmpty()));
   }
 
   private static Optional<String> replicationState(NodeState node, InstanceStatus.Standby standby) {

@@ -80,7 +80,13 @@ public record NodeMachine(
       case NodeInput.LoadChecked(_, var waits) -> CommitRules.loadChecked(turn, waits);
       case NodeInput.SpaceMeasured(_, var space) ->
           turn.writes = turn.writes.with(turn.writes.disk().measured(space));
-      case NodeInput.CheckpointEnded(_, var done) -> SwitchoverRules.checkpointEnded(turn, done);
+      case NodeInput.CheckpointEnded(_, var done) -> {
+        HoldRules.checkpointEnded(turn);
+        SwitchoverRules.checkpointEnded(turn, done);
+      }
+      case NodeInput.TransactionsListed(_, var oldest) -> HoldRules.listed(turn, oldest);
+      case NodeInput.PoolersReported(_, var poolers) -> turn.clients = turn.clients.with(poolers);
+      case NodeInput.AddressGone(_, var since) -> AddressRules.gone(turn, since);
       case NodeInput.StopAsked _ -> AgentStopRules.asked(turn);
       case NodeInput.TaskAsked(_, var task) -> OperationRules.asked(turn, task);
       case NodeInput.RestartAsked asked -> RestartRules.asked(turn, asked);
@@ -94,8 +100,10 @@ public record NodeMachine(
     if (turn.election.view().orders().fenceFor().isPresent()) {
       turn.walFence = turn.walFence.closeGate();
     }
+    AddressRules.advance(turn);
     AgentStopRules.advance(turn);
     SwitchoverRules.advance(turn);
+    RestartRules.begin(turn);
     WriteRules.judge(turn);
     FeedRules.advance(turn);
     SlotRules.advance(turn);
@@ -118,6 +126,7 @@ public record NodeMachine(
     DemotionRules.advance(turn);
     turn.reported = MemberReport.next(turn.node(), turn.now);
     RestartRules.advance(turn);
+    HoldRules.finish(turn);
     turn.emit(new NodeEffect.Publish(decision, PollInterval.next(turn, decision)));
     AgentStopRules.finish(turn, view.instance());
   }
@@ -125,7 +134,11 @@ public record NodeMachine(
   private static void carryOut(NodeTurn turn, Decision decision) {
     switch (decision) {
       case Decision.Identify identify -> LeadershipRules.identify(turn, identify);
-      case Decision.GiveUp giveUp -> LeadershipRules.release(turn, giveUp);
+      case Decision.GiveUp giveUp -> {
+        if (AddressRules.areGone(turn)) {
+          LeadershipRules.release(turn, giveUp);
+        }
+      }
       case Decision.Resign _ -> LeadershipRules.resign(turn);
       default -> OperationRules.begin(turn, decision);
     }

@@ -7,6 +7,7 @@ import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.NodeStep;
 import dev.matriarch.protocol.lifecycle.state.Readings;
 import dev.matriarch.protocol.lifecycle.state.Reported;
+import dev.matriarch.protocol.lifecycle.state.client.ClientRoutes;
 import dev.matriarch.protocol.lifecycle.state.commit.CommitWatch;
 import dev.matriarch.protocol.lifecycle.state.commit.SyncProgress;
 import dev.matriarch.protocol.lifecycle.state.commit.Writes;
@@ -65,6 +66,7 @@ final class NodeTurn {
   CommitWatch commits;
   Writes writes;
   SlotWatch slots;
+  ClientRoutes clients;
   ElectionRequests requests;
   Reported reported;
 
@@ -97,6 +99,7 @@ final class NodeTurn {
     commits = state.commits();
     writes = state.writes();
     slots = state.slots();
+    clients = state.clients();
     requests = state.requests();
     reported = state.reported();
   }
@@ -127,6 +130,7 @@ final class NodeTurn {
         commits,
         writes,
         slots,
+        clients,
         requests,
         reported);
   }

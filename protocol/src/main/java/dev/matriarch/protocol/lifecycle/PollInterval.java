@@ -4,6 +4,8 @@ import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.postgres.Instance;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 
 /** How soon PostgreSQL is observed again when nothing else happens. */
 final class PollInterval {
@@ -27,7 +29,10 @@ final class PollInterval {
         decision instanceof Decision.Stay && isCalm(node, turn.now)
             ? SyncRules.observesEvery(node).orElse(WHEN_CALM)
             : WHEN_BUSY;
-    return node.dynamic().loopWait().compareTo(interval) < 0 ? node.dynamic().loopWait() : interval;
+    var endOfHoldStage =
+        node.clients().hold().map(it -> it.until().minus(turn.now)).filter(Duration::isPositive);
+    return Collections.min(
+        List.of(interval, node.dynamic().loopWait(), endOfHoldStage.orElse(interval)));
   }
 
   private static boolean isCalm(NodeState node, Duration now) {

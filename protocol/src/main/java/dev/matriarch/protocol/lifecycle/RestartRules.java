@@ -2,6 +2,7 @@ package dev.matriarch.protocol.lifecycle;
 
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.lifecycle.state.client.ClientHold;
 import dev.matriarch.protocol.lifecycle.state.request.Restart;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.node.state.Operation;
@@ -20,22 +21,48 @@ final class RestartRules {
   private RestartRules() {}
 
   static void asked(NodeTurn turn, NodeInput.RestartAsked asked) {
-
     var started = turn.postgres.status().map(InstanceStatus::startedAt);
     turn.restart =
         Optional.of(
             new Restart(
-                asked.id(), turn.now, turn.now.plus(asked.timeout()), started, Optional.empty()));
-    OperationRules.asked(turn, NodeTask.RESTART);
+                asked.id(),
+                turn.now,
+                turn.now.plus(asked.timeout()),
+                started,
+                true,
+                Optional.empty()));
+    begin(turn);
+  }
+
+  static void begin(NodeTurn turn) {
+    var restart = turn.restart.filter(Restart::isHeldBack);
+    if (restart.isEmpty()) {
+      return;
+    }
+    switch (HoldRules.await(turn, ClientHold.Cause.RESTART, false)) {
+      case HoldRules.Verdict.Wait() -> {}
+      case HoldRules.Verdict.Proceed() -> {
+        turn.restart = restart.map(Restart::begun);
+        OperationRules.asked(turn, NodeTask.RESTART);
+      }
+      case HoldRules.Verdict.Refuse(var why) ->
+          end(
+              turn,
+              restart.get(),
+              new OperatorAnswer(
+                  OperatorAnswer.Result.FAILED, "PostgreSQL was not restarted: " + why));
+    }
   }
 
   static void advance(NodeTurn turn) {
-    turn.restart.ifPresent(restart ->
-        answer(turn, restart)
-            .ifPresent(answer -> {
-              turn.restart = Optional.empty();
-              turn.emitLast(new NodeEffect.Answer(restart.id(), answer));
-            }));
+    turn.restart
+        .filter(it -> !it.isHeldBack())
+        .ifPresent(restart -> answer(turn, restart).ifPresent(it -> end(turn, restart, it)));
+  }
+
+  private static void end(NodeTurn turn, Restart restart, OperatorAnswer answer) {
+    turn.restart = Optional.empty();
+    turn.emitLast(new NodeEffect.Answer(restart.id(), HoldRules.withSkipped(turn, answer)));
   }
 
   private static Optional<OperatorAnswer> answer(NodeTurn turn, Restart restart) {

@@ -3,6 +3,7 @@ package dev.matriarch.protocol.lifecycle;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.client.ClientHold;
 import dev.matriarch.protocol.lifecycle.state.request.Switchover;
 import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
 import dev.matriarch.protocol.lifecycle.state.request.SwitchoverStep;
@@ -15,7 +16,6 @@ import dev.matriarch.protocol.operator.SwitchoverView;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
-import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.MemberStatus;
 import java.time.Duration;
 import java.util.List;
@@ -113,10 +113,13 @@ final class SwitchoverRules {
                 .formatted(plan.request().kind().noun(), successor));
         turn.emit(new NodeEffect.RunCheckpoint());
       }
-      case MOVE_STANDBYS ->
-          turn.handover =
-              EarlyFollowing.of(successor, others(turn.node()).values(), turn.node().syncSet())
-                  .map(it -> new SwitchoverOrder(successor, Optional.of(it), Optional.empty()));
+      case MOVE_STANDBYS -> {
+        HoldRules.announce(turn, ClientHold.Cause.SWITCHOVER);
+        turn.handover =
+            EarlyFollowing.of(successor, others(turn.node()).values(), turn.node().syncSet())
+                .map(it -> new SwitchoverOrder(successor, Optional.of(it), Optional.empty()));
+      }
+      case HOLD_CLIENTS -> check();
       case STEP_DOWN -> {
         stepDown();
         proceed();
@@ -142,6 +145,7 @@ final class SwitchoverRules {
           proceedUnlessRefused();
         }
       }
+      case HOLD_CLIENTS -> awaitHold();
       // A stop that has begun cannot be taken back, so the wait includes it.
       case AWAIT_PRIMARY -> awaitPrimary(patience.plus(plan.stopTimeout()));
       case AWAIT_OTHER_AGENT -> {
@@ -155,6 +159,22 @@ final class SwitchoverRules {
         } else if (hasLasted(patience)) {
           fail("the leader did not step down. See the leader's log.");
         }
+      }
+    }
+  }
+
+  private void awaitHold() {
+    var isUrgent = plan.request().kind() == SwitchoverRequest.Kind.FAILOVER;
+    switch (HoldRules.await(turn, ClientHold.Cause.SWITCHOVER, isUrgent)) {
+      case HoldRules.Verdict.Wait() -> {}
+      case HoldRules.Verdict.Proceed() -> {
+        if (turn.postgres.observed().isPresent()) {
+          proceedUnlessRefused();
+        }
+      }
+      case HoldRules.Verdict.Refuse(var why) -> {
+        undo();
+        end(OperatorAnswer.notPossible("switchover is not possible: " + why));
       }
     }
   }
@@ -241,7 +261,7 @@ final class SwitchoverRules {
   private void end(OperatorAnswer answer) {
     turn.info("%s: %s".formatted(plan.request().kind().noun(), answer.text()));
     turn.switchover = Optional.empty();
-    turn.emitLast(new NodeEffect.Answer(plan.id(), answer));
+    turn.emitLast(new NodeEffect.Answer(plan.id(), HoldRules.withSkipped(turn, answer)));
   }
 
   private boolean hasLasted(Duration timeout) {
@@ -267,20 +287,11 @@ final class SwitchoverRules {
   private boolean isPrimary(NodeId leader) {
     var node = turn.node();
     return leader.equals(node.self())
-        ? isPrimary(node)
+        ? node.servesAsLeader()
         : node.members()
             .of(leader)
-            .filter(it -> it.role().leads() && it.state() == PgState.RUNNING)
-            .filter(it -> it.timeline().equals(Optional.of(node.timeline())))
+            .filter(it -> it.role().leads() && it.runsOn(node.timeline()))
             .isPresent();
-  }
-
-  private static boolean isPrimary(NodeState node) {
-    return node.holdsLease()
-        && node.work().busy().filter(it -> it.state().isPresent() || it.makesPrimary()).isEmpty()
-        && (node.followsSource()
-            ? node.postgres().standby().isPresent()
-            : node.postgres().primary().filter(it -> it.timeline() == node.timeline()).isPresent());
   }
 
   private static SortedMap<NodeId, MemberStatus> others(NodeState node) {
@@ -292,7 +303,7 @@ final class SwitchoverRules {
   private static SwitchoverView view(NodeState node) {
     return new SwitchoverView(
         node.self(),
-        isPrimary(node),
+        node.servesAsLeader(),
         node.postgres()
             .primary()
             .map(InstanceStatus.Primary::flushed)

@@ -55,6 +55,8 @@ import java.util.Set;
  * @param problems for people: what has failed on this member and needs attention; absent: nothing
  * @param archiveBacklog absent: not a primary, {@code archive_mode} is not {@code on}, or not known
  * @param slots absent: PostgreSQL is not running, or an agent of an earlier version or of Patroni
+ * @param hold of a leader that is about to stop its primary on purpose
+ * @param poolers absent: the agent controls no PgBouncer
  */
 public record MemberStatus(
     NodeId node,
@@ -90,7 +92,9 @@ public record MemberStatus(
     Optional<String> replacedAlive,
     Optional<List<String>> problems,
     Optional<ArchiveBacklog> archiveBacklog,
-    Optional<SlotReport> slots) {
+    Optional<SlotReport> slots,
+    Optional<Hold> hold,
+    Optional<List<PoolerReport>> poolers) {
 
   /** The replication state of a delayed replica that replays what it holds before it connects. */
   public static final String WAITING = "waiting";
@@ -118,7 +122,14 @@ public record MemberStatus(
         || !before.timeline().equals(timeline)
         || before.ready() != ready
         || !before.upstream().equals(upstream)
-        || !before.earlyFollowers().equals(earlyFollowers);
+        || !before.earlyFollowers().equals(earlyFollowers)
+        || !before.hold().equals(hold)
+        || !before.poolers().equals(poolers);
+  }
+
+  /** Whether its PostgreSQL is running on this timeline. */
+  public boolean runsOn(int wanted) {
+    return state == PgState.RUNNING && timeline.equals(Optional.of(wanted));
   }
 
   /** The state of its PostgreSQL, in the words that monitoring knows. */

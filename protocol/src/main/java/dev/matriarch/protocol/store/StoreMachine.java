@@ -37,6 +37,8 @@ import java.util.Set;
  * @param founding what a new cluster begins with
  */
 public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig founding) {
+  /** A virtual IP address goes when the guardian stops PostgreSQL. */
+  private static final Duration ADDRESS_MARGIN = Duration.ofMillis(500);
 
   public StoreStep step(StoreState state, StoreInput input) {
     var turn = new StoreTurn(this, state, input.now());
@@ -155,7 +157,10 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
         vacant.flatMap(StoreRecord::lost),
         Optional.empty(),
         vacant.map(it -> departure(it.released())),
-        state.memory().filter(StoreMemory::full).isPresent());
+        state.memory().filter(StoreMemory::full).isPresent(),
+        lease instanceof LeaseView.Mine mine
+            ? Optional.of(mine.until().minus(ADDRESS_MARGIN))
+            : Optional.empty());
   }
 
   private static Departure departure(boolean released) {

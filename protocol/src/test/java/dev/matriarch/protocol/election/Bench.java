@@ -294,6 +294,6 @@ public final class Bench {
   }
 
   static ElectionMessage.Granted granted(NodeId from, StoreId store, Version version, long number) {
-    return new ElectionMessage.Granted(from, store, version.ballot(), number, version);
+    return new ElectionMessage.Granted(from, store, version.ballot(), number, version, true);
   }
 }

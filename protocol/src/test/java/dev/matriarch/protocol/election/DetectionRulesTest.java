@@ -224,7 +224,8 @@ class DetectionRulesTest {
 
     leader.hears(Bench.granted(B, store(B), version, 1));
     assertThat(leader.leader().nextBeatAt().minus(leader.now)).isEqualTo(Duration.ofMillis(400));
-    leader.hears(new ElectionMessage.Granted(C, store(C), version.ballot(), 1, version, false));
+    leader.hears(
+        new ElectionMessage.Granted(C, store(C), version.ballot(), 1, version, false, false));
     assertThat(leader.leader().nextBeatAt().minus(leader.now)).isEqualTo(Duration.ofMillis(100));
   }
 }

@@ -42,7 +42,7 @@ class ElectionJsonTest {
     return Stream.of(
         new ElectionMessage.Beat(B, version, 7, 5_000, Optional.of(POSITION), true),
         new ElectionMessage.Beat(B, version, 7, 5_000, Optional.empty(), true),
-        new ElectionMessage.Granted(A, store(A), ballot(5, B), 7, Version.NONE),
+        new ElectionMessage.Granted(A, store(A), ballot(5, B), 7, Version.NONE, true),
         new ElectionMessage.PreVote(A, 9, 5),
         new ElectionMessage.Opinion(B, 9, true, 6, candidacy),
         new ElectionMessage.Prepare(ballot(6, A), Optional.empty(), false),

@@ -170,7 +170,12 @@ class LeaderRulesTest {
     leader.hears(granted(C, store(C), Version.NONE, ElectionMessage.Granted.NOTHING));
     leader.hears(
         new ElectionMessage.Granted(
-            C, store(C), beat.version().ballot(), ElectionMessage.Granted.NOTHING, Version.NONE));
+            C,
+            store(C),
+            beat.version().ballot(),
+            ElectionMessage.Granted.NOTHING,
+            Version.NONE,
+            true));
     assertThat(leader.sent(C, ElectionMessage.Accept.class)).hasSize(1);
   }
 

@@ -48,7 +48,7 @@ public final class DrivenNode {
   static final NodeId C = new NodeId("c");
   private static final NodeMachine MACHINE = new NodeMachine(DrivenNode::settings, 1);
 
-  NodeState state = MACHINE.started(new LocalMember(A, false, Set.of(A, B, C), Map.of()));
+  NodeState state = MACHINE.started(new LocalMember(A, false, Set.of(A, B, C), Map.of(), false));
   Duration now = Duration.ofHours(1);
   Readings.Guardian guardian =
       new Readings.Guardian(
@@ -176,7 +176,8 @@ public final class DrivenNode {
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
-                storeFull)));
+                storeFull,
+                Optional.empty())));
   }
 
   void members(MemberStatus... members) {

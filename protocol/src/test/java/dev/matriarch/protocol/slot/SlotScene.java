@@ -199,6 +199,8 @@ public final class SlotScene {
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),
-        slots);
+        slots,
+        Optional.empty(),
+        Optional.empty());
   }
 }

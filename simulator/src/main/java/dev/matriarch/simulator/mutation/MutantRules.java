@@ -144,7 +144,7 @@ public final class MutantRules {
                 .filter(n -> repeated(n) == it.number())
                 .reduce((_, last) -> last);
         yield new ElectionMessage.Granted(
-            it.from(), it.store(), it.ballot(), number.orElse(it.number()), it.version());
+            it.from(), it.store(), it.ballot(), number.orElse(it.number()), it.version(), false);
       }
       default -> message;
     };
@@ -223,7 +223,7 @@ public final class MutantRules {
     for (var voter : voters.get().voters().stores().entrySet()) {
       var forged =
           new ElectionMessage.Granted(
-              voter.getKey(), voter.getValue(), it.ballot(), it.number(), it.version());
+              voter.getKey(), voter.getValue(), it.ballot(), it.number(), it.version(), false);
       step =
           machine.step(
               step.state(), new ElectionInput.Received(input.now(), forged, input.jitter()));

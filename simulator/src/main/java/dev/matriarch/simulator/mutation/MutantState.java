@@ -31,7 +31,8 @@ final class MutantState {
         state.unfencedTerm(),
         state.highestTerm(),
         state.rounds(),
-        state.standing());
+        state.standing(),
+        state.address());
   }
 
   static ElectionState with(ElectionState state, VoterState voter, ElectionRole standing) {
@@ -46,7 +47,8 @@ final class MutantState {
         state.unfencedTerm(),
         state.highestTerm(),
         state.rounds(),
-        standing);
+        standing,
+        state.address());
   }
 
   static ElectionState with(ElectionState state, LocalPostgres local, long unfencedTerm) {
@@ -61,7 +63,8 @@ final class MutantState {
         unfencedTerm,
         state.highestTerm(),
         state.rounds(),
-        state.standing());
+        state.standing(),
+        state.address());
   }
 
   static ElectionState with(ElectionState state, Suspicion suspicion) {
@@ -76,7 +79,8 @@ final class MutantState {
         state.unfencedTerm(),
         state.highestTerm(),
         state.rounds(),
-        state.standing());
+        state.standing(),
+        state.address());
   }
 
   static ElectionState promised(ElectionState state, Ballot ballot) {

@@ -64,6 +64,7 @@ final class Operations {
       case NodeEffect.MayFollow(var allowed) -> rejoining.mayFollow(allowed);
       // Every simulated server has a guardian, so this one has exited since it was observed.
       case NodeEffect.Adopt _ -> supervisor.later(1_000, NodeInput.AdoptionEnded::new);
+      case NodeEffect.ListTransactions() -> {}
       case NodeEffect.RunCheckpoint() ->
           supervisor.later(
               world.dice.between(1_000, 100_000),

@@ -7,6 +7,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.timeline.Divergence;
 import dev.matriarch.protocol.timeline.Rejoin;
+import dev.matriarch.protocol.timeline.RejoinRules;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.mark.Mark;
@@ -73,12 +74,14 @@ final class Rejoining {
           case PRIMARY_CLEAN -> Divergence.Origin.STOPPED_PRIMARY;
           case PRIMARY_UNCLEAN -> Divergence.Origin.CRASHED_PRIMARY;
         };
-    var judged =
-        Divergence.judge(
+    var verdict =
+        RejoinRules.against(
             new Divergence.LocalWal(origin, postgres.checkpoint()),
-            new Divergence.LeaderWal(theirs.timeline(), theirs.history()));
-    switch (judged) {
-      case Divergence.Same _, Divergence.Behind _ -> {
+            new Divergence.LeaderWal(theirs.timeline(), theirs.history()),
+            true,
+            node.followsSource() && !(leader instanceof SourceCluster));
+    switch (verdict) {
+      case RejoinRules.Verdict.Fit _ -> {
         var own = postgres.wal.orElseThrow();
         var follows = own.isPrefixOf(theirs) || (node.followsSource() && theirs.isPrefixOf(own));
         Violation.require(
@@ -86,15 +89,15 @@ final class Rejoining {
             () -> "%s would follow with %s behind %s".formatted(host.id, own, theirs));
         judged(follows || world.numbersTimelines() ? Rejoin.FOLLOW : Rejoin.REWIND, leader, node);
       }
-      case Divergence.Diverged _, Divergence.RewindDecides _ -> {
+      case RejoinRules.Verdict.Unfit(var rejoin, _) -> {
         world.marks.reached(Mark.DIVERGED);
         var ignores =
             (world.mutation == Mutation.FOLLOWS_UNMEASURED && origin == Divergence.Origin.REPLICA)
                 || (world.mutation == Mutation.SOURCE_NEVER_DIVERGES
                     && leader instanceof SourceCluster);
-        judged(ignores ? Rejoin.FOLLOW : Rejoin.REWIND, leader, node);
+        judged(ignores ? Rejoin.FOLLOW : rejoin, leader, node);
       }
-      case Divergence.Unknown _ -> current.end(false);
+      case RejoinRules.Verdict.Unknown _, RejoinRules.Verdict.Wait _ -> current.end(false);
     }
   }
 

@@ -75,7 +75,9 @@ public final class Supervisor {
     agent = host.agent();
     toElection = new Mailbox(host);
     fromElection = new Mailbox(host);
-    node = world.machine.started(new LocalMember(host.id, host.witness, members, world.founding()));
+    node =
+        world.machine.started(
+            new LocalMember(host.id, host.witness, members, world.founding(), false));
     guardian = new GuardianLink(host, node.dynamic().ttl());
     probe = new Probe(host, this);
     operations = new Operations(host, this, guardian);
@@ -190,6 +192,7 @@ public final class Supervisor {
           sync.perform(change);
         }
       }
+      case NodeEffect.OnAddress _ -> {}
       case NodeEffect.OnWrites check -> probe.perform(check);
     }
   }

@@ -128,7 +128,12 @@ final class Machines {
                   new ElectionInput.Received(
                       Normal.NOW,
                       new ElectionMessage.Granted(
-                          by.node(), by.store(), it.lease().ballot(), BEAT, it.chosen().version()),
+                          by.node(),
+                          by.store(),
+                          it.lease().ballot(),
+                          BEAT,
+                          it.chosen().version(),
+                          true),
                       Duration.ZERO));
       case Stimulus.Struck(var other, var present) ->
           votersChanged(

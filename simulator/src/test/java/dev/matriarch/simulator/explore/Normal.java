@@ -1,5 +1,6 @@
 package dev.matriarch.simulator.explore;
 
+import dev.matriarch.protocol.election.state.AddressLease;
 import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.election.state.ElectionState;
 import dev.matriarch.protocol.election.state.Grant;
@@ -46,7 +47,8 @@ final class Normal {
         state.unfencedTerm(),
         state.highestTerm(),
         0,
-        of(state.standing()));
+        of(state.standing()),
+        AddressLease.since(LONG_AGO));
   }
 
   static ElectionState with(ElectionState state, VoterState voter, ElectionRole standing) {
@@ -61,7 +63,8 @@ final class Normal {
         state.unfencedTerm(),
         state.highestTerm(),
         state.rounds(),
-        standing);
+        standing,
+        AddressLease.since(LONG_AGO));
   }
 
   private static ElectionRole of(ElectionRole standing) {

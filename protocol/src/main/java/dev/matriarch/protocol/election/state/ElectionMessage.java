@@ -63,16 +63,24 @@ public sealed interface ElectionMessage {
    *
    * @param patient absent: the voter is an agent of release 0.2.0, whose default {@code suspicion}
    *     is too short for today's default {@code heartbeat}
+   * @param address it has also granted the {@link AddressLease}
    */
   record Granted(
-      NodeId from, StoreId store, Ballot ballot, long number, Version version, boolean patient)
+      NodeId from,
+      StoreId store,
+      Ballot ballot,
+      long number,
+      Version version,
+      boolean patient,
+      boolean address)
       implements ElectionMessage {
     /** The number of no beat: nothing is granted, since the record is missing here. */
     public static final long NOTHING = 0;
 
     /** From an agent of this version. */
-    public Granted(NodeId from, StoreId store, Ballot ballot, long number, Version version) {
-      this(from, store, ballot, number, version, true);
+    public Granted(
+        NodeId from, StoreId store, Ballot ballot, long number, Version version, boolean address) {
+      this(from, store, ballot, number, version, true, address);
     }
   }
 

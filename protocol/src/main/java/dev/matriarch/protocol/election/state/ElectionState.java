@@ -26,7 +26,8 @@ public record ElectionState(
     long unfencedTerm,
     long highestTerm,
     long rounds,
-    ElectionRole standing) {
+    ElectionRole standing,
+    AddressLease address) {
 
   /** What is to be promised. */
   public record Fencing(Ballot ballot) {}

@@ -21,6 +21,7 @@ import java.util.Set;
  * @param overdueSince when the leader's last heartbeat arrived, if the next one is overdue
  * @param departure while there is no leader, how another member ceased to be it, if that is known
  * @param storeFull etcd is full, so no member could take over a lease that this node gave up
+ * @param addressUntil how long this leader may hold the virtual IP addresses
  */
 public record ElectionView(
     LeaseView lease,
@@ -32,7 +33,8 @@ public record ElectionView(
     Optional<Position> lost,
     Optional<Duration> overdueSince,
     Optional<Departure> departure,
-    boolean storeFull) {
+    boolean storeFull,
+    Optional<Duration> addressUntil) {
   public ElectionView {
     present = OrderedCopy.set(present);
   }
@@ -57,7 +59,8 @@ public record ElectionView(
         lost,
         overdueSince,
         Optional.empty(),
-        false);
+        false,
+        Optional.empty());
   }
 
   /** No heartbeat is overdue either. */
@@ -70,6 +73,21 @@ public record ElectionView(
       boolean heir,
       Optional<Position> lost) {
     this(lease, orders, incarnation, present, quiet, heir, lost, Optional.empty());
+  }
+
+  public ElectionView withAddressUntil(Optional<Duration> until) {
+    return new ElectionView(
+        lease,
+        orders,
+        incarnation,
+        present,
+        quiet,
+        heir,
+        lost,
+        overdueSince,
+        departure,
+        storeFull,
+        until);
   }
 
   /** What a voter that has failed reports from then on. A fence outlives the vote. */

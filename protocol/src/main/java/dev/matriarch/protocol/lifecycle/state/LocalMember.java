@@ -13,7 +13,11 @@ import java.util.Set;
  * @param foundingConfig the dynamic configuration of a new cluster
  */
 public record LocalMember(
-    NodeId id, boolean witness, Set<NodeId> configured, Map<String, Object> foundingConfig) {
+    NodeId id,
+    boolean witness,
+    Set<NodeId> configured,
+    Map<String, Object> foundingConfig,
+    boolean hasVirtualIp) {
   public LocalMember {
     configured = OrderedCopy.set(configured);
   }

@@ -93,8 +93,24 @@ public sealed interface NodeEffect {
   record Adopt(Observation.Postmaster postmaster, Optional<Duration> deadline)
       implements OnOperation {}
 
-  /** Run the checkpoint before a switchover; answered by {@link NodeInput.CheckpointEnded}. */
+  /** Run the checkpoint before a planned stop; answered by {@link NodeInput.CheckpointEnded}. */
   record RunCheckpoint() implements OnOperation {}
+
+  /** Find the oldest transactions; answered by {@link NodeInput.TransactionsListed}. */
+  record ListTransactions() implements OnOperation {}
+
+  /** An effect on the virtual IP addresses. */
+  sealed interface OnAddress extends NodeEffect {}
+
+  record HoldAddress(Duration until) implements OnAddress {}
+
+  /** Hold them without a deadline, because the cluster is paused. */
+  record KeepAddress() implements OnAddress {}
+
+  record DropAddress() implements OnAddress {}
+
+  /** Send {@link NodeInput.AddressGone} once no interface has any of them. */
+  record AwaitAddressGone(Duration since) implements OnAddress {}
 
   /** An effect on {@code synchronous_standby_names}. */
   sealed interface OnSync extends NodeEffect {}

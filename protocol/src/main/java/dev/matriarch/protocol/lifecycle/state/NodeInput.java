@@ -11,7 +11,9 @@ import dev.matriarch.protocol.postgres.CommitAnswer;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.postgres.WalSpace;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.PoolerReport;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 
@@ -71,6 +73,14 @@ public sealed interface NodeInput {
   record SpaceMeasured(Duration now, Optional<WalSpace> space) implements NodeInput {}
 
   record CheckpointEnded(Duration now, boolean done) implements NodeInput {}
+
+  record TransactionsListed(Duration now, List<String> oldest) implements NodeInput {}
+
+  /** The state of a PgBouncer process on this host has changed. */
+  record PoolersReported(Duration now, List<PoolerReport> poolers) implements NodeInput {}
+
+  /** The answer to {@link NodeEffect.AwaitAddressGone}. */
+  record AddressGone(Duration now, Duration since) implements NodeInput {}
 
   /** The agent is to stop, and PostgreSQL with it; answered by {@link NodeEffect.Stopped}. */
   record StopAsked(Duration now) implements NodeInput {}

@@ -2,6 +2,7 @@ package dev.matriarch.protocol.lifecycle.state;
 
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.state.client.ClientRoutes;
 import dev.matriarch.protocol.lifecycle.state.commit.CommitWatch;
 import dev.matriarch.protocol.lifecycle.state.commit.SyncProgress;
 import dev.matriarch.protocol.lifecycle.state.commit.Writes;
@@ -70,6 +71,7 @@ public record NodeState(
     CommitWatch commits,
     Writes writes,
     SlotWatch slots,
+    ClientRoutes clients,
     ElectionRequests requests,
     Reported reported) {
   private static final Duration ABSENT_UNTIL_LOST = Duration.ofMillis(500);
@@ -99,6 +101,7 @@ public record NodeState(
         CommitWatch.NONE,
         Writes.UNKNOWN,
         SlotWatch.NONE,
+        ClientRoutes.NONE,
         ElectionRequests.NONE,
         Reported.NOTHING);
   }
@@ -206,6 +209,17 @@ public record NodeState(
       case LeaseView.Theirs(var leader, _) -> Optional.of(leader);
       case LeaseView.Vacant _, LeaseView.Loading _, LeaseView.Mute _ -> Optional.empty();
     };
+  }
+
+  /**
+   * Whether this node holds the lease, and its PostgreSQL runs in the role that follows from it.
+   */
+  public boolean servesAsLeader() {
+    return holdsLease()
+        && work.busy().filter(it -> it.state().isPresent() || it.makesPrimary()).isEmpty()
+        && (followsSource()
+            ? postgres.standby().isPresent()
+            : postgres.primary().filter(it -> it.timeline() == timeline()).isPresent());
   }
 
   public Optional<MemberStatus> leaderStatus() {

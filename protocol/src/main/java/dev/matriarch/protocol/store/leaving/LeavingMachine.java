@@ -9,6 +9,8 @@ import dev.matriarch.protocol.store.key.StatusKey;
 import dev.matriarch.protocol.store.key.StoreChange;
 import dev.matriarch.protocol.store.state.HeldLease;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -254,13 +256,15 @@ public record LeavingMachine(NodeId self) {
             && view.lease() instanceof LeaseView.Mine(var ballot, var until, var record)
             && turn.ownUntil.compareTo(until) < 0
         ? new ElectionView(
-            new LeaseView.Mine(ballot, turn.ownUntil, record),
-            view.orders(),
-            view.incarnation(),
-            view.present(),
-            view.quiet(),
-            view.heir(),
-            view.lost())
+                new LeaseView.Mine(ballot, turn.ownUntil, record),
+                view.orders(),
+                view.incarnation(),
+                view.present(),
+                view.quiet(),
+                view.heir(),
+                view.lost())
+            .withAddressUntil(
+                view.addressUntil().map(it -> Collections.min(List.of(it, turn.ownUntil))))
         : view;
   }
 

@@ -8,6 +8,8 @@ public enum SwitchoverStep {
   CHECKPOINT(Undo.NOTHING),
   /** Have the other standbys follow the successor. */
   MOVE_STANDBYS(Undo.WITHDRAW_ORDER),
+  /** Have the members pause PgBouncer. The hold ends with the switchover. */
+  HOLD_CLIENTS(Undo.NOTHING),
   /** Stop PostgreSQL, and release the lease to the successor. */
   STEP_DOWN(Undo.WITHDRAW_ORDER),
   /** Without a leader, have this member elected even if commits are lost. */
@@ -18,7 +20,7 @@ public enum SwitchoverStep {
   AWAIT_OTHER_AGENT(Undo.NOTHING);
 
   public static final List<SwitchoverStep> ON_LEADER =
-      List.of(CHECKPOINT, MOVE_STANDBYS, STEP_DOWN, AWAIT_PRIMARY);
+      List.of(CHECKPOINT, MOVE_STANDBYS, HOLD_CLIENTS, STEP_DOWN, AWAIT_PRIMARY);
   public static final List<SwitchoverStep> ON_STANDBY_LEADER = List.of(STEP_DOWN, AWAIT_PRIMARY);
   public static final List<SwitchoverStep> WITHOUT_LEADER = List.of(FORCE_ELECTION, AWAIT_PRIMARY);
   public static final List<SwitchoverStep> THROUGH_ETCD = List.of(AWAIT_OTHER_AGENT);

@@ -13,9 +13,9 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The checkpoint before a switchover, which runs while clients still write. */
-public final class SwitchoverCheckpoint {
-  private static final Logger LOG = LoggerFactory.getLogger(SwitchoverCheckpoint.class);
+/** The checkpoint before a planned stop of the primary, which runs while clients still write. */
+public final class CheckpointBeforeStop {
+  private static final Logger LOG = LoggerFactory.getLogger(CheckpointBeforeStop.class);
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   /** After a longer checkpoint, enough buffers may be dirty again to slow down the shutdown. */
@@ -23,16 +23,16 @@ public final class SwitchoverCheckpoint {
 
   private static final int COUNT_MAX = 3;
 
-  private SwitchoverCheckpoint() {}
+  private CheckpointBeforeStop() {}
 
   public static void begin(PostgresHost host, NodeInbox inbox) {
     Consumer<Boolean> ended = done -> inbox.send(now -> new NodeInput.CheckpointEnded(now, done));
     BlockingWork.start(
-        "switchover-checkpoint",
+        "checkpoint",
         () -> run(host),
         ended,
         e -> {
-          LOG.warn("switchover: could not run a checkpoint: {}", e.toString());
+          LOG.warn("before the shutdown: could not run a checkpoint: {}", e.toString());
           ended.accept(false);
         });
   }
@@ -42,9 +42,9 @@ public final class SwitchoverCheckpoint {
       for (var count = 0; count < COUNT_MAX; count++) {
         var began = System.nanoTime();
         switch (Checkpoint.run(connection, TIMEOUT)) {
-          case Outcome.Done(var detail) -> LOG.info("switchover: {}", detail);
+          case Outcome.Done(var detail) -> LOG.info("before the shutdown: {}", detail);
           case Outcome.Failed(var reason) -> {
-            LOG.warn("switchover: {}", reason);
+            LOG.warn("before the shutdown: {}", reason);
             return false;
           }
         }

@@ -1,0 +1,221 @@
+package dev.matriarch.actors.pgbouncer;
+
+import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.actors.postgres.os.HostClock;
+import dev.matriarch.actors.postgres.process.PostgresInstallation;
+import dev.matriarch.actors.postgres.process.PostgresInstallation.Tools;
+import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.pooler.PoolerAction;
+import dev.matriarch.protocol.pooler.PoolerResult;
+import dev.matriarch.protocol.pooler.PoolerRules;
+import dev.matriarch.protocol.pooler.PoolerState;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Performs the actions of {@link PoolerRules} on one PgBouncer process. For one thread. */
+final class ConsoleWork implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(ConsoleWork.class);
+  private static final String PAUSED_ALREADY = "already suspended/paused";
+
+  private final PostgresHost host;
+  private final Path socket;
+  private final HoldFile holdFile;
+  private final DatabasesFile file;
+  private Optional<Console> console = Optional.empty();
+
+  /** Whether the console waits for the answer to PAUSE. It accepts nothing else meanwhile. */
+  private boolean isPausing;
+
+  /** The text that PgBouncer is taken to have loaded. Before 1.24 each RELOAD renews all TLS. */
+  private Optional<String> loaded = Optional.empty();
+
+  private boolean isNewLogin;
+
+  /** Also in the hold file, but the script may have removed that before a late PAUSE. */
+  private List<String> resumeCommands = List.of();
+
+  ConsoleWork(PostgresHost host, Path socket, HoldFile holdFile) {
+    this.host = host;
+    this.socket = socket;
+    this.holdFile = holdFile;
+    file = DatabasesFile.of(host.agent());
+  }
+
+  PoolerState initialState() {
+    var found = holdFile.read();
+    resumeCommands = found.map(HoldFile.Content::commands).orElse(List.of());
+    return found
+        .map(it -> PoolerState.takingOver(it.hold(), it.deadline(), HostClock.now()))
+        .orElse(PoolerState.INITIAL);
+  }
+
+  PoolerResult perform(PoolerAction.Work work) {
+    try {
+      return switch (work) {
+        case PoolerAction.Route(var primary) -> new PoolerResult.Routed(route(primary));
+        case PoolerAction.Evict() -> evict();
+        case PoolerAction.Prepare(var hold, var deadline) -> prepare(hold, deadline);
+        case PoolerAction.Withdraw() -> forget();
+        case PoolerAction.CountLogins() ->
+            new PoolerResult.Logins(
+                (int)
+                    console().run("SHOW POOLS").stream()
+                        .filter(it -> !"0".equals(it.get("sv_login")))
+                        .count());
+        case PoolerAction.Pause() -> pause();
+        case PoolerAction.Resume() -> resume();
+      };
+    } catch (IOException | RuntimeException e) {
+      close();
+      return new PoolerResult.Failed(
+          e.getClass() == IOException.class ? "" + e.getMessage() : e.toString());
+    }
+  }
+
+  private Optional<Endpoint> route(Optional<Endpoint> primary) throws IOException {
+    var user = tools().user();
+    var before = file.read(user);
+    var databases = host.agent().pgBouncer().databases();
+    var text = primary.map(it -> DatabasesFile.text(it, databases)).orElse(before);
+    if (!text.equals(before)) {
+      file.write(text, user);
+    }
+    loaded = loaded.or(() -> Optional.of(before));
+    var open = console();
+    var isKnown = loaded.equals(Optional.of(text));
+    if (!isKnown || (isNewLogin && primary.isPresent() && !target(open).equals(primary))) {
+      open.ask("RELOAD").error().ifPresent(it -> LOG.warn("PgBouncer could not reload: {}", it));
+      loaded = Optional.of(text);
+    }
+    if (isNewLogin && primary.isPresent()) {
+      isNewLogin = false;
+      PgBouncerAdvice.of(open.run("SHOW CONFIG"))
+          .forEach(it -> LOG.warn("PgBouncer: {}. {}", it.finding(), it.hint()));
+    }
+    return target(open);
+  }
+
+  private static Optional<Endpoint> target(Console open) throws IOException {
+    return DatabasesFile.targetIn(open.run("SHOW DATABASES"));
+  }
+
+  /** Connections to a dead host would fill the pool until TCP gives up. */
+  private PoolerResult evict() throws IOException {
+    var open = console();
+    var stale =
+        open.run("SHOW SERVERS").stream()
+            .filter(
+                it -> "1".equals(it.get("close_needed")) && !it.getOrDefault("link", "").isEmpty())
+            .toList();
+    if (stale.isEmpty()) {
+      return new PoolerResult.Done();
+    }
+    LOG.info("closing {} connections of PgBouncer to the previous primary", stale.size());
+    if (!stale.getFirst().containsKey("id")) {
+      return killDatabases(stale.stream().map(it -> it.getOrDefault("database", "")).toList());
+    }
+    var links = stale.stream().map(it -> it.get("link")).collect(Collectors.toSet());
+    for (var client : open.run("SHOW CLIENTS")) {
+      if (links.contains(client.get("ptr"))) {
+        var _ = open.ask("KILL_CLIENT " + Long.parseLong(client.getOrDefault("id", "")));
+      }
+    }
+    return new PoolerResult.Done();
+  }
+
+  /** Before 1.24 there is no KILL_CLIENT. KILL ends idle clients too, and pauses the database. */
+  private PoolerResult killDatabases(List<String> stale) throws IOException {
+    var names =
+        console().run("SHOW DATABASES").stream()
+            .filter(it -> "0".equals(it.get("paused")))
+            .map(it -> it.getOrDefault("name", ""))
+            .filter(it -> stale.contains(it) && it.chars().noneMatch(Character::isISOControl))
+            .map(DatabasesFile::quoted)
+            .toList();
+    var deadline = HostClock.now().plus(PoolerRules.PAUSE_MAX);
+    record(new HoldFile.Content(0, deadline, names.stream().map("RESUME "::concat).toList()));
+    for (var name : names) {
+      var _ = console().ask("KILL " + name);
+    }
+    return resume();
+  }
+
+  private PoolerResult prepare(long hold, Duration deadline) throws IOException {
+    // Always rejected; the message shows a pause. Version 1.18 has no SHOW STATE.
+    if (console().ask("PAUSE pgbouncer").failedWith(PAUSED_ALREADY)) {
+      return new PoolerResult.PausedByOperator();
+    }
+    record(new HoldFile.Content(hold, deadline, List.of("RESUME")));
+    return new PoolerResult.Done();
+  }
+
+  private void record(HoldFile.Content content) throws IOException {
+    holdFile.write(content, Console.command(tools(), socket));
+    resumeCommands = content.commands();
+  }
+
+  private PoolerResult pause() throws IOException {
+    if (!isPausing) {
+      console().send("PAUSE");
+      isPausing = true;
+    }
+    var reply = console.orElseThrow().reply(PoolerRules.COUNT_EVERY);
+    if (reply.isEmpty()) {
+      return new PoolerResult.Pending();
+    }
+    isPausing = false;
+    if (reply.get().failedWith(PAUSED_ALREADY)) {
+      forget();
+      return new PoolerResult.PausedByOperator();
+    }
+    return reply
+        .get()
+        .error()
+        .<PoolerResult>map(PoolerResult.Failed::new)
+        .orElseGet(PoolerResult.Done::new);
+  }
+
+  private PoolerResult resume() throws IOException {
+    for (var command : resumeCommands) {
+      var _ = console().ask(command); // "not paused" is as good
+    }
+    return forget();
+  }
+
+  private PoolerResult forget() throws IOException {
+    resumeCommands = List.of();
+    holdFile.remove();
+    return new PoolerResult.Done();
+  }
+
+  private Console console() throws IOException {
+    if (isPausing) {
+      close();
+    }
+    if (console.isEmpty()) {
+      console = Optional.of(new Console(Console.command(tools(), socket)));
+      isNewLogin = true;
+    }
+    return console.get();
+  }
+
+  private Tools tools() throws IOException {
+    return switch (host.resources().tools().find()) {
+      case PostgresInstallation.Search.Found(var tools) -> tools;
+      case PostgresInstallation.Search.Missing(var reason) -> throw new IOException(reason);
+    };
+  }
+
+  @Override
+  public void close() {
+    console.ifPresent(Console::close);
+    console = Optional.empty();
+    isPausing = false;
+  }
+}

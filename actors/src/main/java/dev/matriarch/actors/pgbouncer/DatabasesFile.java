@@ -1,0 +1,91 @@
+package dev.matriarch.actors.pgbouncer;
+
+import dev.matriarch.actors.postgres.file.DurableFiles;
+import dev.matriarch.actors.postgres.file.FileOwner;
+import dev.matriarch.actors.postgres.os.OsUser;
+import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.protocol.model.Endpoint;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** {@code pgbouncer.ini} in the agent's directory, which the operator's file includes. */
+public record DatabasesFile(Path path) {
+  /** The entry from which the target is read back; {@code *} is not listed until it is used. */
+  private static final String PROBE = "matriarch";
+
+  /** Otherwise a PgBouncer whose agent is down would serve a former primary's stale rows. */
+  private static final String REFUSE_STANDBY =
+      "select pg_terminate_backend(pg_backend_pid()) where pg_is_in_recovery()";
+
+  private static final String HEAD = "; Written by Matriarch. Do not edit.\n[databases]\n";
+
+  public static DatabasesFile of(AgentSettings settings) {
+    return new DatabasesFile(settings.cluster().dataDir().resolve("pgbouncer.ini"));
+  }
+
+  /** The target in the rows of {@code SHOW DATABASES}. */
+  public static Optional<Endpoint> targetIn(List<Map<String, String>> databases) {
+    return databases.stream()
+        .filter(it -> PROBE.equals(it.get("name")) && !it.getOrDefault("host", "").isBlank())
+        .map(it -> Endpoint.parse(it.get("host") + ":" + it.get("port")))
+        .findFirst();
+  }
+
+  static String text(Endpoint primary, SortedMap<String, String> databases) {
+    var entries = new TreeMap<>(databases);
+    entries.putIfAbsent(PROBE, databases.getOrDefault("*", ""));
+    var text = new StringBuilder(HEAD);
+    entries.forEach((name, options) ->
+        text.append(
+            "%s = host='%s' port=%d connect_query='%s' %s"
+                    .formatted(
+                        name.matches("\\w+|[*]") ? name : quoted(name),
+                        // The address comes from another member.
+                        primary.host().replaceAll("[\\p{Cntrl}']", ""),
+                        primary.port(),
+                        REFUSE_STANDBY,
+                        options)
+                    .strip()
+                + "\n"));
+    return text.toString();
+  }
+
+  /** For the file and for the console. */
+  static String quoted(String name) {
+    return '"' + name.replace("\"", "\"\"") + '"';
+  }
+
+  /** Creates it if it is missing, because PgBouncer does not start without it. */
+  String read(OsUser user) throws IOException {
+    if (Files.notExists(path)) {
+      write(HEAD, user);
+    }
+    return new String(Files.readAllBytes(path), StandardCharsets.UTF_8);
+  }
+
+  /**
+   * Replaces it, readable only for its user: options may have passwords. Clients may be waiting, so
+   * it is not synced; after a crash the agent writes it again.
+   */
+  void write(String text, OsUser user) throws IOException {
+    var temporary = Files.createTempFile(DurableFiles.parentOf(path), "pgbouncer", ".new");
+    try {
+      Files.writeString(temporary, text);
+      var owner = FileOwner.of(user.switchTo());
+      if (owner.isPresent()) {
+        owner.get().own(temporary);
+      }
+      Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
+    } finally {
+      Files.deleteIfExists(temporary);
+    }
+  }
+}

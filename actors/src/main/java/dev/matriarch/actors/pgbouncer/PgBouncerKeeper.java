@@ -1,0 +1,131 @@
+package dev.matriarch.actors.pgbouncer;
+
+import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.actors.postgres.os.HostClock;
+import dev.matriarch.actors.postgres.os.NodeInbox;
+import dev.matriarch.actors.upkeep.Problems;
+import dev.matriarch.protocol.lifecycle.PoolerView;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.pooler.PoolerAction;
+import dev.matriarch.protocol.pooler.PoolerGoal;
+import dev.matriarch.protocol.pooler.PoolerResult;
+import dev.matriarch.protocol.pooler.PoolerRules;
+import dev.matriarch.protocol.pooler.PoolerState;
+import dev.matriarch.protocol.status.PoolerReport;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs the {@link PoolerRules} for each PgBouncer process of this host, on a thread each. */
+public final class PgBouncerKeeper implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(PgBouncerKeeper.class);
+
+  private final PostgresHost host;
+  private final NodeInbox inbox;
+  private final Problems problems;
+  private final List<Thread> threads = new ArrayList<>();
+  private final List<PoolerReport> reports = new ArrayList<>();
+  private volatile PoolerGoal goal = PoolerGoal.NONE;
+
+  public PgBouncerKeeper(PostgresHost host, NodeInbox inbox, Problems problems) {
+    this.host = host;
+    this.inbox = inbox;
+    this.problems = problems;
+    for (var socket : host.agent().pgBouncer().sockets()) {
+      var index = threads.size();
+      reports.add(PoolerState.INITIAL.report());
+      threads.add(
+          Thread.ofPlatform().daemon().name("pgbouncer").unstarted(() -> run(index, socket)));
+    }
+    threads.forEach(Thread::start);
+  }
+
+  /** Called after each step of the node machine. */
+  public void look(NodeState node) {
+    var next = threads.isEmpty() ? goal : PoolerView.of(node, host.settings().connectAddress());
+    if (!next.equals(goal)) {
+      goal = next;
+      threads.forEach(LockSupport::unpark);
+    }
+  }
+
+  private void run(int index, Path socket) {
+    var home = host.resources().guardian();
+    var holdFile =
+        new HoldFile(
+            home.controlDir().resolve("pgbouncer-hold" + (index == 0 ? "" : "-" + (index + 1))),
+            home.program().toAbsolutePath().resolveSibling("resume-pgbouncer"));
+    try (var console = new ConsoleWork(host, socket, holdFile)) {
+      var state = console.initialState();
+      report(index, state.report());
+      while (!Thread.currentThread().isInterrupted()) {
+        switch (PoolerRules.next(state, goal, HostClock.now())) {
+          case PoolerAction.Wait(var until) ->
+              LockSupport.parkNanos(until.minus(HostClock.now()).toNanos());
+          case PoolerAction.Work work -> {
+            var result = console.perform(work);
+            var before = state;
+            state = PoolerRules.after(state, work, result, HostClock.now());
+            if (!state.report().equals(before.report())) {
+              report(index, state.report());
+            }
+            log(
+                socket,
+                before,
+                state,
+                work instanceof PoolerAction.Resume && result instanceof PoolerResult.Done);
+          }
+        }
+      }
+    }
+  }
+
+  private synchronized void report(int index, PoolerReport report) {
+    reports.set(index, report);
+    var all = List.copyOf(reports);
+    inbox.send(now -> new NodeInput.PoolersReported(now, all));
+  }
+
+  private void log(Path socket, PoolerState before, PoolerState after, boolean isResumed) {
+    var routing = after.routing();
+    if (!routing.target().equals(before.routing().target())) {
+      routing.target().ifPresent(it -> LOG.info("PgBouncer at {} routes to {}", socket, it));
+    }
+    if (isResumed && HostClock.now().compareTo(after.pause().deadline()) >= 0) {
+      LOG.warn("resumed PgBouncer at {} without waiting any longer for a primary", socket);
+    } else if (isResumed) {
+      LOG.info("resumed PgBouncer at {}", socket);
+    }
+    var problem = problem(socket, routing);
+    if (!problem.equals(problem(socket, before.routing()))
+        && !Thread.currentThread().isInterrupted()) {
+      problems.report("pgbouncer " + socket, problem);
+      problem.ifPresent(LOG::warn);
+    }
+  }
+
+  private Optional<String> problem(Path socket, PoolerState.Routing routing) {
+    if (routing.failure().isPresent()) {
+      return routing
+          .failure()
+          .map(it -> "could not control PgBouncer at %s: %s".formatted(socket, it));
+    }
+    return routing
+        .primary()
+        .filter(_ -> !routing.target().equals(routing.primary()))
+        .map(it ->
+            "could not point PgBouncer at %s to the primary %s. Add \"%%include %s\" to its configuration, check its log, and reload it."
+                .formatted(socket, it, DatabasesFile.of(host.agent()).path()));
+  }
+
+  /** A pause is left to the next agent, or to the script. */
+  @Override
+  public void close() {
+    threads.forEach(Thread::interrupt);
+  }
+}

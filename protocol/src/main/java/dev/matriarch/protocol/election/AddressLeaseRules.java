@@ -1,0 +1,65 @@
+package dev.matriarch.protocol.election;
+
+import dev.matriarch.protocol.election.state.ElectionMessage;
+import dev.matriarch.protocol.election.state.ElectionRole;
+import dev.matriarch.protocol.election.state.Grant;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.record.Voter;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Grants the {@link AddressLease}. A voter grants it to one member at a time, for longer than that
+ * member counts on it, so no two members have it from a majority at once.
+ */
+final class AddressLeaseRules {
+  /** Covers the time that the keeper needs to remove an address. */
+  private static final Duration MARGIN = Duration.ofMillis(100);
+
+  private AddressLeaseRules() {}
+
+  /** Returns whether this voter grants it with its answer to a heartbeat. */
+  static boolean grant(Transition turn, NodeId leader) {
+    var lease = turn.address;
+    var length = turn.timing().suspicion().plus(MARGIN);
+    if (!turn.reached(lease.startedAt().plus(length)) || lease.grant().blocks(leader, turn.now)) {
+      return false;
+    }
+    turn.address = lease.with(lease.grant().extended(leader, turn.now.plus(length)));
+    return true;
+  }
+
+  static void granted(
+      Transition turn, ElectionRole.Leading leading, ElectionMessage.Granted answer, Voter voter) {
+    var sent = leading.beats().get(answer.number());
+    if (sent == null || !answer.address()) {
+      return;
+    }
+    var granted = new HashMap<>(turn.address.granted());
+    granted.merge(voter, sent.sentAt(), (one, other) -> one.compareTo(other) > 0 ? one : other);
+    var end = sent.sentAt().plus(turn.timing().lease(turn.timing().suspicion().toMillis()));
+    var until = turn.address.until();
+    if (until.filter(it -> it.compareTo(end) >= 0).isEmpty()) {
+      var by = new HashSet<>(granted.keySet());
+      by.removeIf(it -> granted.getOrDefault(it, Duration.ZERO).compareTo(sent.sentAt()) < 0);
+      until = leading.chosen().record().isQuorum(by) ? Optional.of(end) : until;
+    }
+    turn.address = turn.address.with(Collections.unmodifiableMap(granted), until);
+  }
+
+  /** The leader has removed the addresses, and releases its lease. */
+  static void givenUp(Transition turn) {
+    turn.address = turn.address.with(Map.of(), Optional.empty());
+  }
+
+  static void released(Transition turn, NodeId leader) {
+    var grant = turn.address.grant();
+    if (grant.holder().equals(Optional.of(leader))) {
+      turn.address = turn.address.with(new Grant(grant.holder(), turn.now));
+    }
+  }
+}

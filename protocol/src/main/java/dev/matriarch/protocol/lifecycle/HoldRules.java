@@ -1,0 +1,204 @@
+package dev.matriarch.protocol.lifecycle;
+
+import dev.matriarch.protocol.lifecycle.state.NodeEffect;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.client.ClientHold;
+import dev.matriarch.protocol.lifecycle.state.client.ClientHold.Cause;
+import dev.matriarch.protocol.lifecycle.state.client.ClientHold.Stage;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.node.state.WritePathVerdict;
+import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.postgres.PgRole;
+import dev.matriarch.protocol.postgres.PgState;
+import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.PoolerReport;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Has the members pause PgBouncer before the leader stops its primary on purpose, so that clients
+ * wait instead of failing. A failover has no hold: an agent that is only cut off must not delay the
+ * clients of a healthy primary.
+ */
+final class HoldRules {
+  /** All clients wait during an attempt, so one long transaction must not prolong it. */
+  private static final Duration ATTEMPT = Duration.ofSeconds(1);
+
+  private static final Duration BETWEEN_ATTEMPTS = Duration.ofSeconds(2);
+  private static final Duration CHECKPOINT_MAX = Duration.ofSeconds(30);
+  private static final int ATTEMPTS = 3;
+
+  /** Whether the primary may be stopped. */
+  sealed interface Verdict {
+    record Wait() implements Verdict {}
+
+    record Proceed() implements Verdict {}
+
+    record Refuse(String why) implements Verdict {}
+  }
+
+  private HoldRules() {}
+
+  /** Lets the members prepare. The caller has run a checkpoint. */
+  static void announce(NodeTurn turn, Cause cause) {
+    if (turn.clients.hold().isEmpty() && isUseful(turn.node())) {
+      set(turn, created(turn, cause, Stage.ANNOUNCED, turn.now));
+    }
+  }
+
+  /**
+   * Begins or continues the hold.
+   *
+   * @param isUrgent proceed after one attempt, even if it has failed
+   */
+  static Verdict await(NodeTurn turn, Cause cause, boolean isUrgent) {
+    if (!isUseful(turn.node())) {
+      return new Verdict.Proceed();
+    }
+    if (turn.clients.hold().isEmpty()) {
+      set(turn, created(turn, cause, Stage.CHECKPOINT, turn.now.plus(CHECKPOINT_MAX)));
+      turn.emit(new NodeEffect.RunCheckpoint());
+    }
+    var hold = turn.clients.hold().orElseThrow();
+    if (hold.cause() != cause && cause != Cause.AGENT_STOP) {
+      return new Verdict.Wait();
+    }
+    hold = hold.with(cause);
+    var hasNotBegun = hold.stage() == Stage.CHECKPOINT || hold.stage() == Stage.ANNOUNCED;
+    if (hasNotBegun && turn.hasCome(hold.until())) {
+      hold = hold.in(Stage.PAUSING, turn.now.plus(ATTEMPT));
+      turn.info("pausing PgBouncer on all members");
+      if (hold.attempt() == ATTEMPTS) {
+        turn.emit(new NodeEffect.ListTransactions());
+      }
+    }
+    set(turn, hold);
+    return switch (hold.stage()) {
+      case CHECKPOINT, ANNOUNCED -> new Verdict.Wait();
+      case PAUSING -> whilePausing(turn, hold, isUrgent);
+      case HELD -> new Verdict.Proceed();
+    };
+  }
+
+  private static ClientHold created(NodeTurn turn, Cause cause, Stage stage, Duration until) {
+    // The clock makes the number differ from those of earlier agents and of other leaders.
+    return new ClientHold(cause, stage, turn.now.toNanos() + 1, until, 1, List.of(), List.of());
+  }
+
+  /** A primary that does not commit would never let the transactions end. */
+  private static boolean isUseful(NodeState node) {
+    var writes = node.writes().verdict();
+    return node.holdsLease()
+        && node.reported().role() == PgRole.PRIMARY
+        && node.reported().state() == PgState.RUNNING
+        && (writes instanceof WritePathVerdict.Fine || writes instanceof WritePathVerdict.Look)
+        && Stream.concat(
+                node.clients().poolers().stream(),
+                node.members().all().values().stream()
+                    .flatMap(it -> it.poolers().orElse(List.of()).stream()))
+            .anyMatch(PoolerReport::routes);
+  }
+
+  private static Verdict whilePausing(NodeTurn turn, ClientHold hold, boolean isUrgent) {
+    var busy = new ArrayList<NodeId>();
+    var skipped = new ArrayList<NodeId>();
+    var isAwaited = false;
+    for (var member : poolers(turn.node(), turn.now).entrySet()) {
+      var poolers = member.getValue();
+      var answered = poolers.stream().filter(it -> it.hold() == hold.number()).toList();
+      isAwaited |= poolers.stream().anyMatch(it -> it.routes() && it.hold() != hold.number());
+      if (answered.stream().anyMatch(it -> it.state() == PoolerReport.State.PAUSING)) {
+        busy.add(member.getKey());
+      }
+      var paused = answered.stream().filter(it -> it.state() == PoolerReport.State.PAUSED).count();
+      if (paused == 0 || paused < poolers.size()) {
+        skipped.add(member.getKey());
+      }
+    }
+    if ((isAwaited || !busy.isEmpty()) && !turn.hasCome(hold.until())) {
+      return new Verdict.Wait();
+    }
+    if (busy.isEmpty() || isUrgent) {
+      set(turn, hold.heldWithout(List.copyOf(skipped)));
+      turn.info(skipped.isEmpty() ? "PgBouncer is paused on all members" : notPaused(skipped));
+      return new Verdict.Proceed();
+    }
+    var why = "transactions through PgBouncer on %s did not end within 1 s".formatted(names(busy));
+    if (hold.attempt() < ATTEMPTS) {
+      turn.info(why + "; resuming, and trying again in 2 s");
+      set(turn, hold.nextAttempt(turn.now.plus(BETWEEN_ATTEMPTS)));
+      return new Verdict.Wait();
+    }
+    var oldest =
+        hold.transactions().isEmpty()
+            ? ""
+            : " The oldest transactions: %s.".formatted(String.join("; ", hold.transactions()));
+    return new Verdict.Refuse(
+        "%s, in %d attempts.%s Wait for them, or end them with pg_terminate_backend()."
+            .formatted(why, ATTEMPTS, oldest));
+  }
+
+  /** For each member with PostgreSQL; none for one that is unreachable. */
+  private static SortedMap<NodeId, List<PoolerReport>> poolers(NodeState node, Duration now) {
+    var all = new TreeMap<NodeId, List<PoolerReport>>();
+    for (var member : node.members().addresses().keySet()) {
+      var status = node.members().of(member).filter(_ -> !node.isLost(member, now));
+      all.put(member, status.flatMap(MemberStatus::poolers).orElse(List.of()));
+    }
+    all.put(node.self(), node.clients().poolers());
+    return all;
+  }
+
+  /** Adds the members that were skipped to the answer of a request that has succeeded. */
+  static OperatorAnswer withSkipped(NodeTurn turn, OperatorAnswer answer) {
+    return turn.clients
+        .hold()
+        .map(ClientHold::skipped)
+        .filter(it -> !it.isEmpty() && answer.result() == OperatorAnswer.Result.DONE)
+        .map(it -> new OperatorAnswer(answer.result(), answer.text() + "; " + notPaused(it)))
+        .orElse(answer);
+  }
+
+  private static String notPaused(List<NodeId> members) {
+    return "no PgBouncer was paused on " + names(members);
+  }
+
+  private static String names(List<NodeId> members) {
+    return members.stream().map(NodeId::value).collect(Collectors.joining(", "));
+  }
+
+  static void checkpointEnded(NodeTurn turn) {
+    turn.clients
+        .hold()
+        .filter(it -> it.stage() == Stage.CHECKPOINT)
+        .ifPresent(it -> set(turn, it.in(Stage.ANNOUNCED, turn.now)));
+  }
+
+  static void listed(NodeTurn turn, List<String> transactions) {
+    turn.clients = turn.clients.with(turn.clients.hold().map(it -> it.with(transactions)));
+  }
+
+  /** Ends the hold of a request that has been answered. */
+  static void finish(NodeTurn turn) {
+    turn.clients =
+        turn.clients.with(
+            turn.clients
+                .hold()
+                .filter(it ->
+                    switch (it.cause()) {
+                      case SWITCHOVER -> turn.switchover.isPresent();
+                      case RESTART -> turn.restart.isPresent();
+                      case AGENT_STOP -> true;
+                    }));
+  }
+
+  private static void set(NodeTurn turn, ClientHold hold) {
+    turn.clients = turn.clients.with(Optional.of(hold));
+  }
+}

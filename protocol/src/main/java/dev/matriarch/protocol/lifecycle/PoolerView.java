@@ -1,0 +1,39 @@
+package dev.matriarch.protocol.lifecycle;
+
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.client.ClientHold;
+import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.pooler.PoolerGoal;
+import dev.matriarch.protocol.postgres.PgRole;
+import dev.matriarch.protocol.status.Hindrance;
+import dev.matriarch.protocol.status.MemberStatus;
+import java.util.Optional;
+
+/** Reduces the node's state to what the {@link PoolerRules} decide on. */
+public final class PoolerView {
+  private PoolerView() {}
+
+  /** The goal of the PgBouncer beside the server whose address is {@code own}. */
+  public static PoolerGoal of(NodeState node, Endpoint own) {
+    var leader = node.leaderStatus().filter(_ -> !node.holdsLease());
+    var primary =
+        node.holdsLease()
+            ? Optional.of(own).filter(_ -> node.servesAsLeader() && !node.followsSource())
+            : leader
+                .filter(it -> it.role() == PgRole.PRIMARY && it.runsOn(node.timeline()))
+                .flatMap(MemberStatus::postgres);
+    var hold =
+        node.holdsLease()
+            ? node.clients().hold().flatMap(ClientHold::published)
+            : leader.flatMap(MemberStatus::hold);
+    return new PoolerGoal(primary, hold, node.stop().asked() && !hasOtherCandidate(node));
+  }
+
+  /** False when the whole cluster is being shut down. */
+  static boolean hasOtherCandidate(NodeState node) {
+    return node.members().all().values().stream()
+        .filter(it -> !it.node().equals(node.self()) && it.postgres().isPresent())
+        .anyMatch(it ->
+            it.ability().filter(its -> its.hindrances().contains(Hindrance.STOPPING)).isEmpty());
+  }
+}

@@ -1,0 +1,83 @@
+package dev.matriarch.protocol.timeline;
+
+import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.model.StandbyCluster;
+import java.util.Optional;
+
+/** Chooses how a data directory becomes a standby of a server: as it is, rewound or cloned. */
+public final class RejoinRules {
+  /** The choice, with its reason. */
+  public sealed interface Verdict {
+    record Fit(String why) implements Verdict {}
+
+    record Unfit(Rejoin rejoin, String why) implements Verdict {}
+
+    /** Nothing is known against the local data, so it stays as it is for now. */
+    record Wait(String why) implements Verdict {}
+
+    /** The comparison has failed. */
+    record Unknown(String why) implements Verdict {}
+  }
+
+  private RejoinRules() {}
+
+  /**
+   * Against a running server.
+   *
+   * @param isStandbyLeader that server is a standby itself, and may not have reached the fork.
+   *     pg_rewind would then remove files that it does not have yet
+   */
+  public static Verdict against(
+      Divergence.LocalWal local,
+      Divergence.LeaderWal leader,
+      boolean canRewind,
+      boolean isStandbyLeader) {
+    var mayBeBehind = isStandbyLeader && local.end().timeline() > leader.timeline();
+    var back = canRewind && !mayBeBehind ? Rejoin.REWIND : Rejoin.CLONE;
+    return switch (Divergence.judge(local, leader)) {
+      case Divergence.Same() -> new Verdict.Fit("the local WAL is on the leader's timeline");
+      case Divergence.Behind() ->
+          new Verdict.Fit("the local WAL has not diverged from the leader's");
+      case Divergence.Diverged(var why) ->
+          new Verdict.Unfit(back, "the local WAL has diverged from the leader's: " + why);
+      case Divergence.RewindDecides(var why) ->
+          new Verdict.Unfit(
+              back, "only pg_rewind can determine whether a rewind is required: " + why);
+      case Divergence.Unknown(var why) -> new Verdict.Unknown(why);
+    };
+  }
+
+  /** Why a standby leader does not compare its WAL with this server of the source yet. */
+  public static Optional<Verdict> beforeSource(
+      StandbyCluster source, Endpoint server, boolean isPrimary, int timeline, int ownTimeline) {
+    if (!isPrimary && source.hosts().size() > 1) {
+      return Optional.of(new Verdict.Wait("none of %s is a primary".formatted(source.addresses())));
+    }
+    // It may yet reach the local timeline, as during a swap of the two clusters.
+    return !isPrimary && timeline < ownTimeline
+        ? Optional.of(new Verdict.Wait("%s is a standby on an earlier timeline".formatted(server)))
+        : Optional.empty();
+  }
+
+  /**
+   * Against the archive of a source, which pg_rewind cannot read.
+   *
+   * @param newest the newest timeline whose history file was restored
+   * @param hasBackup whether a command that restores a backup is configured
+   */
+  public static Verdict againstArchive(
+      Optional<Divergence.LocalWal> local,
+      Optional<Divergence.LeaderWal> newest,
+      boolean hasBackup) {
+    if (local.isPresent()
+        && newest.filter(it -> it.timeline() > local.get().end().timeline()).isPresent()
+        && Divergence.judge(local.get(), newest.get()) instanceof Divergence.Diverged(var why)) {
+      var text = "the local WAL has diverged from the archive's: " + why;
+      return hasBackup
+          ? new Verdict.Unfit(Rejoin.CLONE, text)
+          : new Verdict.Wait(
+              text + ". Set standby_cluster.create_replica_methods to restore a backup");
+    }
+    return new Verdict.Fit("the local WAL matches the archive");
+  }
+}

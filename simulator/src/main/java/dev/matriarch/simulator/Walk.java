@@ -8,6 +8,7 @@ import dev.matriarch.simulator.etcd.mutation.StoreRule;
 import dev.matriarch.simulator.mark.WalkReport;
 import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.stage.Stage;
+import dev.matriarch.simulator.world.Clients;
 import dev.matriarch.simulator.world.Slots;
 import dev.matriarch.simulator.world.World;
 import java.util.Arrays;
@@ -43,24 +44,30 @@ public final class Walk {
             out.accept(
                 String.format(
                     Locale.ROOT, "%9.3f s  %s  %s", world.time.nowUs() / 1e6, node, text))));
-    return run(seed, world, off.isEmpty() && Slots.areIn(seed));
+    return run(
+        seed, world, off.isEmpty() && Slots.areIn(seed), off.isEmpty() && Clients.areIn(seed));
   }
 
   private static WalkReport run(long seed, ElectionWorld world) {
     return run(
         seed,
         world,
-        world.mutation == Mutation.NONE ? Slots.areIn(seed) : world.mutation.needsSlots());
+        world.mutation == Mutation.NONE ? Slots.areIn(seed) : world.mutation.needsSlots(),
+        world.mutation == Mutation.NONE ? Clients.areIn(seed) : world.mutation.needsClients());
   }
 
-  private static WalkReport run(long seed, World<?> world, boolean hasSlots) {
+  private static WalkReport run(long seed, World<?> world, boolean hasSlots, boolean hasClients) {
     var failure = Optional.<WalkReport.Failure>empty();
     try {
       if (hasSlots) {
         world.slots.begin(seed);
       }
+      if (hasClients) {
+        world.clients.begin(seed);
+      }
       world.run();
       world.slots.end();
+      world.clients.end();
     } catch (RuntimeException e) {
       var kind =
           switch (e) {

@@ -45,7 +45,12 @@ final class Disturbances {
     var leader = recovery.leader().orElseThrow();
     var run = leader.postgres.run();
     for (var i = 0; i < COUNT; i++) {
-      passes(disturb(leader) + CALM_US);
+      passes(disturb(leader));
+      Violation.require(
+          world.clients.canReach(leader),
+          () ->
+              "the virtual IP returns to %s later than the disturbance ends".formatted(leader.id));
+      passes(CALM_US);
       Violation.require(
           leader.lease().isPresent() && leader.postgres.run() == run,
           () -> "the primary on %s was stopped although nothing had failed".formatted(leader.id));

@@ -67,6 +67,9 @@ public final class MutantRules {
     if (mutation == Mutation.NONE) {
       return machine.step(state, input);
     }
+    if (mutation == Mutation.ADDRESS_GRANT_FORGOTTEN) {
+      return machine.step(MutantState.withoutAddressGrant(state), input);
+    }
     return switch (input) {
       case ElectionInput.Received(_, ElectionMessage.Refused refused, _)
           when mutation == Mutation.DOES_NOT_STAND_AGAIN

@@ -370,7 +370,34 @@ public enum Mutation {
       Needs.SLOTS,
       Shows.NOT_WELL,
       "slots-first",
-      "a standby that has the logical slots is promoted first");
+      "a standby that has the logical slots is promoted first"),
+
+  // PgBouncer and the virtual IP.
+  STOPPED_BEFORE_THE_PAUSE(
+      Needs.CLIENTS,
+      Shows.NOT_WELL,
+      "pause-first",
+      "a planned stop of the primary waits until every PgBouncer is paused"),
+  RESUMED_WITHOUT_A_PRIMARY(
+      Needs.CLIENTS,
+      Shows.NOT_WELL,
+      "resume-last",
+      "PgBouncer is resumed only when it routes to a running primary"),
+  NO_RESUME_SCRIPT(
+      Needs.CLIENTS,
+      Shows.VIOLATION,
+      "resume-script",
+      "a pause of PgBouncer ends at its deadline even without the agent"),
+  ADDRESS_GRANT_FORGOTTEN(
+      Needs.CLIENTS,
+      Shows.VIOLATION,
+      "address-lease",
+      "a voter grants the virtual IP to one member at a time"),
+  RELEASED_WITH_THE_ADDRESS(
+      Needs.CLIENTS,
+      Shows.VIOLATION,
+      "address-first",
+      "a lease is released only after the virtual IP is gone");
 
   private enum Needs {
     EITHER,
@@ -378,6 +405,8 @@ public enum Mutation {
     SYNCHRONOUS,
     /** In synchronous mode. */
     SLOTS,
+    /** In synchronous mode. */
+    CLIENTS,
     DISTURBANCES
   }
 
@@ -422,6 +451,11 @@ public enum Mutation {
   /** Whether only a run with replication slots shows that the rule is off. */
   public boolean needsSlots() {
     return needs == Needs.SLOTS;
+  }
+
+  /** Whether only a run with PgBouncer and a virtual IP shows that the rule is off. */
+  public boolean needsClients() {
+    return needs == Needs.CLIENTS;
   }
 
   /** Whether its absence shows as a failover in a cluster where nothing has failed. */

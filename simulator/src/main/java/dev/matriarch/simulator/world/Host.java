@@ -105,6 +105,7 @@ public abstract class Host {
     on = false;
     agent().crash();
     postgres.died();
+    world.clients.crashed(this);
     world.time.after(
         forUs,
         () -> {

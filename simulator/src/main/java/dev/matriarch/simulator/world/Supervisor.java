@@ -52,6 +52,8 @@ public final class Supervisor {
   private final Probe probe;
   private final Operations operations;
   private final SyncSettingWork sync;
+  private final Optional<AddressKeeper> address;
+  private final Optional<PoolerLoop> pooler;
   private final Map<Long, Consumer<OperatorAnswer>> replies = new HashMap<>();
 
   /** Inputs that arrived while this supervisor hung before a line to the guardian. */
@@ -75,9 +77,10 @@ public final class Supervisor {
     agent = host.agent();
     toElection = new Mailbox(host);
     fromElection = new Mailbox(host);
+    address = world.clients.keeper(host);
     node =
         world.machine.started(
-            new LocalMember(host.id, host.witness, members, world.founding(), false));
+            new LocalMember(host.id, host.witness, members, world.founding(), address.isPresent()));
     guardian = new GuardianLink(host, node.dynamic().ttl());
     probe = new Probe(host, this);
     operations = new Operations(host, this, guardian);
@@ -90,13 +93,20 @@ public final class Supervisor {
               now -> new NodeInput.PostmasterExited(now, byGuardian));
         };
     later(0, NodeInput.Poll::new);
+    pooler = world.clients.attach(host, this);
+  }
+
+  boolean hasStopped() {
+    return stopped;
   }
 
   public NodeState node() {
     return node;
   }
 
-  public void show(ElectionView view) {
+  public void show(ElectionView whole) {
+    // Each change costs a step, so a run without a virtual IP is spared those of its lease.
+    var view = address.isPresent() ? whole : whole.withAddressUntil(Optional.empty());
     if (!shown.equals(Optional.of(view))) {
       shown = Optional.of(view);
       fromElection.send(() -> take(now -> new NodeInput.Leadership(now, view)));
@@ -152,6 +162,7 @@ public final class Supervisor {
     } else if (!stopped) {
       var step = world.machine.step(node, input.apply(host.now()));
       node = step.state();
+      pooler.ifPresent(it -> it.look(node));
       step.effects().forEach(this::perform);
     }
   }
@@ -192,7 +203,7 @@ public final class Supervisor {
           sync.perform(change);
         }
       }
-      case NodeEffect.OnAddress _ -> {}
+      case NodeEffect.OnAddress order -> address.ifPresent(it -> it.perform(order, this));
       case NodeEffect.OnWrites check -> probe.perform(check);
     }
   }
@@ -277,7 +288,11 @@ public final class Supervisor {
   private void publish() {
     // Building the status at every decision would take a tenth of a run.
     var basis =
-        List.of(host.witness ? world.time.nowUs() : probe.count(), node.reported(), node.stop());
+        List.of(
+            host.witness ? world.time.nowUs() : probe.count(),
+            node.reported(),
+            node.stop(),
+            node.clients());
     if (basis.equals(published)) {
       return;
     }

@@ -31,6 +31,7 @@ public abstract class World<H extends Host> {
   public final Marks marks = new Marks();
   public final Trace trace;
   public final Slots slots = new Slots(this);
+  public final Clients clients = new Clients(this);
 
   /** False once the faults have ended. */
   public boolean hostile = true;

@@ -1,0 +1,157 @@
+package dev.matriarch.simulator.world;
+
+import dev.matriarch.protocol.lifecycle.PoolerView;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.pooler.PoolerAction;
+import dev.matriarch.protocol.pooler.PoolerGoal;
+import dev.matriarch.protocol.pooler.PoolerResult;
+import dev.matriarch.protocol.pooler.PoolerRules;
+import dev.matriarch.protocol.pooler.PoolerState;
+import dev.matriarch.protocol.status.PoolerReport;
+import dev.matriarch.simulator.basis.Dice;
+import dev.matriarch.simulator.mark.ClientMark;
+import dev.matriarch.simulator.mutation.Mutation;
+import java.util.List;
+import java.util.Optional;
+
+/** Runs an agent's {@link PoolerRules}. The agent may die or freeze after any action. */
+final class PoolerLoop {
+  private final Host host;
+  private final World<?> world;
+  private final Dice dice;
+  private final Supervisor supervisor;
+  private final PgBouncer pooler;
+  private PoolerState state;
+  private PoolerGoal goal = PoolerGoal.NONE;
+  private long turn;
+  private boolean isWorking;
+
+  PoolerLoop(Host host, Supervisor supervisor, PgBouncer pooler) {
+    this.host = host;
+    this.supervisor = supervisor;
+    this.pooler = pooler;
+    world = host.world;
+    dice = world.clients.dice;
+    state =
+        pooler
+            .note
+            .map(it -> PoolerState.takingOver(it.hold(), it.deadline(), host.now()))
+            .orElse(PoolerState.INITIAL);
+    pooler.note.ifPresent(_ -> world.marks.reached(ClientMark.PAUSE_TAKEN_OVER));
+    pooler.isAgentHolding = () -> state.pause().phase() != PoolerState.Phase.OPEN;
+    runIn(0);
+  }
+
+  void look(NodeState node) {
+    var next = PoolerView.of(node, host.address);
+    if (world.mutation == Mutation.RESUMED_WITHOUT_A_PRIMARY) {
+      next = new PoolerGoal(next.primary().or(goal::primary), next.hold(), next.isAbandoned());
+    }
+    if (!next.equals(goal)) {
+      goal = next;
+      if (!isWorking) {
+        runIn(0);
+      }
+    }
+  }
+
+  private void runIn(long delayUs) {
+    var thisTurn = ++turn;
+    host.agent()
+        .later(
+            delayUs,
+            () -> {
+              if (turn == thisTurn && !supervisor.hasStopped()) {
+                run();
+              }
+            });
+  }
+
+  private void run() {
+    switch (PoolerRules.next(state, goal, host.now())) {
+      case PoolerAction.Wait(var until) -> runIn(host.clock.untilUs(until, world.time.nowUs()) + 1);
+      case PoolerAction.Work work -> {
+        var result = perform(work);
+        isWorking = true;
+        host.agent()
+            .later(
+                result instanceof PoolerResult.Pending ? 20_000 : dice.between(100, 4_000),
+                () -> ended(work, result));
+        var isStep =
+            !(work instanceof PoolerAction.Route
+                || work instanceof PoolerAction.CountLogins
+                || result instanceof PoolerResult.Pending);
+        if (isStep) {
+          host.note(() -> "PgBouncer: %s".formatted(work.getClass().getSimpleName()));
+          ambush();
+        }
+      }
+    }
+  }
+
+  private void ambush() {
+    if (world.hostile && dice.hits(0.04)) {
+      var forUs = dice.between(1_000, dice.hits(0.3) ? 17_000_000 : 2_000_000);
+      if (dice.hits(0.5)) {
+        host.restartAgent(forUs);
+      } else {
+        host.agent().pause(forUs);
+      }
+    }
+  }
+
+  private void ended(PoolerAction.Work work, PoolerResult result) {
+    var before = state.report();
+    state = PoolerRules.after(state, work, result, host.now());
+    isWorking = false;
+    var report = state.report();
+    if (!report.equals(before)) {
+      var told =
+          world.mutation == Mutation.STOPPED_BEFORE_THE_PAUSE && report.holds()
+              ? new PoolerReport(PoolerReport.State.PAUSED, report.hold())
+              : report;
+      supervisor.take(now -> new NodeInput.PoolersReported(now, List.of(told)));
+    }
+    runIn(0);
+  }
+
+  private PoolerResult perform(PoolerAction.Work work) {
+    var phase = state.pause().phase();
+    // A PAUSE that fails may have been sent. KILL is not modeled.
+    if (world.hostile
+        && dice.hits(0.01)
+        && !(work instanceof PoolerAction.Evict || work instanceof PoolerAction.Withdraw)) {
+      return new PoolerResult.Failed("the console does not answer");
+    }
+    switch (work) {
+      case PoolerAction.Route(var primary) -> {
+        pooler.target = primary.or(() -> pooler.target);
+        return new PoolerResult.Routed(pooler.target);
+      }
+      case PoolerAction.CountLogins() -> {
+        return new PoolerResult.Logins(dice.hits(0.02) ? 1 : 0);
+      }
+      case PoolerAction.Prepare(var hold, var deadline) -> {
+        if (pooler.isPaused()) {
+          return new PoolerResult.PausedByOperator();
+        }
+        pooler.prepare(new PgBouncer.Note(hold, deadline));
+      }
+      case PoolerAction.Pause() -> {
+        if (phase == PoolerState.Phase.PREPARED) {
+          pooler.pause();
+        }
+        if (!pooler.isDrained()) {
+          return pooler.isPaused()
+              ? new PoolerResult.Pending()
+              : new PoolerResult.Failed("restarted");
+        }
+      }
+      case PoolerAction.Withdraw() -> pooler.note = Optional.empty();
+      case PoolerAction.Resume() -> pooler.resume();
+      case PoolerAction.Evict() -> {}
+    }
+    return new PoolerResult.Done();
+  }
+}

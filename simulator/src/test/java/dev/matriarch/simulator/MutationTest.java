@@ -55,6 +55,7 @@ class MutationTest {
     NOTICED_LAST_BY.put(Mutation.UNFENCED_PROMISE_COUNTS, 50L);
     NOTICED_LAST_BY.put(Mutation.SECOND_SITE_OPTIONAL, 19L);
     NOTICED_LAST_BY.put(Mutation.DEMOTED_WITHOUT_WAITING, 12L);
+    NOTICED_LAST_BY.put(Mutation.RELEASED_WITH_THE_ADDRESS, 10L);
   }
 
   static Stream<Mutation> mutations() {

@@ -54,7 +54,7 @@ final class AgentStopRules {
             node.syncSet().filter(_ -> streams), me, stop.since().map(turn.now::minus));
     var mayProceed = verdict != SyncSetExit.Verdict.WAIT && areClientsHeld(turn);
     turn.stop = new AgentStop(true, Optional.of(since), mayProceed, stop.streamed());
-    switch (verdict) {
+    switch (node.holdsLease() ? SyncSetExit.Verdict.FREE : verdict) {
       case FREE, WAIT -> {}
       case OUT -> turn.info("this member is no longer a synchronous standby; stopping PostgreSQL");
       case OVERDUE ->

@@ -8,8 +8,9 @@ import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.status.Ability;
-import dev.matriarch.protocol.status.EarlyFollowers;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.PoolerReport;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
@@ -58,11 +59,15 @@ public final class Statuses {
 
   /** The same, of one that streams from that member. */
   static MemberStatus from(NodeId upstream, MemberStatus status) {
-    return following(Optional.of(upstream), Optional.empty(), status);
+    return changed(Optional.of(upstream), status.poolers(), status);
   }
 
-  private static MemberStatus following(
-      Optional<NodeId> upstream, Optional<EarlyFollowers> followers, MemberStatus status) {
+  static MemberStatus with(PoolerReport pooler, MemberStatus status) {
+    return changed(status.upstream(), Optional.of(List.of(pooler)), status);
+  }
+
+  private static MemberStatus changed(
+      Optional<NodeId> upstream, Optional<List<PoolerReport>> poolers, MemberStatus status) {
     return new MemberStatus(
         status.node(),
         status.version(),
@@ -89,7 +94,7 @@ public final class Statuses {
         status.ability(),
         status.trouble(),
         upstream,
-        followers,
+        status.earlyFollowers(),
         status.leaderEnd(),
         status.pendingParameters(),
         status.scheduledRestart(),
@@ -99,7 +104,7 @@ public final class Statuses {
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),
-        Optional.empty());
+        poolers);
   }
 
   private static MemberStatus status(

@@ -52,10 +52,14 @@ final class Recovery {
   }
 
   /**
-   * A set that chance picks may lack copies for good, and then keeps all standbys with the leader.
+   * A set that chance picks may lack copies for good, as may one that needs a second site, and then
+   * keeps all standbys with the leader.
    */
   private boolean isNeeded(ElectionHost leader, Host standby) {
+    var isBlocked =
+        world.wish.policy().filter(it -> !world.sites.mayCommit(world.sites.placed(it), leader));
     return (world.setup.synchronous() && world.wish.policy().isEmpty())
+        || isBlocked.isPresent()
         || leader
             .disk
             .record()

@@ -132,6 +132,11 @@ public final class StoreWorld extends World<StoreHost> {
     return false;
   }
 
+  @Override
+  protected boolean leavesMembersBehind() {
+    return leaves;
+  }
+
   /** The setting by which a change is found again. */
   static String nameOf(long change) {
     return "c" + change;

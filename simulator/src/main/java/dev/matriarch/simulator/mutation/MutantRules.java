@@ -53,6 +53,10 @@ public final class MutantRules {
 
   public ElectionView outlook(ElectionState state, Duration now) {
     var it = machine.outlook(state, now);
+    if (mutation == Mutation.ADDRESS_FOR_THE_WHOLE_LEASE
+        && it.lease() instanceof LeaseView.Mine mine) {
+      return it.withAddressUntil(Optional.of(mine.until()));
+    }
     if (mutation != Mutation.BETTER_WAL_NOT_FETCHED
         && mutation != Mutation.STANDS_AGAIN_ON_AN_UNCHOSEN_RECORD) {
       return it;
@@ -66,9 +70,6 @@ public final class MutantRules {
   public ElectionStep step(ElectionState state, ElectionInput input) {
     if (mutation == Mutation.NONE) {
       return machine.step(state, input);
-    }
-    if (mutation == Mutation.ADDRESS_GRANT_FORGOTTEN) {
-      return machine.step(MutantState.withoutAddressGrant(state), input);
     }
     return switch (input) {
       case ElectionInput.Received(_, ElectionMessage.Refused refused, _)

@@ -185,20 +185,4 @@ final class MutantState {
   static Optional<ElectionRole.Leading> leading(ElectionState state) {
     return state.standing() instanceof ElectionRole.Leading it ? Optional.of(it) : Optional.empty();
   }
-
-  static ElectionState withoutAddressGrant(ElectionState state) {
-    return new ElectionState(
-        state.voter(),
-        state.grant(),
-        state.silentUntil(),
-        state.local(),
-        state.hearing(),
-        state.suspicion(),
-        state.fencing(),
-        state.unfencedTerm(),
-        state.highestTerm(),
-        state.rounds(),
-        state.standing(),
-        state.address().with(new Grant(Optional.empty(), Duration.ZERO)));
-  }
 }

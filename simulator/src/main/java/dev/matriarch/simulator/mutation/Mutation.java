@@ -388,11 +388,11 @@ public enum Mutation {
       Shows.VIOLATION,
       "resume-script",
       "a pause of PgBouncer ends at its deadline even without the agent"),
-  ADDRESS_GRANT_FORGOTTEN(
+  ADDRESS_FOR_THE_WHOLE_LEASE(
       Needs.CLIENTS,
       Shows.VIOLATION,
       "address-lease",
-      "a voter grants the virtual IP to one member at a time"),
+      "the virtual IP has a lease of its own, which a successor waits for"),
   RELEASED_WITH_THE_ADDRESS(
       Needs.CLIENTS,
       Shows.VIOLATION,

@@ -48,7 +48,7 @@ public final class Clients {
 
   /** After the run, if it has ended with a healthy cluster. */
   public void end() {
-    if (!poolers.isEmpty() && !world.hostile) {
+    if (!poolers.isEmpty() && !world.hostile && !world.leavesMembersBehind()) {
       new ClientDrill(world, this).run();
     }
   }

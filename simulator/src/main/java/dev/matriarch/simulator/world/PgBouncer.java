@@ -1,6 +1,7 @@
 package dev.matriarch.simulator.world;
 
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.pooler.PoolerRules;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.mark.ClientMark;
 import dev.matriarch.simulator.mutation.Mutation;
@@ -10,8 +11,6 @@ import java.util.function.BooleanSupplier;
 
 /** The PgBouncer of one host, with the agent's hold file and script. All outlive the agent. */
 final class PgBouncer {
-  /** The limit on a pause, with room for clock drift. */
-  private static final long PAUSE_MAX_US = 16_000_000;
 
   /** The hold file. */
   record Note(long hold, Duration deadline) {}
@@ -78,7 +77,7 @@ final class PgBouncer {
     pausedAtUs = world.time.nowUs();
     var thisPause = ++pauses;
     world.time.after(
-        PAUSE_MAX_US,
+        host.clock.untilUs(host.now().plus(PoolerRules.PAUSE_MAX), pausedAtUs),
         () ->
             Violation.require(
                 !pausedByAgent || pauses != thisPause,

@@ -91,7 +91,7 @@ final class PoolerLoop {
   }
 
   private void ambush() {
-    if (world.hostile && dice.hits(0.04)) {
+    if (world.hostile && dice.hits(world.mutation == Mutation.NO_RESUME_SCRIPT ? 0.5 : 0.04)) {
       var forUs = dice.between(1_000, dice.hits(0.3) ? 17_000_000 : 2_000_000);
       if (dice.hits(0.5)) {
         host.restartAgent(forUs);

@@ -87,6 +87,11 @@ public abstract class World<H extends Host> {
     return true;
   }
 
+  /** Whether the others may leave etcd without a member, which then waits for its operator. */
+  protected boolean leavesMembersBehind() {
+    return false;
+  }
+
   /** Some processes of this primary use a new {@code synchronous_standby_names} already. */
   protected void settingChanges(Host primary) {}
 

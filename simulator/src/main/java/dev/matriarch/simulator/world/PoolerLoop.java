@@ -84,15 +84,15 @@ final class PoolerLoop {
                 || result instanceof PoolerResult.Pending);
         if (isStep) {
           host.note(() -> "PgBouncer: %s".formatted(work.getClass().getSimpleName()));
-          ambush();
-        }
-      }
-    }
-  }
+          ambush(work);
+ }
+ }
+ }
+ }
 
-  private void ambush() {
-    if (world.hostile && dice.hits(world.mutation == Mutation.NO_RESUME_SCRIPT ? 0.5 : 0.04)) {
-      var forUs = dice.between(1_000, dice.hits(0.3) ? 17_000_000 : 2_000_000);
+  private void ambush(PoolerAction.Work after) {
+ if (world.hostile && dice.hits(after instanceof PoolerAction.Pause ? 0.15 : 0.03)) {
+      var forUs = dice.hits(0.3) ? dice.between(14_000_000, 18_000_000) : dice.between(1_000, 2_000_000);
       if (dice.hits(0.5)) {
         host.restartAgent(forUs);
       } else {

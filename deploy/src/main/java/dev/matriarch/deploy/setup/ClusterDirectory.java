@@ -40,7 +40,7 @@ record ClusterDirectory(Path path) {
     return new MemberFolder(path.resolve(member.name()));
   }
 
-  void create(NewCluster cluster, List<Member> members) {
+  void create(NewCluster cluster, List<Member> members, boolean withPgBouncer) {
     requireAbsent(path, "Specify another directory with --dir.");
     var ca = Openssl.newCa();
     var files =
@@ -51,8 +51,15 @@ record ClusterDirectory(Path path) {
     for (var member : members) {
       var folder = folder(member);
       folder.put(Openssl.newMember(member, Openssl.MEMBER_DAYS, ca), ca.certificate(), files);
-      files.put(folder.file(MemberFolder.CONFIGURATION), cluster.configuration(member));
-      files.put(folder.file("haproxy.cfg"), cluster.haproxy());
+      var configuration = cluster.configuration(member);
+      if (withPgBouncer && !member.isWitness()) {
+        configuration += NewPgBouncer.SECTION;
+        NewPgBouncer.put(cluster, folder, files);
+      }
+      files.put(folder.file(MemberFolder.CONFIGURATION), configuration);
+      files.put(
+          folder.file("haproxy.cfg"),
+          withPgBouncer ? NewPgBouncer.haproxy(cluster) : cluster.haproxy());
     }
     files.write();
   }

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -55,6 +56,13 @@ public final class InitCommand implements Callable<Integer> {
   private List<String> clients = new ArrayList<>();
 
   @Option(
+      names = "--pgbouncer",
+      description =
+          "Also configure a PgBouncer on each member, so that clients wait during a switchover"
+              + " instead of failing.")
+  private boolean withPgBouncer;
+
+  @Option(
       names = "--dir",
       paramLabel = "DIRECTORY",
       description = "The directory to create (default: ./CLUSTER).")
@@ -72,16 +80,25 @@ public final class InitCommand implements Callable<Integer> {
                 ask(prompt, "Addresses of the members, separated by spaces", "").split("[\\s,]+"))
             : hosts;
     var members = Member.parseAll(written, witnesses);
-    var cluster =
-        new NewCluster(scope, members, clients.isEmpty() ? List.of(SAME_NETWORK) : clients);
+    var cluster = new NewCluster(scope, members, admitted(members));
     var target = new ClusterDirectory(directory.orElse(Path.of(scope)));
-    target.create(cluster, members);
+    target.create(cluster, members, withPgBouncer);
     if (members.size() == 2) {
       spec.commandLine().getErr().println("warning: " + SettingsWarnings.TWO_MEMBERS);
     }
     spec.commandLine().getOut().print(nextSteps(target, cluster, members));
     spec.commandLine().getOut().flush();
     return CommandLine.ExitCode.OK;
+  }
+
+  /** PgBouncer logs in from each member's host. One that has only a name is taken to be nearby. */
+  private List<String> admitted(List<Member> members) {
+    return Stream.concat(
+            clients.isEmpty() ? Stream.of(SAME_NETWORK) : clients.stream(),
+            members.stream()
+                .filter(it -> withPgBouncer && !it.isWitness())
+                .map(it -> it.address().isEmpty() ? SAME_NETWORK : NewCluster.hbaAddress(it)))
+        .toList();
   }
 
   private static String ask(Prompt prompt, String question, String otherwise) {
@@ -122,12 +139,12 @@ public final class InitCommand implements Callable<Integer> {
     2. On each host, as root (FOLDER is the copy; remove it afterwards):
          matriarch install FOLDER
          systemctl enable --now matriarch
-    3. Watch the cluster start with "matriarch list" on any member, then connect:
+    %s3. Watch the cluster start with "matriarch list" on any member, then connect:
          PGPASSFILE=%s psql 'host=%s user=postgres target_session_attrs=read-write'
 
     The members must reach each other on the ports 5432, 7400 and 8008.
     Clients may log in to PostgreSQL from %s.
-    Each folder has a haproxy.cfg, and the REST login in its matriarch.yml.
+    %sEach folder has a haproxy.cfg, and the REST login in its matriarch.yml.
     Keep %s private, and back it up: it is required to add members and to renew
     certificates, which expire in %d days.
     """
@@ -140,17 +157,33 @@ public final class InitCommand implements Callable<Integer> {
                             word(target.folder(it).path()),
                             it.isIpv6() ? "'[" + it.host() + "]'" : it.host()))
                 .collect(Collectors.joining("\n")),
+            withPgBouncer ? pgBouncerSteps() : "",
             word(target.pgpass()),
             cluster.withPostgres().map(Member::host).collect(Collectors.joining(",")),
             clients.isEmpty()
                 ? "the members' subnets (see pg_hba in matriarch.yml)"
                 : String.join(", ", clients),
+            withPgBouncer
+                ? """
+                Applications connect to port 6432 of any member, or to port 5002 of HAProxy.
+                PgBouncer accepts passwords from any address; restrict these ports with a firewall.
+                """
+                : "",
             target.caKey(),
             Openssl.MEMBER_DAYS);
   }
 
+  private static String pgBouncerSteps() {
+    return NewPgBouncer.commands("FOLDER").stream()
+        .collect(
+            Collectors.joining(
+                "\n     ",
+                "   Then, on each host with PostgreSQL:\n     apt-get install pgbouncer\n     ",
+                "\n"));
+  }
+
   /** As one word of a shell command. */
-  private static String word(Path path) {
+  static String word(Path path) {
     var text = path.toString();
     return text.matches("[\\w./-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
   }

@@ -130,11 +130,20 @@ public final class InstallCommand implements Callable<Integer> {
     if (disables) {
       PackagedService.disable();
     }
-    say("Remove %s, which contains passwords, and start the agent:".formatted(folder));
+    var hasPgBouncer = Files.exists(source.file(NewPgBouncer.CONFIGURATION));
+    say(
+        hasPgBouncer
+            ? "Start the agent:"
+            : "Remove %s, which contains passwords, and start the agent:".formatted(folder));
     say(
         to.isEmpty()
             ? "  systemctl enable --now matriarch"
             : "  matriarch run " + target.file(CONFIGURATION));
+    if (hasPgBouncer) {
+      say("Then replace PgBouncer's configuration (the old files are kept with the suffix ~):");
+      NewPgBouncer.commands(InitCommand.word(folder)).forEach(it -> say("  " + it));
+      say("Finally remove %s, which contains passwords.".formatted(folder));
+    }
   }
 
   private void installCertificates(MemberFolder source, MemberFolder target) {

@@ -51,6 +51,10 @@ final class NewCluster {
     return HexFormat.of().formatHex(random);
   }
 
+  String superuserPassword() {
+    return superuserPassword;
+  }
+
   /** The superuser's login for psql. */
   String pgpass() {
     return "*:*:*:postgres:%s\n".formatted(superuserPassword);
@@ -106,7 +110,7 @@ final class NewCluster {
   }
 
   /** PostgreSQL matches a host name only if the reverse lookup returns exactly that name. */
-  private static String hbaAddress(Member member) {
+  static String hbaAddress(Member member) {
     return member.address().isEmpty() ? "all" : member.host() + (member.isIpv6() ? "/128" : "/32");
   }
 
@@ -134,7 +138,7 @@ final class NewCluster {
     return new Yaml().dump(text).strip();
   }
 
-  private static String shipped(String file) {
+  static String shipped(String file) {
     var path = Path.of(System.getProperty("matriarch.home", ""), file);
     try {
       return Files.readString(path);

@@ -3,6 +3,7 @@ package dev.matriarch.deploy.setup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.matriarch.actors.pgbouncer.DatabasesFile;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
 import dev.matriarch.config.SettingsWarnings;
@@ -193,6 +194,50 @@ class SetupCommandsTest {
     assertThat(text("c/c/haproxy.cfg")).contains("bind :::5000", "server node2 [2001:db8::2]:5432");
     assertThat(succeeds("certificate renew ./c")).contains("of c, node1, node2.");
     assertThat(typing("", "init", "--dir", "./d").text()).contains("init CLUSTER HOST...");
+  }
+
+  @Test
+  void eachMemberWithPostgresCanGetAPgBouncer() throws IOException {
+    var printed =
+        succeeds(
+            "init main --dir ./c --pgbouncer --clients 10.1.0.0/16 192.0.2.1 db2.example.com"
+                + " --witness w=192.0.2.3");
+
+    var settings = written("db2");
+    var postgres = settings.postgresql().orElseThrow();
+    var password = postgres.superuser().password().orElseThrow();
+    assertThat(settings.pgBouncer().sockets())
+        .containsExactly(Path.of("/var/run/postgresql/.s.PGSQL.6432"));
+    assertThat(text("c/db2/pgbouncer.ini"))
+        .contains("unix_socket_dir = /var/run/postgresql\n", "listen_port = 6432\n")
+        .endsWith("%include " + DatabasesFile.of(settings).path() + "\n");
+    assertThat(text("c/db2/userlist.txt")).isEqualTo("\"postgres\" \"%s\"\n", password);
+    assertThat(mode(Path.of("c/db2/userlist.txt"))).isEqualTo("rw-------");
+    assertThat(postgres.pgHba())
+        .contains(
+            "host all all 10.1.0.0/16 scram-sha-256",
+            "host all all 192.0.2.1/32 scram-sha-256",
+            "host all all samenet scram-sha-256")
+        .noneMatch(it -> it.contains("192.0.2.3"));
+    assertThat(written("w").pgBouncer().sockets()).isEmpty();
+    assertThat(folder.resolve("c/w/userlist.txt")).doesNotExist();
+    assertThat(text("c/w/haproxy.cfg"))
+        .contains("bind *:5000", "bind *:5002", "server node1 192.0.2.1:6432 check port 8008")
+        .endsWith("server db2 db2.example.com:6432 check port 8008\n")
+        .doesNotContain("10.0.0.", "Append");
+    assertThat(printed).contains("restart pgbouncer", "firewall").doesNotContain(password);
+    assertThat(succeeds("install --force --to ./etc ./c/node1"))
+        .contains(folder + "/c/node1/{pgbouncer.ini,userlist.txt} /etc/pgbouncer");
+    assertThat(succeeds("install --force --to ./w ./c/w")).doesNotContain("PgBouncer");
+  }
+
+  @Test
+  void pgBouncerIsOptionalAndWorksWithIpv6() {
+    assertThat(init() + text("c/node1/matriarch.yml")).doesNotContainIgnoringCase("pgbouncer");
+    assertThat(folder.resolve("c/node1/pgbouncer.ini")).doesNotExist();
+
+    succeeds("init main --dir ./d --pgbouncer 2001:db8::1");
+    assertThat(text("d/node1/haproxy.cfg")).contains("bind :::5002", "node1 [2001:db8::1]:6432");
   }
 
   @Test

@@ -15,6 +15,7 @@ public enum Check {
   PRIORITY,
   WATCHDOG,
   ARCHIVE,
+  PGBOUNCER,
   RESTART,
   AGENT,
   CLUSTER,

@@ -69,6 +69,7 @@ public record HostChecks(
           findings.addAll(new ServiceChecks(Path.of("/etc")).run(it));
           findings.add(watchdog(account));
           findings.addAll(new ArchiveChecks(account).run(it, dynamic, settings.scope()));
+          findings.addAll(new PgBouncerChecks(settings, members).run(it));
         });
     return new MemberReport(
         findings.stream().map(it -> it.about(settings.name().value())).toList(),

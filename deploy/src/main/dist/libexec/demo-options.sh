@@ -2,11 +2,11 @@
 # Sourced by libexec/demo, and by whoever prepares things for it: reads its options into variables. Uses die.
 # shellcheck disable=SC2034
 
-check=no keep=no rounds=2 folder='' postgresql=''
+check=no keep=no rounds=2 folder='' postgresql='' pgbouncer=''
 
 demo_usage() {
   cat <<'TEXT'
-usage: demo [--check] [--rounds N] [--keep] [--postgresql MAJOR] [--dir DIR]
+usage: demo [--check] [--rounds N] [--keep] [--pgbouncer] [--postgresql MAJOR] [--dir DIR]
 
 Starts a three-member cluster on this machine, with HAProxy on port 54320 (primary) and 54321 (replicas), and shows its
 status until Ctrl-C. Must run as root; PostgreSQL runs as user postgres.
@@ -15,6 +15,8 @@ status until Ctrl-C. Must run as root; PostgreSQL runs as user postgres.
                everything; the exit status is 0 only if the check passed
   --rounds N   the number of times --check kills the primary (default: 2)
   --keep       keep the demo directory after a successful --check
+  --pgbouncer  also run a PgBouncer beside each member, behind HAProxy on port 54323; --check then runs pgbench through
+               N switchovers instead, and passes only if no transaction fails
   --postgresql MAJOR
                the PostgreSQL version, 13 to 19 (default: the newest installed)
   --dir DIR    the demo directory; that of an earlier demo is reused (default: a new directory in /tmp)
@@ -26,6 +28,7 @@ demo_options() {
     case $1 in
       --check) check=yes ;;
       --keep) keep=yes ;;
+      --pgbouncer) pgbouncer=yes ;;
       --rounds)
         [[ ${2:-} =~ ^[1-9][0-9]*$ ]] || die '--rounds requires a positive number' 2
         rounds=$2

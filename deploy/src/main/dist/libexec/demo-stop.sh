@@ -10,6 +10,7 @@ readonly stop_patience_seconds=60
 stop_all() {
   local node killed=0
   say 'stopping the agents and PostgreSQL'
+  stop_pgbouncers
   for node in "${nodes[@]}"; do
     signal_agent "$node"
   done

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.stream.Stream;
 
@@ -18,9 +19,15 @@ import java.util.stream.Stream;
  * @param directory holds everything: one folder a node, the logs, {@code pgpass}, {@code start}
  * @param primaryPort HAProxy's port that leads to the primary
  * @param replicaPort HAProxy's port that leads to the replicas
+ * @param pgBouncerPort HAProxy's port that leads to PgBouncer, if the demo runs it
  */
 record DemoCluster(
-    Path directory, int primaryPort, int replicaPort, String password, List<DemoNode> nodes) {
+    Path directory,
+    int primaryPort,
+    int replicaPort,
+    Optional<Integer> pgBouncerPort,
+    String password,
+    List<DemoNode> nodes) {
 
   /** One node; all its processes carry its folder in their command lines. */
   record DemoNode(String name, int postgresPort, int restPort, Path folder) {
@@ -61,6 +68,7 @@ record DemoCluster(
         directory,
         port(values, "haproxy.primary", file),
         port(values, "haproxy.replicas", file),
+        Optional.ofNullable(values.getProperty("haproxy.pgbouncer")).map(Integer::valueOf),
         required(values, "password", file),
         nodes);
   }

@@ -77,7 +77,7 @@ final class DemoScreen {
       %-16s # kill -9 the leader: agent, guardian and PostgreSQL
       %-16s # start it again
       %-16s # monitor and control the cluster in the terminal
-    Logs: %s/*.log
+    %sLogs: %s/*.log
     Ctrl-C stops everything; the data is kept.\
     """
         .formatted(
@@ -88,7 +88,17 @@ final class DemoScreen {
             "./crash " + leader,
             "./start " + leader,
             "./matriarch top",
+            cluster.pgBouncerPort().map(DemoScreen::pgBouncerAdvice).orElse(""),
             directory);
+  }
+
+  private static String pgBouncerAdvice(int port) {
+    return """
+    A switchover without a failed transaction, through PgBouncer on port %d:
+      ./pgbench &      # 30 s of load; the first run creates its tables
+      ./matriarch switchover --force   # once pgbench shows its progress
+    """
+        .formatted(port);
   }
 
   /** Of a member that runs: the page goes on by itself when it does not any more. */

@@ -1,6 +1,6 @@
 # The configuration file of one member. 'scope', 'cluster.members' and 'bootstrap' are the same on
 # all members. The keys are those of patroni.yml, plus 'cluster', 'heartbeat', 'suspicion',
-# 'fence_timeout', 'commit_timeout', 'on_disk_full' and 'disk_full_leads_at_least'.
+# 'fence_timeout', 'commit_timeout', 'on_disk_full', 'disk_full_leads_at_least' and 'pgbouncer'.
 #
 #   matriarch init                      writes the files of a new cluster, with passwords and TLS
 #   matriarch --validate-config FILE    reports all errors and warnings
@@ -115,6 +115,13 @@ postgresql:                          # a member without this section is a witnes
     - host all all 10.0.0.0/24 scram-sha-256
   # basebackup:                      # additional pg_basebackup options
   #   - max-rate: 100M
+
+# The PgBouncer on this host, which the agent points at the primary and pauses during a switchover.
+# Its configuration must end with "%include /var/lib/matriarch/pgbouncer.ini".
+# pgbouncer:
+#   socket: /var/run/postgresql/.s.PGSQL.6432
+#   databases:                       # names and PgBouncer's options; default: all databases
+#     app: pool_size=40
 
 # The roles that this member may take. Tags with other names are published unchanged.
 tags:

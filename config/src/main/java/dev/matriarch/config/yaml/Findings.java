@@ -90,6 +90,7 @@ public final class Findings {
         || lower.contains("authentication")
         || lower.contains("token")
         || lower.contains("secret")
+        || lower.startsWith("pgbouncer.databases")
         || lower.contains("conninfo");
   }
 

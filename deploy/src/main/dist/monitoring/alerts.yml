@@ -100,6 +100,13 @@ groups:
         annotations:
           summary: "{{ $labels.scope }}: slot {{ $labels.slot }} is lost, and its consumer must be reinitialized"
           manual: production/replication-slots.md#a-lost-slot
+      - alert: MatriarchPgBouncerNotRouting
+        expr: matriarch_pgbouncer_routing == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.scope }}: PgBouncer on {{ $labels.name }} is down, or does not route to the primary"
+          manual: production/pgbouncer.md#pgbouncer-does-not-route
       - alert: MatriarchPaused
         expr: max by (scope) (patroni_is_paused) > 0
         for: 1h

@@ -22,7 +22,14 @@ tests:
       - {series: 'patroni_xlog_received_location{scope="well", name="b"}', values: '100000000x60'}
       - {series: 'matriarch_term{scope="well", name="a"}', values: '3x60'}
       - {series: 'matriarch_term{scope="lost", name="b"}', values: '3x50 4x10'}
+      - {series: 'matriarch_pgbouncer_routing{scope="well", name="a"}', values: '1x45 0x2 1x12'}
+      - {series: 'matriarch_pgbouncer_routing{scope="lost", name="b"}', values: '1x6 0x54'}
     alert_rule_test:
+      - eval_time: 8m
+        alertname: MatriarchPgBouncerNotRouting
+        exp_alerts:
+          - exp_labels: {scope: lost, name: b, severity: warning}
+            exp_annotations: {summary: 'lost: PgBouncer on b is down, or does not route to the primary', manual: 'production/pgbouncer.md#pgbouncer-does-not-route'}
       - {eval_time: 50s, alertname: MatriarchNoPrimary}
       - eval_time: 8m
         alertname: MatriarchNoPrimary

@@ -28,6 +28,7 @@ import dev.matriarch.protocol.status.FailoverPhase;
 import dev.matriarch.protocol.status.InstanceDetail;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
+import dev.matriarch.protocol.status.PoolerReport;
 import dev.matriarch.protocol.status.Rebuilding;
 import dev.matriarch.protocol.status.Rehearsal;
 import dev.matriarch.protocol.status.Silence;
@@ -42,6 +43,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Builds views of a cluster {@code db1* db2 db3} whose leader {@code db1} is at 5000148; time is
@@ -56,7 +58,7 @@ public final class Views {
   public static final Duration LEASE_END = Duration.ofSeconds(103);
   public static final Identity IDENTITY = new Identity("0.1.0", "main", DB2);
 
-  public static final DynamicSettings DYNAMIC = settings(false);
+  public static final DynamicSettings DYNAMIC = settings(false, Set.of());
 
   private PgState state = PgState.RUNNING;
   private PgRole role = PgRole.REPLICA;
@@ -81,6 +83,8 @@ public final class Views {
   private Optional<Map<String, Object>> scheduledRestart = Optional.empty();
   private boolean hangs;
   private Optional<SlotReport> slots = Optional.empty();
+  private Optional<List<PoolerReport>> poolers = Optional.empty();
+  private Set<NodeId> maintenance = Set.of();
   private Rehearsal rehearsal = Rehearsal.PASSED;
   private Optional<Rebuilding> rebuilding = Optional.empty();
   private final SortedMap<NodeId, Silence> silent = new TreeMap<>();
@@ -102,6 +106,17 @@ public final class Views {
 
   public Views rehearsal(Rehearsal own) {
     rehearsal = own;
+    return this;
+  }
+
+  /** The PgBouncer processes of this node. */
+  public Views poolers(PoolerReport.State... states) {
+    poolers = Optional.of(Stream.of(states).map(it -> new PoolerReport(it, 0)).toList());
+    return this;
+  }
+
+  public Views maintenance(NodeId node) {
+    maintenance = Set.of(node);
     return this;
   }
 
@@ -260,7 +275,7 @@ public final class Views {
     return this;
   }
 
-  private static DynamicSettings settings(boolean pause) {
+  private static DynamicSettings settings(boolean pause, Set<NodeId> maintenance) {
     return new DynamicSettings(
         Duration.ofSeconds(5),
         Duration.ofSeconds(1),
@@ -275,7 +290,7 @@ public final class Views {
         0,
         false,
         pause,
-        Set.of(),
+        maintenance,
         true,
         true,
         SlotSettings.DEFAULT,
@@ -320,7 +335,7 @@ public final class Views {
         List.of(DB1, DB2, DB3),
         Optional.of(record()).filter(_ -> hasRecord),
         Optional.of(Instant.ofEpochSecond(1_772_360_402)),
-        settings(pause),
+        settings(pause, maintenance),
         NOW.plusSeconds(1),
         "stay",
         writePath,
@@ -452,6 +467,6 @@ public final class Views {
         Optional.empty(),
         slots.filter(_ -> node.equals(self)),
         Optional.empty(),
-        Optional.empty());
+        poolers.filter(_ -> node.equals(self)));
   }
 }

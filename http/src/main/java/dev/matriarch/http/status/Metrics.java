@@ -14,6 +14,7 @@ import dev.matriarch.protocol.status.Failover;
 import dev.matriarch.protocol.status.FailoverLog;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
+import dev.matriarch.protocol.status.PoolerReport;
 import dev.matriarch.protocol.status.Rehearsal;
 import dev.matriarch.protocol.store.state.StoreFacts;
 import java.math.BigDecimal;
@@ -207,6 +208,15 @@ final class Metrics {
             SiteReasons.commits(it.view(), it.limits())
                 .filter(verdict -> !verdict.holds())
                 .isPresent());
+    picture
+        .map(NodeSnapshot::view)
+        .filter(it -> it.settings().standbyCluster().isEmpty())
+        .flatMap(it -> it.self().poolers())
+        .ifPresent(it ->
+            gauge(
+                "matriarch_pgbouncer_routing",
+                "1 if all PgBouncer processes of this member route to the last known primary",
+                it.stream().allMatch(PoolerReport::routes) ? 1 : 0));
   }
 
   private void addElection() {

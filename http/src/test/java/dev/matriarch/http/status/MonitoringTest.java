@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.http.Views;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
+import dev.matriarch.protocol.status.PoolerReport;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -43,6 +44,7 @@ class MonitoringTest {
     var views =
         Views.leader()
             .failovers(Views.log(Views.won(5)))
+            .poolers(PoolerReport.State.OPEN)
             .slots(ReplicationSlot.physical("db2", Optional.empty()));
     var there =
         (Metrics.page(Views.IDENTITY, views.picture())

@@ -107,15 +107,20 @@ is_ready_for_switchover() {
 
 history_rows() { "$folder/psql" -XAt -d app -c 'SELECT count(*) FROM pgbench_history'; }
 
-# Waits until pgbench has committed again, or has given up.
-await_load() {
-  await_that 'the standbys and PgBouncer' is_ready_for_switchover
-  local before
-  before=$(history_rows)
-  await_that 'pgbench to commit' load_has_moved "$((before + 100))"
-}
+# A client of pgbench stops at its first error.
+failed_transactions() { grep -c 'client [0-9].* aborted' "$folder/pgbench.log" || true; }
 
-load_has_moved() { ! kill -0 "$front" || (($(history_rows) > $1)); }
+load_has_failed() { (($(failed_transactions) > 0)) || ! kill -0 "$front" 2>/dev/null; }
+
+has_settled() { load_has_failed || { is_ready_for_switchover && (($(history_rows) > $1)); }; }
+
+await_load() {
+  local rows
+  # HAProxy may not have found the new primary yet.
+  await_that 'the primary' history_rows >/dev/null
+  rows=$(history_rows)
+  await_that 'the standbys, PgBouncer and pgbench' has_settled "$((rows + 100))"
+}
 
 # Runs pgbench through switchovers. Fails if a transaction has failed or is missing.
 check_pgbouncer() {
@@ -128,6 +133,7 @@ check_pgbouncer() {
   front=$!
   await_load
   for ((round = 1; round <= rounds; round++)); do
+    if load_has_failed; then break; fi
     echo "round $round: switching over while pgbench runs"
     "$folder/matriarch" switchover --force >"$folder/switchover.log" 2>&1 || die "the switchover failed: $(<"$folder/switchover.log")"
     grep -i 'switched over' "$folder/switchover.log" || true
@@ -139,8 +145,7 @@ check_pgbouncer() {
   front=
   read -r count slowest < <(awk '$3 > max { max = $3 } END { printf "%d %d\n", NR, max / 1000 }' "$log".*)
   stored=$(($(history_rows) - before))
-  # A client of pgbench stops at its first error.
-  echo "transactions: $count, failed: $(grep -c 'client [0-9].* aborted' "$folder/pgbench.log"), stored: $stored, slowest: $slowest ms"
+  echo "transactions: $count, failed: $(failed_transactions), stored: $stored, slowest: $slowest ms"
   if ((status != 0 || stored != count)); then
     grep -i error "$folder/pgbench.log" || true
     echo 'not passed'

@@ -21,9 +21,13 @@ public record DatabasesFile(Path path) {
   /** The entry from which the target is read back; {@code *} is not listed until it is used. */
   private static final String PROBE = "matriarch";
 
-  /** Otherwise a PgBouncer whose agent is down would serve a former primary's stale rows. */
+  /**
+   * Otherwise a PgBouncer whose agent is down would serve a former primary's stale rows. It also
+   * runs as {@code auth_user}, in databases whose owners can set {@code search_path}.
+   */
   private static final String REFUSE_STANDBY =
-      "select pg_terminate_backend(pg_backend_pid()) where pg_is_in_recovery()";
+      "select pg_catalog.pg_terminate_backend(pg_catalog.pg_backend_pid())"
+          + " where pg_catalog.pg_is_in_recovery()";
 
   private static final String HEAD = "; Written by Matriarch. Do not edit.\n[databases]\n";
 

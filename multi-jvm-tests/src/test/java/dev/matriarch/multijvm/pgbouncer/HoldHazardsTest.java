@@ -1,6 +1,7 @@
 package dev.matriarch.multijvm.pgbouncer;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.PgBouncers;
@@ -8,6 +9,7 @@ import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.testkit.Target;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -93,6 +95,21 @@ class HoldHazardsTest {
       }
       answer.join();
     }
+  }
+
+  @Test
+  void aPgBouncerWhoseAgentIsDownDoesNotServeTheFormerPrimary() {
+    var successor = cluster.others(leader).getFirst();
+    standby.killAgent();
+    var request = "{\"leader\": \"%s\", \"candidate\": \"%s\"}".formatted(leader, successor);
+    assertThat(leader.rest().post("/switchover", request, TestCluster.PATIENCE).body())
+        .endsWith("; no PgBouncer was paused on " + standby);
+    cluster.await(
+        "the former primary as a standby",
+        TestCluster.PATIENCE,
+        () -> leader.tryQuery("SELECT pg_is_in_recovery()").equals(Optional.of("t")));
+    assertThatThrownBy(() -> poolers.target(standby).connect().ask("SELECT 1"))
+        .isInstanceOf(SQLException.class);
   }
 
   @Test

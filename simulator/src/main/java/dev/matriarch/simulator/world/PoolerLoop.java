@@ -85,14 +85,15 @@ final class PoolerLoop {
         if (isStep) {
           host.note(() -> "PgBouncer: %s".formatted(work.getClass().getSimpleName()));
           ambush(work);
- }
- }
- }
- }
+        }
+      }
+    }
+  }
 
   private void ambush(PoolerAction.Work after) {
- if (world.hostile && dice.hits(after instanceof PoolerAction.Pause ? 0.15 : 0.03)) {
-      var forUs = dice.hits(0.3) ? dice.between(14_000_000, 18_000_000) : dice.between(1_000, 2_000_000);
+    if (world.hostile && dice.hits(after instanceof PoolerAction.Pause ? 0.15 : 0.03)) {
+      var forUs =
+          dice.hits(0.3) ? dice.between(14_000_000, 18_000_000) : dice.between(1_000, 2_000_000);
       if (dice.hits(0.5)) {
         host.restartAgent(forUs);
       } else {

@@ -104,6 +104,7 @@ write_haproxy() {
     -e "s/bind .*:5000/bind 127.0.0.1:$primary_port/"
     -e "s/bind .*:5001/bind 127.0.0.1:$replica_port/"
     -e "s/bind .*:7000/bind 127.0.0.1:$stats_port/"
+    -e "s/ port 7000 / port $stats_port /"
   )
   for node in "${nodes[@]}"; do
     edits+=(-e "/server $node /{s/[0-9.]*:5432/127.0.0.1:${postgres_port_of[$node]}/; s/port 8008/port ${rest_port_of[$node]}/}")

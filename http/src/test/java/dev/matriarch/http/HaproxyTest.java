@@ -103,7 +103,7 @@ class HaproxyTest {
   }
 
   @Test
-  void sessionsSurviveAnOutageOfThreeSecondsAndEndOnADeadHost() throws Exception {
+  void sessionsSurviveAnOutageOfThreeSecondsAndEndWhenAnotherMemberIsPrimary() throws Exception {
     try (var first = LiveServer.start(Views.leader().view());
         var second = LiveServer.start(Views.replica().view());
         var network = new CheckRelay(first.port());
@@ -113,7 +113,7 @@ class HaproxyTest {
           startShipped(
               door,
               List.of(postgres, postgres, postgres),
-              List.of(network.port(), second.port(), second.port()));
+              List.of(network.port(), second.port(), LiveServer.freePort()));
       try {
         awaitPrimaries(process, "node1=UP node2=DOWN node3=DOWN");
         try (var session = session(door)) {
@@ -124,7 +124,9 @@ class HaproxyTest {
           assertThat(endsWithin(session, Duration.ofMillis(100))).isFalse();
 
           network.cut();
-          assertThat(endsWithin(session, Duration.ofSeconds(6))).isTrue();
+          awaitPrimaries(process, "node1=NOLB node2=DOWN node3=DOWN");
+          second.show(Views.leader().view());
+          assertThat(endsWithin(session, Duration.ofSeconds(2))).isTrue();
         }
       } finally {
         process.destroyForcibly().waitFor();
@@ -151,14 +153,15 @@ class HaproxyTest {
         awaitPrimaries(process, "node1=UP node2=DOWN node3=DOWN");
         try (var session = session(door)) {
           first.show(cutOff);
-          second.show(renewed);
-          awaitPrimaries(process, "node1=NOLB node2=UP node3=DOWN");
-          assertThat(greeted(door, 10)).isEqualTo(10);
-          assertThat(old.clients).hasSize(1);
+          awaitPrimaries(process, "node1=NOLB node2=DOWN node3=DOWN");
+          assertThat(greeted(door, 1)).isZero();
           assertThat(endsWithin(session, Duration.ofSeconds(1))).isFalse();
 
-          first.show(Views.replica().view());
-          assertThat(endsWithin(session, Duration.ofSeconds(5))).isTrue();
+          second.show(renewed);
+          assertThat(endsWithin(session, Duration.ofSeconds(2))).isTrue();
+          awaitPrimaries(process, "node1=DOWN node2=UP node3=DOWN");
+          assertThat(greeted(door, 10)).isEqualTo(10);
+          assertThat(old.clients).hasSize(1);
         }
       } finally {
         process.destroyForcibly().waitFor();
@@ -173,14 +176,15 @@ class HaproxyTest {
     var config =
         Files.readString(SHIPPED)
             .replace("\nglobal\n", "\nglobal\n" + statistics)
-            .replace("127.0.0.1:7000", "127.0.0.1:" + LiveServer.freePort())
+            .replace("7000", "" + LiveServer.freePort())
             .replace("*:5000", "127.0.0.1:" + door)
             .replace("*:5001", "127.0.0.1:" + LiveServer.freePort());
     for (var i = 0; i < agents.size(); i++) {
+      var example = "10.0.0.%d:5432".formatted(i + 1);
       config =
-          config.replace(
-              "10.0.0.%d:5432 check port 8008".formatted(i + 1),
-              "127.0.0.1:%d check port %d".formatted(servers.get(i).port(), agents.get(i)));
+          config
+              .replace(example + " check port 8008", example + " check port " + agents.get(i))
+              .replace(example, "127.0.0.1:" + servers.get(i).port());
     }
     assertThat(config).as("no example address is left").doesNotContain("10.0.0.");
     return start(config);

@@ -20,7 +20,7 @@ import org.yaml.snakeyaml.Yaml;
  */
 final class NewCluster {
   private static final String EXAMPLE_NETWORK = "10.0.0.0/24";
-  private static final Pattern SERVERS = Pattern.compile("( +server node1 .*\n)( +server .*\n)*");
+  private static final Pattern SERVERS = Pattern.compile("(.*node1.*\n)(.*node[23].*\n)*");
 
   private final String name;
   private final List<Member> members;
@@ -121,7 +121,8 @@ final class NewCluster {
 
   private String servers(MatchResult section) {
     return withPostgres()
-        .map(it -> section.group(1).replace("node1 10.0.0.1:5432", it.name() + " " + it.at(5432)))
+        .map(it ->
+            section.group(1).replace("node1", it.name()).replace("10.0.0.1:5432", it.at(5432)))
         .collect(Collectors.joining());
   }
 

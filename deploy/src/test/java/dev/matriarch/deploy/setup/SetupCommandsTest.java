@@ -176,8 +176,11 @@ class SetupCommandsTest {
         .noneMatch(it -> it.contains("samenet"));
     assertThat(written("w").postgresql()).isEmpty();
     assertThat(text("c/w/haproxy.cfg"))
-        .contains("server on db2.example.com:5432 check port 8008")
-        .doesNotContain("w.example.com");
+        .contains(
+            "server on db2.example.com:5432 check port 8008",
+            "server on db2.example.com:5432\n",
+            "/on; } { srv_is_up(agents/on) }")
+        .doesNotContain("w.example.com", "node3");
     succeeds("certificate renew ./c on");
     assertThat(new MemberFolder(folder.resolve("c/on")).member().host())
         .isEqualTo("db2.example.com");

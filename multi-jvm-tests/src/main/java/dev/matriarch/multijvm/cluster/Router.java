@@ -23,13 +23,13 @@ public final class Router implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(20);
 
   // HAProxy's documentation, management.txt, "CSV format".
-  private static final Set<String> FRONTENDS = Set.of("primary", "replicas");
-  private static final Set<String> SETTLED = Set.of("UP", "DOWN");
+  private static final Set<String> SECTIONS = Set.of("agents", "primary", "replicas");
+  private static final Set<String> SETTLED = Set.of("UP", "DOWN", "NOLB");
   private static final int STATUS = 17;
   private static final int CHECK = 36;
 
-  /** The servers of one section; the first one is the pattern for the nodes. */
-  private static final Pattern SERVERS = Pattern.compile("( +server node1 .*\n)( +server .*\n)*");
+  /** The lines for the members in one section; the first one is the pattern for the nodes. */
+  private static final Pattern SERVERS = Pattern.compile("(.*node1.*\n)(.*node[23].*\n)*");
 
   private final ChildProcess process;
   private final String namespace;
@@ -85,9 +85,14 @@ public final class Router implements AutoCloseable {
     var servers =
         statistics().lines().map(it -> it.split(",", -1)).filter(Router::isServer).toList();
     return !servers.isEmpty()
+        && up(servers, "primary") <= up(servers, "agents")
         && servers.stream()
             .allMatch(it ->
                 SETTLED.contains(it[STATUS]) && !it[CHECK].isEmpty() && !it[CHECK].equals("INI"));
+  }
+
+  private static long up(List<String[]> servers, String section) {
+    return servers.stream().filter(it -> it[0].equals(section) && it[STATUS].equals("UP")).count();
   }
 
   /** Whether exactly one server is up as the primary, and no health check is changing that. */
@@ -103,7 +108,7 @@ public final class Router implements AutoCloseable {
 
   private static boolean isServer(String[] row) {
     return row.length > CHECK
-        && FRONTENDS.contains(row[0])
+        && SECTIONS.contains(row[0])
         && !row[1].equals("FRONTEND")
         && !row[1].equals("BACKEND");
   }

@@ -51,6 +51,10 @@ public final class OneServer {
     return fitting;
   }
 
+  boolean namesMember() {
+    return member.isPresent();
+  }
+
   public void requireOneOption() {
     if (role.isPresent() && member.isPresent()) {
       throw new CliFailure("--role and --member cannot be used together");

@@ -82,15 +82,12 @@ disturb() {
     problems+=('PostgreSQL was restarted')
   fi
   [[ $(steady_sessions) == "$sessions" ]] || problems+=('direct sessions ended')
-  if [[ $(writer_session) != "$proxied" ]]; then
-    # HAProxy's health check cannot tell an agent that is away from a host that is down.
-    if [[ $2 == kill_agent ]]; then note='; HAProxy ended its session while the agent was away'; else problems+=('the session through HAProxy ended'); fi
-  fi
+  [[ $(writer_session) == "$proxied" ]] || problems+=('the session through HAProxy ended')
   if ((${#problems[@]} > 0)); then
     verdict=FAILED failures=$((failures + 1))
     note=$(printf '; %s' "${problems[@]}")
   else
-    note="; $primary and its sessions stayed$note"
+    note="; $primary and its sessions stayed"
   fi
   results+=("$(printf '%-6s %s: longest gap between two rows %s ms%s' $verdict "$1" "$(longest_gap "$from")" "$note")")
   say "  ${results[-1]}"

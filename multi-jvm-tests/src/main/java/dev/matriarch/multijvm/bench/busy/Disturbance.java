@@ -17,11 +17,6 @@ public enum Disturbance implements Choice {
   MEMORY_PRESSURE,
   DISK_SATURATED;
 
-  /** A health check cannot tell an absent agent from an absent primary. */
-  boolean failsHealthChecks() {
-    return this == AGENT_RESTART;
-  }
-
   /**
    * How long the cluster is still observed afterwards. After an interruption, TCP retransmits late,
    * so a timeout can expire when the network is already back.

@@ -20,9 +20,6 @@ record Observation(
     int lostRows,
     Duration longestCommit) {
   boolean meetsGoal() {
-    return !failover
-        && directKept
-        && (proxiedKept || disturbance.failsHealthChecks())
-        && lostRows == 0;
+    return !failover && directKept && proxiedKept && lostRows == 0;
   }
 }

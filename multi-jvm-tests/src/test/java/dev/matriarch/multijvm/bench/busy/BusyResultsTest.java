@@ -19,7 +19,7 @@ class BusyResultsTest {
     "MATRIARCH, COMPUTE,       false, false, true,  0, false",
     "MATRIARCH, COMPUTE,       false, true,  false, 0, false",
     "MATRIARCH, COMPUTE,       false, true,  true,  1, false",
-    "MATRIARCH, AGENT_RESTART, false, true,  false, 0, true",
+    "MATRIARCH, AGENT_RESTART, false, true,  false, 0, false",
     "MATRIARCH, AGENT_RESTART, false, false, false, 0, false",
     "PATRONI,   COMPUTE,       true,  false, false, 1, true",
   })

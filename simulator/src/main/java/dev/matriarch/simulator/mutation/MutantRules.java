@@ -67,6 +67,9 @@ public final class MutantRules {
     if (mutation == Mutation.NONE) {
       return machine.step(state, input);
     }
+    if (mutation == Mutation.ADDRESS_GRANT_FORGOTTEN) {
+      return machine.step(MutantState.withoutAddressGrant(state), input);
+    }
     return switch (input) {
       case ElectionInput.Received(_, ElectionMessage.Refused refused, _)
           when mutation == Mutation.DOES_NOT_STAND_AGAIN
@@ -144,7 +147,7 @@ public final class MutantRules {
                 .filter(n -> repeated(n) == it.number())
                 .reduce((_, last) -> last);
         yield new ElectionMessage.Granted(
-            it.from(), it.store(), it.ballot(), number.orElse(it.number()), it.version());
+            it.from(), it.store(), it.ballot(), number.orElse(it.number()), it.version(), false);
       }
       default -> message;
     };
@@ -223,7 +226,7 @@ public final class MutantRules {
     for (var voter : voters.get().voters().stores().entrySet()) {
       var forged =
           new ElectionMessage.Granted(
-              voter.getKey(), voter.getValue(), it.ballot(), it.number(), it.version());
+              voter.getKey(), voter.getValue(), it.ballot(), it.number(), it.version(), false);
       step =
           machine.step(
               step.state(), new ElectionInput.Received(input.now(), forged, input.jitter()));

@@ -31,7 +31,8 @@ final class MutantState {
         state.unfencedTerm(),
         state.highestTerm(),
         state.rounds(),
-        state.standing());
+        state.standing(),
+        state.address());
   }
 
   static ElectionState with(ElectionState state, VoterState voter, ElectionRole standing) {
@@ -46,7 +47,8 @@ final class MutantState {
         state.unfencedTerm(),
         state.highestTerm(),
         state.rounds(),
-        standing);
+        standing,
+        state.address());
   }
 
   static ElectionState with(ElectionState state, LocalPostgres local, long unfencedTerm) {
@@ -61,7 +63,8 @@ final class MutantState {
         unfencedTerm,
         state.highestTerm(),
         state.rounds(),
-        state.standing());
+        state.standing(),
+        state.address());
   }
 
   static ElectionState with(ElectionState state, Suspicion suspicion) {
@@ -76,7 +79,8 @@ final class MutantState {
         state.unfencedTerm(),
         state.highestTerm(),
         state.rounds(),
-        state.standing());
+        state.standing(),
+        state.address());
   }
 
   static ElectionState promised(ElectionState state, Ballot ballot) {
@@ -180,5 +184,21 @@ final class MutantState {
 
   static Optional<ElectionRole.Leading> leading(ElectionState state) {
     return state.standing() instanceof ElectionRole.Leading it ? Optional.of(it) : Optional.empty();
+  }
+
+  static ElectionState withoutAddressGrant(ElectionState state) {
+    return new ElectionState(
+        state.voter(),
+        state.grant(),
+        state.silentUntil(),
+        state.local(),
+        state.hearing(),
+        state.suspicion(),
+        state.fencing(),
+        state.unfencedTerm(),
+        state.highestTerm(),
+        state.rounds(),
+        state.standing(),
+        state.address().with(new Grant(Optional.empty(), Duration.ZERO)));
   }
 }

@@ -54,6 +54,22 @@ public final class RowWriter implements AutoCloseable {
     return new RowWriter(plan, log, it -> it.writeAndClose(link));
   }
 
+  /** Connects again after each failure, as an application does whose route finds the primary. */
+  public static RowWriter reconnecting(Target route, Plan plan, WriteLog log) {
+    return new RowWriter(plan, log, it -> it.reconnect(route));
+  }
+
+  private void reconnect(Target route) {
+    while (!worker.isStopped()) {
+      try {
+        writeAndClose(route.connect());
+      } catch (SQLException e) {
+        log.failed(e);
+      }
+      LockSupport.parkNanos(plan.retry().toNanos());
+    }
+  }
+
   private void tryInTurn(List<Target> targets) {
     try (var standbys = new StandbyLinks()) {
       // Logins during a failover would slow it down.

@@ -79,7 +79,7 @@ public final class WriteLog {
   /** Writes one row. After a failure it is unknown whether the row is stored. */
   void write(PreparedStatement insert, String writer, String node, long session)
       throws SQLException {
-    var id = ids.incrementAndGet();
+    var id = nextKey();
     var begun = System.nanoTime();
     insert.setLong(1, id);
     try (var answer = insert.executeQuery()) {
@@ -94,7 +94,12 @@ public final class WriteLog {
     }
   }
 
-  private synchronized void add(AcknowledgedRow row) {
+  /** The key for a row that a client other than {@link RowWriter} inserts. */
+  public long nextKey() {
+    return ids.incrementAndGet();
+  }
+
+  public synchronized void add(AcknowledgedRow row) {
     rows.add(row);
   }
 

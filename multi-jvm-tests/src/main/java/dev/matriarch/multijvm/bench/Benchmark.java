@@ -2,6 +2,7 @@ package dev.matriarch.multijvm.bench;
 
 import dev.matriarch.multijvm.bench.busy.BusyBench;
 import dev.matriarch.multijvm.bench.busy.Product;
+import dev.matriarch.multijvm.bench.clients.ClientsBench;
 import dev.matriarch.multijvm.bench.result.Bench;
 import dev.matriarch.multijvm.bench.result.JsonLines;
 import dev.matriarch.multijvm.bench.result.Machine;
@@ -27,6 +28,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -51,11 +53,13 @@ import picocli.CommandLine.Option;
 final class Benchmark extends Program {
   private static final String ALL = "all";
   private static final String BUSY = "busy";
+  private static final String CLIENTS = "clients";
 
   private static final class Scenarios implements Iterable<String> {
     @Override
     public Iterator<String> iterator() {
-      return Stream.concat(Stream.of(Scenario.values()).map(Scenario::option), Stream.of(BUSY, ALL))
+      return Stream.concat(
+              Stream.of(Scenario.values()).map(Scenario::option), Stream.of(BUSY, CLIENTS, ALL))
           .iterator();
     }
   }
@@ -68,7 +72,7 @@ final class Benchmark extends Program {
       completionCandidates = Scenarios.class,
       description =
           "one of, or several with commas: ${COMPLETION-CANDIDATES} (all: every fault; not the"
-              + " soak, idle, busy and what is done by hand)")
+              + " soak, idle, busy, clients and what is done by hand)")
   private List<String> scenarios = List.of();
 
   @Option(names = "--runs", paramLabel = "N", description = "of each scenario (default: 1)")
@@ -135,6 +139,12 @@ final class Benchmark extends Program {
               + " are cold")
   private boolean newClusters;
 
+  @Option(
+      names = "--switchovers",
+      paramLabel = "N",
+      description = "clients: switchovers under pgbench through PgBouncer (default: 10)")
+  private int switchovers = 10;
+
   @Mixin private BusyOptions busy = new BusyOptions();
 
   private Benchmark() {}
@@ -148,6 +158,9 @@ final class Benchmark extends Program {
     require("--runs", runs, 1, 1000);
     if (scenarios.contains(BUSY)) {
       return measureBusy() ? 0 : 1;
+    }
+    if (scenarios.contains(CLIENTS)) {
+      return measureClients() ? 0 : 1;
     }
     var chosen = chosen();
     var mode = mode();
@@ -176,22 +189,35 @@ final class Benchmark extends Program {
     }
   }
 
-  private boolean measureBusy() {
+  /** Checks the options of a scenario that compares systems, and describes where it runs. */
+  private String comparison(String scenario, Set<Product> systems) {
     if (scenarios.size() > 1 || mode() != Mode.QUORUM || nodes != 3) {
-      throw wrong("--scenario busy runs alone, with three nodes in mode quorum");
+      throw wrong("--scenario %s runs alone, with three nodes in mode quorum".formatted(scenario));
     }
-    var plan = busy.plan(this, runs, set);
-    var withPatroni = plan.runs().containsKey(Product.PATRONI);
+    var withPatroni = systems.contains(Product.PATRONI);
     if (withPatroni && !(PatroniMember.isPossible() && EtcdServers.isPossible())) {
       throw wrong("Patroni or etcd is not installed. Install both, or use --systems matriarch.");
     }
-    var machine = Machine.here().text();
+    return Machine.here().text() + (withPatroni ? ", Patroni " + PatroniMember.version() : "");
+  }
+
+  private boolean measureClients() {
+    require("--switchovers", switchovers, 0, 10_000);
+    var plan = new ClientsBench.Plan(busy.runs(this, runs), switchovers, set);
+    var machine = comparison(CLIENTS, plan.runs().keySet());
+    try (var lines = lines()) {
+      var results = ClientsBench.run(plan, new JsonLines(lines));
+      say("%n%s%n%n%s".formatted(machine, results.text()));
+      return results.good();
+    }
+  }
+
+  private boolean measureBusy() {
+    var plan = busy.plan(this, runs, set);
+    var machine = comparison(BUSY, plan.runs().keySet());
     try (var lines = lines()) {
       var results = BusyBench.run(plan, new JsonLines(lines));
-      var patroni = withPatroni ? ", Patroni " + PatroniMember.version() : "";
-      say(
-          "%n%s%s%n%s, loads of %d s%n"
-              .formatted(machine, patroni, plan.size(), plan.time().toSeconds()));
+      say("%n%s%n%s, loads of %d s%n".formatted(machine, plan.size(), plan.time().toSeconds()));
       say(results.table());
       results.failures().forEach(this::say);
       return results.good();

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import picocli.CommandLine.Option;
 
-/** The options of the scenario {@code busy}. */
+/** The options of the scenario {@code busy}; {@code clients} shares those for the systems. */
 final class BusyOptions {
   private static final class Disturbances implements Iterable<String> {
     @Override
@@ -35,13 +35,13 @@ final class BusyOptions {
       names = "--systems",
       split = ",",
       paramLabel = "NAME",
-      description = "busy: matriarch, patroni or both (default: both)")
+      description = "busy, clients: matriarch, patroni or both (default: both)")
   private List<String> systems = List.of();
 
   @Option(
       names = "--patroni-runs",
       paramLabel = "N",
-      description = "busy: runs of each disturbance with Patroni (default: --runs)")
+      description = "busy, clients: runs with Patroni (default: --runs)")
   private Optional<Integer> patroniRuns = Optional.empty();
 
   @Option(
@@ -55,15 +55,19 @@ final class BusyOptions {
       description = "busy: 15 MB of data and a few sessions, to try the benchmark itself")
   private boolean small;
 
-  BusyBench.Plan plan(Program program, int runs, Map<String, String> set) {
-    program.require("--seconds", seconds, 1, 300);
+  Map<Product, Integer> runs(Program program, int runs) {
     patroniRuns.ifPresent(it -> program.require("--patroni-runs", it, 1, 1000));
     var counts = new EnumMap<Product, Integer>(Product.class);
     for (var product : program.chooseAll("--systems", systems, List.of(Product.values()))) {
       counts.put(product, product == Product.PATRONI ? patroniRuns.orElse(runs) : runs);
     }
+    return counts;
+  }
+
+  BusyBench.Plan plan(Program program, int runs, Map<String, String> set) {
+    program.require("--seconds", seconds, 1, 300);
     return new BusyBench.Plan(
-        counts,
+        runs(program, runs),
         program.chooseAll("--disturbances", disturbances, List.of(Disturbance.values())),
         small ? Size.SMALL : Size.FULL,
         Duration.ofSeconds(seconds),

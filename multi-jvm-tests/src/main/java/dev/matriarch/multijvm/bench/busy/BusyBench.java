@@ -64,7 +64,7 @@ public final class BusyBench {
           var settings =
               plan.size().cluster().with(product == Product.MATRIARCH ? plan.set() : Map.of());
           System.err.printf("busy, %s: creating the cluster and its tables%n", product.option());
-          try (var cluster = new BusyCluster(product, settings)) {
+          try (var cluster = new BusyCluster("busy", product, settings)) {
             switch (product) {
               case MATRIARCH -> cluster.hosts().startAll();
               case PATRONI -> cluster.startPatroni(settings);

@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** Three hosts with PostgreSQL that either Matriarch or Patroni manages. */
-final class BusyCluster implements AutoCloseable {
+public final class BusyCluster implements AutoCloseable {
   /** Covers crash recovery and a rewind of the full size. */
   private static final Duration RECOVERY = Duration.ofMinutes(3);
 
@@ -31,12 +31,14 @@ final class BusyCluster implements AutoCloseable {
   private final Map<JvmNode, PatroniMember> patroni = new HashMap<>();
 
   /** Creates the hosts; nothing runs on them yet. */
-  BusyCluster(Product product, ClusterSettings settings) {
-    hosts = TestCluster.atSwitch("bench-busy-" + product.option(), HOSTS.size(), settings);
+  public BusyCluster(String scenario, Product product, ClusterSettings settings) {
+    hosts =
+        TestCluster.atSwitch(
+            "bench-%s-%s".formatted(scenario, product.option()), HOSTS.size(), settings);
   }
 
   /** Starts Patroni and an etcd member on each host. */
-  void startPatroni(ClusterSettings settings) {
+  public EtcdServers startPatroni(ClusterSettings settings) {
     // The shortest lease that Patroni allows, and the most patient retries that fit into it.
     var timed =
         settings
@@ -47,13 +49,16 @@ final class BusyCluster implements AutoCloseable {
     var folder = hosts.folder();
     var etcd = EtcdServers.start(HOSTS, hosts.network()::place, folder);
     for (var node : hosts.nodes()) {
-      var file = PatroniMember.file(node.name(), node.place(), folder, etcd.hosts(), timed);
+      var file =
+          PatroniMember.file(node.name(), node.place(), folder, etcd.hosts(), timed)
+              ;
       patroni.put(node, PatroniMember.with(node.name(), node.place(), folder, file));
     }
     patroni.values().forEach(PatroniMember::start);
+    return etcd;
   }
 
-  TestCluster hosts() {
+  public TestCluster hosts() {
     return hosts;
   }
 
@@ -61,7 +66,7 @@ final class BusyCluster implements AutoCloseable {
     member(node).ifPresentOrElse(PatroniMember::killPatroni, node::killAgent);
   }
 
-  void startAgent(JvmNode node) {
+  public void startAgent(JvmNode node) {
     member(node).ifPresentOrElse(PatroniMember::start, node::start);
   }
 
@@ -70,7 +75,7 @@ final class BusyCluster implements AutoCloseable {
   }
 
   /** Waits until both standbys have caught up and replication is synchronous. */
-  JvmNode awaitHealthyPrimary() {
+  public JvmNode awaitHealthyPrimary() {
     Await.until("a primary with two current standbys", RECOVERY, this::isHealthy, this::state);
     return hosts.awaitPrimary(hosts.nodes(), RECOVERY);
   }

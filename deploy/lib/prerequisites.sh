@@ -66,7 +66,7 @@ prerequisites_no_java25() {
 
 # prerequisites_install NAME... installs what is absent of: postgresql (any supported version), postgresql-NN, haproxy, iproute2,
 # procps, nftables, faketime, wirefilter, maven, java (any, which Maven runs on), debootstrap, passt, etcd, patroni, pgbackrest, chromium,
-# promtool.
+# promtool, pgbouncer.
 prerequisites_install() {
   local name packages=()
   for name in "$@"; do
@@ -79,6 +79,7 @@ prerequisites_install() {
         fi
         ;;
       haproxy) prerequisites_on_path haproxy || packages+=(haproxy) ;;
+      pgbouncer) prerequisites_on_path pgbouncer || packages+=(pgbouncer) ;;
       iproute2) prerequisites_on_path ip || packages+=(iproute2) ;;
       procps) prerequisites_on_path ps || packages+=(procps) ;;
       nftables) prerequisites_on_path nft || packages+=(nftables) ;;
@@ -119,7 +120,7 @@ prerequisites_install_packages() {
   prerequisites_apt "$@"
   prerequisites_release_services
   local package service
-  for package in haproxy etcd-server; do
+  for package in haproxy pgbouncer etcd-server; do
     service=${package%-server}
     if [[ " $* " == *" $package "* ]] && systemctl disable "$service" >/dev/null 2>&1; then
       say "the service $service is disabled. To enable it, run: systemctl enable --now $service"

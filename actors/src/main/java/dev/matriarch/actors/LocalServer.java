@@ -1,5 +1,7 @@
 package dev.matriarch.actors;
 
+import dev.matriarch.actors.address.KeeperPipe;
+import dev.matriarch.actors.address.VirtualAddresses;
 import dev.matriarch.actors.operation.CheckpointBeforeStop;
 import dev.matriarch.actors.operation.CurrentOperation;
 import dev.matriarch.actors.operation.Operations;
@@ -66,6 +68,7 @@ final class LocalServer {
   private final ArchiveWatch archive;
   private final ConfigurationWatch configuration;
   private final PgBouncerKeeper pgBouncer;
+  private final VirtualAddresses addresses;
 
   LocalServer(
       ActorContext<?> context, PostgresHost host, NodeInbox inbox, NodeState node, Duration now) {
@@ -91,17 +94,22 @@ final class LocalServer {
     archive = new ArchiveWatch(host, problems);
     configuration = new ConfigurationWatch(host, problems);
     pgBouncer = new PgBouncerKeeper(host, inbox, problems);
+    addresses =
+        new VirtualAddresses(KeeperPipe.directory(), host.agent().virtualIps(), inbox, problems);
   }
 
   void close() {
     pgBouncer.close();
+    addresses.close();
   }
 
   PgBouncerKeeper pgBouncer() {
     return pgBouncer;
   }
 
-  void perform(NodeEffect.OnAddress order) {}
+  void perform(NodeEffect.OnAddress order) {
+    addresses.perform(order);
+  }
 
   GuardianKeeper guardian() {
     return guardian;
@@ -185,6 +193,7 @@ final class LocalServer {
     operations.turn(node, now);
     archive.look(node, now);
     configuration.look(node, now);
+    addresses.expect(node.servesAsLeader() && !node.followsSource());
     return new Upkeep(
         chores.isReady(),
         operations.copied(),

@@ -126,7 +126,7 @@ public final class SettingsLoader {
         it -> TagsSection.checkSource(tags, it, byEtcd ? Set.of() : cluster.names(), findings));
     var watchdog = WatchdogSection.read(root, findings);
     var pgBouncer = PgBouncerSection.read(root, postgres.isPresent());
-    var virtualIps = VirtualIpKey.read(root);
+    var virtualIps = VirtualIpKey.read(root, restApi, postgres, cluster, findings);
     var log = LogSection.read(root);
     if (root.at("consul.register_service").flatMap(YamlValue::toJson).equals(Optional.of(true))) {
       findings.unused("consul.register_service", IgnoredKeys.DISCOVERY);

@@ -1,14 +1,92 @@
 package dev.matriarch.config.section;
 
+import dev.matriarch.config.yaml.Findings;
 import dev.matriarch.config.yaml.Section;
+import dev.matriarch.protocol.model.Endpoint;
+import java.net.InetAddress;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Reads {@code virtual_ip}. */
 public final class VirtualIpKey {
+  private static final String KEY = "virtual_ip";
+
+  /** Java also takes forms that the keeper does not, such as 10.1, 010.0.0.1 and zones. */
+  private static final Pattern FORM =
+      Pattern.compile("[1-9]\\d{0,2}(\\.(0|[1-9]\\d{0,2})){3}|\\p{XDigit}{1,4}:[\\p{XDigit}:]+");
+
   private VirtualIpKey() {}
 
   /** The addresses as they are written, because each names its keeper. */
-  public static List<String> read(Section root) {
-    return root.oneOrMore("virtual_ip");
+  public static List<String> read(
+      Section root,
+      RestApiSection restApi,
+      Optional<PostgresSection> postgres,
+      ClusterSection cluster,
+      Findings findings) {
+    var texts = root.oneOrMore(KEY);
+    if (!texts.isEmpty() && postgres.isEmpty()) {
+      root.problem(KEY, "Remove this key. A witness never has the virtual IP address.");
+      return List.of();
+    }
+    var taken =
+        Stream.concat(
+                Stream.of(
+                        restApi.connectAddress,
+                        cluster.connectAddress,
+                        postgres.flatMap(it -> it.connectAddress))
+                    .flatMap(Optional::stream),
+                cluster.members.values().stream())
+            .map(Endpoint::host)
+            .flatMap(it -> literal(it).stream())
+            .toList();
+    var seen = new HashSet<InetAddress>();
+    for (var text : texts) {
+      var address = literal(text).filter(it -> FORM.matcher(text).matches() && isUnicast(it));
+      if (address.isEmpty()) {
+        root.problem(
+            KEY,
+            "Specify a unicast IP address without a prefix length, such as '10.0.0.100' or"
+                + " 'fd00::100', or a list of them.");
+      } else if (!seen.add(address.get())) {
+        root.problem(KEY, "Specify %s only once.".formatted(text));
+      } else if (taken.contains(address.get())) {
+        root.problem(KEY, "Choose an unused address. %s belongs to a member.".formatted(text));
+      } else if (postgres
+          .flatMap(it -> it.listen)
+          .filter(it -> !it.hosts().contains("*") && !covers(it.hosts(), text))
+          .isPresent()) {
+        findings.warn(
+            "PostgreSQL does not accept connections on the virtual IP address %s. Use * in"
+                    .formatted(text)
+                + " postgresql.listen.");
+      }
+    }
+    return texts;
+  }
+
+  /** Naming the address itself does not help: the host does not have it when PostgreSQL starts. */
+  private static boolean covers(List<String> hosts, String address) {
+    return hosts.contains(address.contains(":") ? "::" : "0.0.0.0");
+  }
+
+  private static boolean isUnicast(InetAddress address) {
+    var bytes = address.getAddress();
+    return !address.isAnyLocalAddress()
+        && !address.isLoopbackAddress()
+        && !address.isLinkLocalAddress()
+        && !address.isMulticastAddress()
+        && (bytes.length > 4 || Byte.toUnsignedInt(bytes[0]) < 224);
+  }
+
+  private static Optional<InetAddress> literal(String text) {
+    try {
+      return Optional.of(InetAddress.ofLiteral(text));
+    } catch (IllegalArgumentException e) {
+      return Optional.empty();
+    }
   }
 }

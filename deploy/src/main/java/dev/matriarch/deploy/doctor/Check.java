@@ -14,6 +14,7 @@ public enum Check {
   SERVICES,
   PRIORITY,
   WATCHDOG,
+  VIRTUAL_IP,
   ARCHIVE,
   RESTART,
   AGENT,

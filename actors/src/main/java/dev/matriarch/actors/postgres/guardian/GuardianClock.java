@@ -27,7 +27,7 @@ public sealed interface GuardianClock {
    */
   record Related(long behindMillis) implements GuardianClock {
     /** A point in time of the host's clock, as the guardian's clock shows it. */
-    long show(long bootMillis) {
+    public long show(long bootMillis) {
       return bootMillis - behindMillis;
     }
   }

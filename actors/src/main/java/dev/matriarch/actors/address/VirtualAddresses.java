@@ -1,0 +1,160 @@
+package dev.matriarch.actors.address;
+
+import dev.matriarch.actors.postgres.guardian.GuardianClock;
+import dev.matriarch.actors.postgres.os.HostClock;
+import dev.matriarch.actors.postgres.os.NodeInbox;
+import dev.matriarch.actors.upkeep.Problems;
+import dev.matriarch.protocol.lifecycle.state.NodeEffect;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Passes the node machine's orders to the address keepers, and reports those that fail. Whatever
+ * may block, such as listing the interfaces, runs on other threads than the supervisor's.
+ */
+public final class VirtualAddresses implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(VirtualAddresses.class);
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration GONE_POLL = Duration.ofMillis(2);
+
+  /** Longer than the node machine waits. */
+  private static final Duration GONE_TIMEOUT = Duration.ofSeconds(5);
+
+  /** A keeper's restart, and a new leader's wait for the address lease, are no problem. */
+  private static final int FAILED_CHECKS = 4;
+
+  private final List<KeeperPipe> pipes;
+  private final NodeInbox inbox;
+  private final Problems problems;
+  private final List<Thread> watchers;
+  private final CompletableFuture<GuardianClock> clock = new CompletableFuture<>();
+  private volatile boolean isPrimary;
+  private volatile Duration heldUntil = Duration.ZERO;
+
+  public VirtualAddresses(
+      Path directory, List<String> addresses, NodeInbox inbox, Problems problems) {
+    this.inbox = inbox;
+    this.problems = problems;
+    pipes = addresses.stream().map(it -> new KeeperPipe(directory, it)).toList();
+    watchers =
+        pipes.stream()
+            .map(it -> Thread.ofVirtual().name("virtual-ip").unstarted(() -> watch(it)))
+            .toList();
+    watchers.forEach(Thread::start);
+  }
+
+  public void perform(NodeEffect.OnAddress order) {
+    switch (order) {
+      case NodeEffect.HoldAddress(var until) -> {
+        heldUntil = until;
+        // Without a common clock, an earlier "keep" must still end.
+        tell(
+            clock.getNow(null) instanceof GuardianClock.Related related
+                ? "deadline " + related.show(until.toMillis())
+                : "drop");
+      }
+      case NodeEffect.KeepAddress() -> {
+        heldUntil = HostClock.now();
+        tell("keep");
+      }
+      case NodeEffect.DropAddress() -> tell("drop");
+      case NodeEffect.AwaitAddressGone(var since) ->
+          Thread.ofVirtual().name("virtual-ip-gone").start(() -> awaitGone(since));
+    }
+  }
+
+  /** Says whether this member serves as the primary, and so should have the addresses. */
+  public void expect(boolean isPrimary) {
+    this.isPrimary = isPrimary;
+  }
+
+  private void tell(String line) {
+    var now = HostClock.now();
+    pipes.forEach(it -> it.tell(line, now));
+  }
+
+  /** A keeper that has not read the "drop" yet may be about to add its address. */
+  private void awaitGone(Duration since) {
+    while (pipes.stream().anyMatch(it -> it.hasBacklog() || mayBePresent(it.address()))) {
+      if (HostClock.now().minus(since).compareTo(GONE_TIMEOUT) > 0) {
+        return;
+      }
+      LockSupport.parkNanos(GONE_POLL.toNanos());
+    }
+    inbox.send(now -> new NodeInput.AddressGone(now, since));
+  }
+
+  private static boolean mayBePresent(String address) {
+    try {
+      return NetworkInterface.getByInetAddress(InetAddress.ofLiteral(address)) != null;
+    } catch (SocketException e) {
+      return true;
+    }
+  }
+
+  private void watch(KeeperPipe pipe) {
+    clock.complete(GuardianClock.measure());
+    var failed = 0;
+    var reported = Optional.<String>empty();
+    while (!Thread.currentThread().isInterrupted()) {
+      var problem = check(pipe);
+      failed = problem.isPresent() ? Math.min(failed + 1, FAILED_CHECKS) : 0;
+      var lasting = failed == FAILED_CHECKS ? problem : Optional.<String>empty();
+      if (!lasting.equals(reported)) {
+        reported = lasting;
+        problems.report("virtual_ip " + pipe.address(), lasting);
+        lasting.ifPresent(LOG::warn);
+        inbox.send(NodeInput.Changed::new);
+      }
+      LockSupport.parkNanos(CHECK_INTERVAL.toNanos());
+    }
+  }
+
+  private Optional<String> check(KeeperPipe pipe) {
+    var address = pipe.address();
+    var isDeaf = pipe.hasBacklog();
+    var absence = pipe.probe();
+    Optional<String> reason;
+    if (absence.isPresent()) {
+      reason = absence.map(it -> "its keeper is not reachable. " + it);
+    } else if (isDeaf) {
+      reason =
+          Optional.of(
+              "its keeper does not respond. Run: systemctl restart matriarch-address@" + address);
+    } else if (!isPrimary || mayBePresent(address)) {
+      reason = Optional.empty();
+    } else if (HostClock.now().minus(heldUntil).compareTo(CHECK_INTERVAL) > 0) {
+      reason =
+          Optional.of(
+              "no majority grants the address lease. Check that all members are reachable and"
+                  + " run this version.");
+    } else {
+      reason =
+          clock
+              .join()
+              .obstacle()
+              .or(() ->
+                  Optional.of(
+                      "its keeper has not added it. Run: journalctl -u matriarch-address@"
+                          + address));
+    }
+    return reason.map(it -> "cannot hold the virtual IP address %s: %s".formatted(address, it));
+  }
+
+  /** The last order stands: a paused cluster keeps its addresses, and a deadline ends by itself. */
+  @Override
+  public void close() {
+    watchers.forEach(Thread::interrupt);
+    pipes.forEach(KeeperPipe::close);
+  }
+}

@@ -60,11 +60,17 @@ public record PooledLoad(ChildProcess pgbench, Path folder) implements AutoClose
     var micros =
         UncheckedFiles.read(folder.resolve("pgbench_log." + pgbench.process().pid()))
             .lines()
-            .mapToLong(it -> Long.parseLong(it.split(" ", -1)[2]))
+            .mapToLong(PooledLoad::micros)
             .summaryStatistics();
     var errors = pgbench.log().lines().stream().filter(it -> it.contains("error")).toList();
     return new Result(
         micros.getCount(), Duration.ofNanos(Math.max(0, micros.getMax()) * 1000), errors);
+  }
+
+  /** With a rate, the logged time includes the schedule lag, which is the client's own backlog. */
+  private static long micros(String logLine) {
+    var fields = logLine.split(" ", -1);
+    return Long.parseLong(fields[2]) - (fields.length > 6 ? Long.parseLong(fields[6]) : 0);
   }
 
   @Override

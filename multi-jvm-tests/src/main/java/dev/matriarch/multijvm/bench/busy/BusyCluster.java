@@ -49,9 +49,7 @@ public final class BusyCluster implements AutoCloseable {
     var folder = hosts.folder();
     var etcd = EtcdServers.start(HOSTS, hosts.network()::place, folder);
     for (var node : hosts.nodes()) {
-      var file =
-          PatroniMember.file(node.name(), node.place(), folder, etcd.hosts(), timed)
-              ;
+      var file = PatroniMember.file(node.name(), node.place(), folder, etcd.hosts(), timed);
       patroni.put(node, PatroniMember.with(node.name(), node.place(), folder, file));
     }
     patroni.values().forEach(PatroniMember::start);

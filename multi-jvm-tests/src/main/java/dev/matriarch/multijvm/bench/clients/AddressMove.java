@@ -19,6 +19,7 @@ record AddressMove(Duration absent, boolean onTwoHosts) {
         absent = Math.max(absent, changes.get(index).nanos() - before.nanos());
       }
     }
-    return new AddressMove(Duration.ofNanos(absent), changes.stream().anyMatch(it -> it.hosts().size() > 1));
+    return new AddressMove(
+        Duration.ofNanos(absent), changes.stream().anyMatch(it -> it.hosts().size() > 1));
   }
 }

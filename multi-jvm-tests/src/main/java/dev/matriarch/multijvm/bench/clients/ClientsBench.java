@@ -1,6 +1,5 @@
 package dev.matriarch.multijvm.bench.clients;
 
-import dev.matriarch.multijvm.cluster.VirtualIp;
 import dev.matriarch.multijvm.bench.busy.BusyCluster;
 import dev.matriarch.multijvm.bench.busy.Product;
 import dev.matriarch.multijvm.bench.result.JsonLines;
@@ -9,6 +8,7 @@ import dev.matriarch.multijvm.cluster.ClusterSettings;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.Router;
 import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.cluster.VirtualIp;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.OsProcess;
 import java.time.Duration;
@@ -146,7 +146,10 @@ public final class ClientsBench {
     report(
         number,
         new ClientsResults.Run(
-            product, event, writers.seen(from, until, successor), watch.map(it -> AddressMove.of(it.changes()))));
+            product,
+            event,
+            writers.seen(from, until, successor),
+            watch.map(it -> AddressMove.of(it.changes()))));
     return primary;
   }
 
@@ -173,7 +176,7 @@ public final class ClientsBench {
       case AGENT_STOP -> primary.stop(TestCluster.PATIENCE);
       case DEAD_HOST -> {
         hosts.network().unplug(hosts.number(primary));
-        
+
         OsProcess.signal("KILL", hosts.processes(primary));
         primary.crash();
       }

@@ -21,8 +21,7 @@ public final class ClientsResults {
    */
   record Seen(Route route, Duration pause, int errors, int lostRows) {}
 
-  record Run(
-      Product product, Event event, List<Seen> routes, Optional<AddressMove> address) {}
+  record Run(Product product, Event event, List<Seen> routes, Optional<AddressMove> address) {}
 
   /** A series of switchovers under pgbench. */
   record Series(int switchovers, long transactions, int failed, Duration slowest, long lostRows) {

@@ -1,8 +1,8 @@
 package dev.matriarch.multijvm.bench.clients;
 
-import dev.matriarch.multijvm.cluster.VirtualIp;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.Place;
+import dev.matriarch.multijvm.cluster.VirtualIp;
 import java.util.List;
 import java.util.Optional;
 

@@ -1,11 +1,11 @@
 package dev.matriarch.multijvm.bench.clients;
 
-import dev.matriarch.multijvm.cluster.VirtualIp;
 import dev.matriarch.multijvm.bench.busy.BusyCluster;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.PgBouncers;
 import dev.matriarch.multijvm.cluster.Place;
 import dev.matriarch.multijvm.cluster.PooledLoad;
+import dev.matriarch.multijvm.cluster.VirtualIp;
 import java.util.List;
 import java.util.Optional;
 
@@ -13,19 +13,19 @@ import java.util.Optional;
 final class MatriarchInstallation implements Installation {
   private final BusyCluster cluster;
   private final PgBouncers poolers;
-private final VirtualIp address;
+  private final VirtualIp address;
 
   MatriarchInstallation(BusyCluster cluster) {
     this.cluster = cluster;
     poolers = PgBouncers.configure(cluster.hosts());
     address = VirtualIp.byKeepers(cluster.hosts(), VirtualIp.IPV4);
-cluster.hosts().startAll();
+    cluster.hosts().startAll();
   }
 
   @Override
   public void boot(JvmNode host) {
     address.boot(cluster.hosts().number(host));
-host.start();
+    host.start();
   }
 
   @Override

@@ -1,15 +1,15 @@
 package dev.matriarch.multijvm.bench.clients;
 
-import dev.matriarch.multijvm.cluster.VirtualIp;
-import java.time.Duration;
 import dev.matriarch.multijvm.bench.busy.BusyCluster;
 import dev.matriarch.multijvm.cluster.ClusterSettings;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.Place;
 import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.cluster.VirtualIp;
 import dev.matriarch.multijvm.os.Launch;
 import dev.matriarch.multijvm.os.UncheckedFiles;
 import dev.matriarch.multijvm.store.EtcdServers;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -34,7 +34,9 @@ final class PatroniInstallation implements Installation {
 
   private static Optional<VirtualIp> vipManager(TestCluster hosts) {
     try {
-      return Optional.of(VirtualIp.byVipManager(hosts.network(), hosts.folder(), hosts.logs(), Duration.ofMillis(100)));
+      return Optional.of(
+          VirtualIp.byVipManager(
+              hosts.network(), hosts.folder(), hosts.logs(), Duration.ofMillis(100)));
     } catch (IllegalStateException unavailable) {
       System.err.println("clients, patroni: skipping the virtual IP: " + unavailable.getMessage());
       return Optional.empty();
@@ -60,7 +62,10 @@ final class PatroniInstallation implements Installation {
         ignore_startup_parameters = extra_float_digits
         """
             .formatted(PGBOUNCER_PORT));
-    new Launch(List.of("pgbouncer", "--user=postgres", file.toString())).inside(clients()).asService().start(hosts.logs().resolve("pgbouncer.log"));
+    new Launch(List.of("pgbouncer", "--user=postgres", file.toString()))
+        .inside(clients())
+        .asService()
+        .start(hosts.logs().resolve("pgbouncer.log"));
   }
 
   private Optional<String> clients() {

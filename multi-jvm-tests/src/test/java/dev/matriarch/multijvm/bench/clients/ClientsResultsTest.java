@@ -23,9 +23,18 @@ final class ClientsResultsTest {
     "MATRIARCH, DEAD_HOST,  VIRTUAL_IP, 1, 0, true,  false",
     "PATRONI,   SWITCHOVER, PGBOUNCER,  1, 1, true,  true",
   })
-  void theGoalsApplyToMatriarch(Product product, Event event, Route route, int errors, int lost, boolean twice, boolean good) {
+  void theGoalsApplyToMatriarch(
+      Product product,
+      Event event,
+      Route route,
+      int errors,
+      int lost,
+      boolean twice,
+      boolean good) {
     var seen = new ClientsResults.Seen(route, Duration.ofMillis(400), errors, lost);
-    results.add(new ClientsResults.Run(product, event, List.of(seen), Optional.of(new AddressMove(Duration.ZERO, twice))));
+    results.add(
+        new ClientsResults.Run(
+            product, event, List.of(seen), Optional.of(new AddressMove(Duration.ZERO, twice))));
 
     assertThat(results.good()).isEqualTo(good);
     assertThat(results.text()).contains("400 / 400");

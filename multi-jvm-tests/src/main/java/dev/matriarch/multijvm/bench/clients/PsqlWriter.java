@@ -39,7 +39,6 @@ final class PsqlWriter implements AutoCloseable {
                 "-vON_ERROR_STOP=1",
                 "-Upostgres",
                 dsn)
-            .directory(cluster.folder().toFile())
             .redirectError(
                 ProcessBuilder.Redirect.appendTo(cluster.logs().resolve("psql.log").toFile()));
     worker = new Worker("writer-psql", this::work);

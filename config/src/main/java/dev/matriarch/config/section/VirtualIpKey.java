@@ -16,7 +16,8 @@ public final class VirtualIpKey {
 
   /** Java also takes forms that the keeper does not, such as 10.1, 010.0.0.1 and zones. */
   private static final Pattern FORM =
-      Pattern.compile("[1-9]\\d{0,2}(\\.(0|[1-9]\\d{0,2})){3}|\\p{XDigit}{1,4}:[\\p{XDigit}:]+");
+      Pattern.compile(
+          "[1-9]\\d{0,2}(\\.(0|[1-9]\\d{0,2})){3}|[1-9a-fA-F]\\p{XDigit}{0,3}:[\\p{XDigit}:]+");
 
   private VirtualIpKey() {}
 

@@ -26,7 +26,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
-import java.util.stream.Stream;
 
 /**
  * Virtual IP addresses on an IPv4 {@link Network}, held by the shipped keeper or by vip-manager.
@@ -37,6 +36,13 @@ public final class VirtualIp {
   public static final String IPV6 = "fd77::150";
 
   private static final String CLIENTS_IPV6 = "fd77::200";
+
+  private static final String AS_IN_THE_UNIT =
+      """
+      chrt --rr --pid 1 $$ 2>/dev/null
+      exec setpriv --reuid=nobody --regid=nogroup --clear-groups --no-new-privs \
+      --inh-caps=+net_admin,+net_raw --ambient-caps=+net_admin,+net_raw "$0" "$@"
+      """;
 
   private record Instance(int host, String address) {}
 
@@ -102,11 +108,7 @@ public final class VirtualIp {
               "-c",
               "rm -f \"$0\" && mkfifo -m 260 \"$0\" && chown postgres:nogroup \"$0\"",
               pipes + "/" + address);
-          var user =
-              "setpriv --reuid=nobody --regid=nogroup --clear-groups --no-new-privs"
-                  + " --inh-caps=+net_admin,+net_raw --ambient-caps=+net_admin,+net_raw";
-          return Stream.concat(Stream.of(user.split(" ")), Stream.of(keeper, address, pipes))
-              .toList();
+          return List.of("sh", "-c", AS_IN_THE_UNIT, keeper, address, pipes);
         });
   }
 

@@ -71,7 +71,9 @@ public final class PgBouncers {
   public PgBouncers withTls() {
     var key = cluster.folder().resolve("pooler.key").toString();
     var certificate = cluster.folder().resolve("pooler.crt").toString();
-    var request = "openssl req -x509 -nodes -subj /CN=trial -newkey ec -pkeyopt ec_paramgen_curve:P-256" + " -keyout %s -out %s".formatted(key, certificate);
+    var request =
+        "openssl req -x509 -nodes -subj /CN=trial -newkey ec -pkeyopt ec_paramgen_curve:P-256"
+            + " -keyout %s -out %s".formatted(key, certificate);
     OsProcess.require(List.of(request.split(" ", -1)));
     OsProcess.require(List.of("chown", "postgres", key));
     var sockets = "    unix_socket_directories:";

@@ -1,0 +1,47 @@
+package dev.matriarch.actors.address;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.actors.postgres.os.HostClock;
+import dev.matriarch.actors.postgres.os.NodeInbox;
+import dev.matriarch.actors.upkeep.Problems;
+import dev.matriarch.protocol.lifecycle.state.NodeEffect;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.lifecycle.state.server.Failures;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class VirtualAddressesTest {
+  /** Reserved for documentation, so no interface has it. */
+  private static final String ADDRESS = "2001:db8::9";
+
+  @Test
+  void reportsAPrimaryWithoutItsAddress(@TempDir Path folder) throws Exception {
+    var pipe = folder.resolve(ADDRESS).toString();
+    var keeper =
+        new ProcessBuilder("sh", "-c", "mkfifo \"$0\" && exec <>\"$0\" && echo && exec cat", pipe)
+            .start();
+    assertThat(keeper.getInputStream().read()).isEqualTo('\n');
+    var inputs = new LinkedBlockingQueue<NodeInput>();
+    NodeInbox inbox = it -> inputs.add(it.apply(Duration.ZERO));
+    var problems = new Problems();
+    try (var addresses = new VirtualAddresses(folder, List.of(ADDRESS), inbox, problems)) {
+      var since = HostClock.now();
+      addresses.perform(new NodeEffect.DropAddress());
+      addresses.perform(new NodeEffect.AwaitAddressGone(since));
+      assertThat(inputs.poll(1, TimeUnit.MINUTES))
+          .isEqualTo(new NodeInput.AddressGone(Duration.ZERO, since));
+
+      addresses.expect(true);
+      assertThat(inputs.poll(1, TimeUnit.MINUTES)).isInstanceOf(NodeInput.Changed.class);
+      assertThat(problems.with(Failures.NONE).toString()).contains(ADDRESS, "no majority grants");
+    } finally {
+      keeper.destroy();
+    }
+  }
+}

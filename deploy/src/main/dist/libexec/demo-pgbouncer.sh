@@ -26,6 +26,7 @@ add_pgbouncer() {
     printf '\npgbouncer:\n  socket: %s/pgbouncer/.s.PGSQL.%s\n' "$folder" "$next" >>"$folder/$node.yml"
     edits+=(-e "/server $node /{s/[0-9.]*:6432/127.0.0.1:$next/; s/port 8008/port $(demo_property "$node.rest")/}")
   done
+  sed -i 's/maxconn 2100$/maxconn 3100/' "$folder/haproxy.cfg"
   sed "${edits[@]}" "$home/haproxy/pgbouncer.cfg" >>"$folder/haproxy.cfg"
   write_pgbench "$port"
   echo "haproxy.pgbouncer=$port" >>"$folder/demo.properties"

@@ -113,6 +113,31 @@ class HoldHazardsTest {
   }
 
   @Test
+  void aRollingRestartCostsNoError() {
+    pooled.withoutErrors(
+        () -> standby.operate("restart", "--rolling", "--force"), "-c", "2", "-R", "20");
+  }
+
+  @Test
+  void aCandidateThatDiesDuringThePauseCostsNoError() throws SQLException {
+    var candidate = cluster.others(leader).getFirst();
+    var request = "{\"leader\": \"%s\", \"candidate\": \"%s\"}".formatted(leader, candidate);
+    try (var load = poolers.load(standby, "-c", "2", "-R", "20");
+        var transaction = inTransaction()) {
+      var answer =
+          CompletableFuture.supplyAsync(
+              () -> leader.rest().post("/switchover", request, TestCluster.PATIENCE));
+      cluster.await("the pause", TestCluster.PATIENCE, () -> poolers.isPaused(standby));
+      candidate.crash();
+      transaction.connection().commit();
+      assertThat(answer.join().body()).doesNotStartWith("Successfully");
+      cluster.await(
+          "the end of the pause", Duration.ofSeconds(16), () -> !poolers.isPaused(standby));
+      assertThat(load.finish().errors()).isEmpty();
+    }
+  }
+
+  @Test
   void anOperatorsPauseStays() {
     poolers.console(standby, "PAUSE");
     assertThat(pooled.switchOver(leader).body()).matches("Successfully switched over to \"node.\"");

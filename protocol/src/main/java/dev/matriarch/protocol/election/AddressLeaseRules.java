@@ -17,8 +17,8 @@ import java.util.Optional;
  * member counts on it, so no two members have it from a majority at once.
  */
 final class AddressLeaseRules {
-  /** Covers the time that the keeper needs to remove an address. */
-  private static final Duration MARGIN = Duration.ofMillis(100);
+  /** Covers the time that the keeper needs to remove an address on an overloaded host. */
+  private static final Duration MARGIN = Duration.ofMillis(250);
 
   private AddressLeaseRules() {}
 

@@ -129,19 +129,19 @@ final class HoldRules {
       turn.info(skipped.isEmpty() ? "PgBouncer is paused on all members" : notPaused(skipped));
       return new Verdict.Proceed();
     }
-    var why = "transactions through PgBouncer on %s did not end within 1 s".formatted(names(busy));
+    var why = "PgBouncer on %s did not pause within 1 s".formatted(names(busy));
     if (hold.attempt() < ATTEMPTS) {
       turn.info(why + "; resuming, and trying again in 2 s");
       set(turn, hold.nextAttempt(turn.now.plus(BETWEEN_ATTEMPTS)));
       return new Verdict.Wait();
     }
-    var oldest =
+    var advice =
         hold.transactions().isEmpty()
-            ? ""
-            : " The oldest transactions: %s.".formatted(String.join("; ", hold.transactions()));
-    return new Verdict.Refuse(
-        "%s, in %d attempts.%s Wait for them, or end them with pg_terminate_backend()."
-            .formatted(why, ATTEMPTS, oldest));
+            ? "No long transaction was found. Check that pool_mode is transaction, and the load of"
+                  + " the hosts."
+            : "The oldest transactions: %s. Wait for them, or end them with pg_terminate_backend()."
+                .formatted(String.join("; ", hold.transactions()));
+    return new Verdict.Refuse("%s, in %d attempts. %s".formatted(why, ATTEMPTS, advice));
   }
 
   /** For each member with PostgreSQL; none for one that is unreachable. */

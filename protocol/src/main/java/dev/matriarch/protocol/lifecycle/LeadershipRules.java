@@ -39,7 +39,7 @@ final class LeadershipRules {
     var node = turn.node();
     if (before.election().isRenewedBy(view)) {
       turn.emit(new NodeEffect.Renewed(GuardianWatchRules.order(node, turn.now)));
-      AddressRules.advance(turn);
+      VirtualIpRules.advance(turn);
       return false;
     }
     if (!config(node).equals(config(before))) {

@@ -86,7 +86,7 @@ public record NodeMachine(
       }
       case NodeInput.TransactionsListed(_, var oldest) -> HoldRules.listed(turn, oldest);
       case NodeInput.PoolersReported(_, var poolers) -> turn.clients = turn.clients.with(poolers);
-      case NodeInput.AddressGone(_, var since) -> AddressRules.gone(turn, since);
+      case NodeInput.AddressGone(_, var since) -> VirtualIpRules.gone(turn, since);
       case NodeInput.StopAsked _ -> AgentStopRules.asked(turn);
       case NodeInput.TaskAsked(_, var task) -> OperationRules.asked(turn, task);
       case NodeInput.RestartAsked asked -> RestartRules.asked(turn, asked);
@@ -100,7 +100,7 @@ public record NodeMachine(
     if (turn.election.view().orders().fenceFor().isPresent()) {
       turn.walFence = turn.walFence.closeGate();
     }
-    AddressRules.advance(turn);
+    VirtualIpRules.advance(turn);
     AgentStopRules.advance(turn);
     SwitchoverRules.advance(turn);
     RestartRules.begin(turn);
@@ -135,7 +135,7 @@ public record NodeMachine(
     switch (decision) {
       case Decision.Identify identify -> LeadershipRules.identify(turn, identify);
       case Decision.GiveUp giveUp -> {
-        if (AddressRules.areGone(turn)) {
+        if (VirtualIpRules.areGone(turn)) {
           LeadershipRules.release(turn, giveUp);
         }
       }

@@ -32,7 +32,7 @@ class AddressLeaseRulesTest {
     followsC();
     voter.now = voter.now.plus(suspicion);
     assertThat(grants(ballot(6, C))).isFalse();
-    voter.now = voter.now.plusMillis(100);
+    voter.now = voter.now.plusMillis(250);
     assertThat(grants(ballot(6, C))).isTrue();
   }
 
@@ -52,7 +52,7 @@ class AddressLeaseRulesTest {
     voter.state = voter.machine.booted(voter.state.voter(), voter.now);
     voter.now = voter.now.plus(suspicion);
     assertThat(grants(ballot(5, B))).isFalse();
-    voter.now = voter.now.plusMillis(100);
+    voter.now = voter.now.plusMillis(250);
     assertThat(grants(ballot(5, B))).isTrue();
   }
 }

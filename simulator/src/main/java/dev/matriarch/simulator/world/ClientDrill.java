@@ -60,7 +60,7 @@ record ClientDrill(World<?> world, Clients clients) {
               .max()
               .orElseThrow();
       Violation.require(
-          answers.getFirst().text().contains("did not end") && longestUs <= ATTEMPT_US,
+          answers.getFirst().text().contains("did not pause") && longestUs <= ATTEMPT_US,
           () -> "with a long transaction, clients wait %d us: %s".formatted(longestUs, answers));
       world.marks.reached(ClientMark.REFUSED_FOR_A_TRANSACTION);
     } else {

@@ -11,11 +11,11 @@ import java.time.Duration;
  * Binds the virtual IP addresses to the leadership. The address keeper removes them at its deadline
  * even if the agent is dead, and a leader releases the lease only once they are gone.
  */
-final class AddressRules {
+final class VirtualIpRules {
   /** By then the kernel has removed them, even if the keeper is dead. */
   private static final Duration GONE_WITHIN = Duration.ofSeconds(3);
 
-  private AddressRules() {}
+  private VirtualIpRules() {}
 
   /** Gives the keeper its order. Called before each decision, and when the lease is renewed. */
   static void advance(NodeTurn turn) {

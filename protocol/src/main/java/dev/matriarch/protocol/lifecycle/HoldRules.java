@@ -138,7 +138,7 @@ final class HoldRules {
     var advice =
         hold.transactions().isEmpty()
             ? "No long transaction was found. Check that pool_mode is transaction, and the load of"
-                  + " the hosts."
+                + " the hosts."
             : "The oldest transactions: %s. Wait for them, or end them with pg_terminate_backend()."
                 .formatted(String.join("; ", hold.transactions()));
     return new Verdict.Refuse("%s, in %d attempts. %s".formatted(why, ATTEMPTS, advice));

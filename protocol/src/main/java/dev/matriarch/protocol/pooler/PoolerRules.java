@@ -133,7 +133,8 @@ public final class PoolerRules {
               failed ? Phase.OPEN : isOperators ? Phase.BY_OPERATOR : Phase.PREPARED,
               hold,
               deadline);
-      case PoolerAction.Withdraw _ -> before.in(Phase.OPEN);
+      // Nothing was paused, so it may prepare again if the hold was only out of sight.
+      case PoolerAction.Withdraw _ -> Pause.of(Phase.OPEN, 0, now);
       case PoolerAction.CountLogins _ -> {
         var isQuiet = result.equals(new PoolerResult.Logins(0));
         var since = Optional.of(before.quietSince().orElse(now)).filter(_ -> isQuiet);

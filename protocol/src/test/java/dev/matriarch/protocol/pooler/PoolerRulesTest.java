@@ -106,6 +106,15 @@ class PoolerRulesTest {
   }
 
   @Test
+  void aHoldThatWasOutOfSightForAMomentIsPreparedAgain() {
+    hold(1);
+    expect(PoolerAction.Prepare.class, DONE);
+    goal = new PoolerGoal(OLD, Optional.empty(), false);
+    expect(PoolerAction.Withdraw.class, DONE);
+    pause(DONE);
+  }
+
+  @Test
   void aFailedResumeIsRepeatedAfterASecond() {
     pause(DONE);
     goal = new PoolerGoal(Optional.empty(), Optional.empty(), true);

@@ -26,6 +26,9 @@ final class Disturbances {
   /** TCP connections do not all come back at the same moment. */
   private static final long RECONNECT_MAX_US = 1_000_000;
 
+  /** Until the next heartbeat has been answered. */
+  private static final long HEARTBEAT_US = 500_000;
+
   private static final long CALM_US = 3_000_000;
 
   private final ElectionWorld world;
@@ -45,12 +48,12 @@ final class Disturbances {
     var leader = recovery.leader().orElseThrow();
     var run = leader.postgres.run();
     for (var i = 0; i < COUNT; i++) {
-      passes(disturb(leader));
+      passes(disturb(leader) + HEARTBEAT_US);
       Violation.require(
           world.clients.canReach(leader),
           () ->
               "the virtual IP returns to %s later than the disturbance ends".formatted(leader.id));
-      passes(CALM_US);
+      passes(CALM_US - HEARTBEAT_US);
       Violation.require(
           leader.lease().isPresent() && leader.postgres.run() == run,
           () -> "the primary on %s was stopped although nothing had failed".formatted(leader.id));

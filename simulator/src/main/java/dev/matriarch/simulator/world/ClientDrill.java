@@ -18,8 +18,8 @@ record ClientDrill(World<?> world, Clients clients) {
   private static final long PATIENCE_US = 60_000_000;
   private static final long LOOK_EVERY_US = 100_000;
 
-  /** For late faults, and for transactions that they have started. */
-  private static final long SETTLE_US = 7_000_000;
+  /** Longer than the faults delay a message, and than their transactions last. */
+  private static final long SETTLE_US = 11_000_000;
 
   /** One attempt, and the messages around it. */
   private static final long ATTEMPT_US = 1_200_000;

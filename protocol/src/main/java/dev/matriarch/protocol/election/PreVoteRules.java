@@ -73,17 +73,25 @@ final class PreVoteRules {
       var rest = turn.timing().roundTimeout().plus(turn.jitter);
       turn.idle(turn.now.plus(rest), "another member has the data of the new cluster");
     } else if (!awaited.isEmpty() && !turn.reached(patience)) {
-      askAgain(turn, preVoting, unheard);
+      askAgain(
+          turn,
+          preVoting,
+          turn.voter.record().isPresent() ? withUnconvinced(unheard, opinions) : unheard);
     } else if (majorityHasLost(turn, opinions.values())) {
       rank(turn, opinions);
     } else if (unheard.isEmpty() || turn.reached(atLast)) {
       turn.idle(turn.now.plus(turn.timing().rankStep()).plus(turn.jitter), "no quorum");
     } else {
-      opinions.values().stream()
-          .filter(it -> !it.lost()) // a moment ago
-          .forEach(it -> unheard.add(it.from()));
-      askAgain(turn, preVoting, unheard);
+      askAgain(turn, preVoting, withUnconvinced(unheard, opinions));
     }
+  }
+
+  /** A member that cannot be a candidate does not say by itself when it has lost the leader too. */
+  private static Set<NodeId> withUnconvinced(
+      Set<NodeId> unheard, Map<NodeId, ElectionMessage.Opinion> opinions) {
+    var all = new HashSet<>(unheard);
+    opinions.values().stream().filter(it -> !it.lost()).forEach(it -> all.add(it.from()));
+    return all;
   }
 
   /**

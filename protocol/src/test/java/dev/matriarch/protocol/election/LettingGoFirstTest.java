@@ -118,6 +118,17 @@ class LettingGoFirstTest {
     assertThat(node.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
   }
 
+  @Test
+  void withALongHeartbeatItIsAskedAgainBeforeTheWaitForTheLeaderEnds() {
+    var stored = Bench.stored(Bench.value(Bench.ballot(5, B), 1, Bench.record(5, B, 3)));
+    var asking = new Bench(stored, ElectionTiming.DEFAULT).reports(Bench.standby(100));
+    asking.ticksAfter(60_000);
+    var round = ((ElectionRole.PreVoting) asking.state.standing()).round();
+    asking.hears(opinion(C, round, false, Bench.nothing(C)));
+    asking.ticksAfter(ElectionTiming.DEFAULT.resend().toMillis());
+    assertThat(asking.sent(C, ElectionMessage.PreVote.class)).hasSize(1);
+  }
+
   private ElectionMessage.Promise promise(long lsn, boolean able) {
     return promise(node, lsn, able);
   }

@@ -157,7 +157,8 @@ class EtcdStoreTest {
     assertThat(bell.tryAcquire(10, TimeUnit.SECONDS)).as("it begins").isTrue();
     write(List.of(), new StoreChange.Report(STATUS));
     assertThat(bell.tryAcquire(10, TimeUnit.SECONDS)).as("a change").isTrue();
-    assertThat(bell.tryAcquire(300, TimeUnit.MILLISECONDS)).as("nothing changes").isFalse();
+    // A broken watch also rings, once a second.
+    assertThat(bell.tryAcquire(1500, TimeUnit.MILLISECONDS)).as("nothing changes").isFalse();
   }
 
   @Test

@@ -1,7 +1,6 @@
 package dev.matriarch.persistence.store.etcd;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -51,8 +50,9 @@ final class Watch implements AutoCloseable {
    */
   private record Untold(long revision, long since) {}
 
+  /** The error is not a {@code JsonNode}, because Jackson would read a missing one as present. */
   @JsonIgnoreProperties(ignoreUnknown = true)
-  private record Line(Optional<Result> result, Optional<JsonNode> error) {}
+  private record Line(Optional<Result> result, Optional<Object> error) {}
 
   @JsonIgnoreProperties(ignoreUnknown = true)
   private record Result(Optional<Header> header, boolean canceled) {}

@@ -76,10 +76,9 @@ final class CandidateRules {
     }
     var record = known.get();
     if (record.sync().isPresent()) {
-      return local.systemIdentifier().equals(record.systemIdentifier())
-          && turn.position().isPresent();
+      return local.hasDataOf(record) && turn.position().isPresent();
     }
-    return local.systemIdentifier().equals(record.systemIdentifier())
+    return local.hasDataOf(record)
         && local.position().isPresent()
         && (goesOn(turn, known) || isNearLeader(turn, record));
   }
@@ -98,7 +97,7 @@ final class CandidateRules {
   static boolean isNearLeader(Transition turn, ClusterRecord record) {
     return turn.hearing
         .leaderPosition()
-        .filter(it -> it.timeline() <= record.timeline())
+        .filter(it -> it.timeline() <= record.timeline() && record.isInGeneration(it.timeline()))
         .filter(it -> loss(turn.local.position(), it, record) > turn.local.lagMaxBytes())
         .isEmpty();
   }
@@ -154,7 +153,11 @@ final class CandidateRules {
   private static ElectionMessage.Prepare ask(
       Transition turn, Ballot ballot, ElectionRole.Purpose purpose, boolean fence) {
     return new ElectionMessage.Prepare(
-        ballot, turn.local.primaryOn(), fence, PauseRules.isOrdered(purpose));
+        ballot,
+        turn.local.primaryOn(),
+        fence,
+        PauseRules.isOrdered(purpose),
+        ReplacementRules.isRequested(purpose));
   }
 
   /** Of a term above all that were seen here. */

@@ -31,13 +31,17 @@ final class ChangeRules {
           RecordChange.Measured _,
           RecordChange.Configure _,
           RecordChange.Enfranchise _,
-          RecordChange.Settle _ ->
+          RecordChange.Settle _,
+          RecordChange.Replace _ ->
           false;
     };
   }
 
   /** Whether somebody else's change came first, also where nobody leads. */
   static Optional<String> outdated(ClusterRecord record, RecordChange change) {
+    if (change instanceof RecordChange.Replace replace) {
+      return replace.obstacle(record);
+    }
     return change instanceof RecordChange.Configure configure && configure.isOutdated(record)
         ? Optional.of("the dynamic configuration was changed concurrently")
         : Optional.empty();
@@ -49,6 +53,8 @@ final class ChangeRules {
       case RecordChange.Synchronise(var set) -> synchronise(turn, record, set);
       case RecordChange.Disenfranchise leaving -> disenfranchise(turn, record, leaving);
       case RecordChange.Configure _ -> outdated(record, change);
+      case RecordChange.Replace replace ->
+          Optional.of("the leader cannot replace the data").filter(_ -> !replace.isIn(record));
       case RecordChange.Identify _,
           RecordChange.Forked _,
           RecordChange.Measured _,

@@ -142,6 +142,7 @@ public record ElectionMachine(
       }
       case ElectionMessage.Prepare prepare -> {
         turn.saw(prepare.ballot().term());
+        ReplacementRules.onPrepare(turn, prepare);
         VoterRules.onPrepare(turn, prepare);
       }
       case ElectionMessage.Promise promise -> CandidateRules.onPromise(turn, promise);

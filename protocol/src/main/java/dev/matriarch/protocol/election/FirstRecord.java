@@ -63,13 +63,17 @@ final class FirstRecord {
       Ballot ballot,
       ElectionRole.Purpose.Lead purpose) {
     var goesOn = CandidateRules.goesOn(turn, Optional.of(adopted));
-    if (!goesOn && turn.local.primaryOn().isPresent() && adopted.elected().isPresent()) {
+    if (!goesOn
+        && turn.local.primaryOn().isPresent()
+        && (adopted.elected().isPresent() || adopted.awaitsFirstLeader())) {
       return new WinCheck.Unfit("another node was elected meanwhile; PostgreSQL stops first");
     }
     if (purpose.acceptsLoss() && adopted.systemIdentifier().isEmpty()) {
       return new WinCheck.Unfit("there is no cluster yet that could have lost anything");
     }
-    var sync = adopted.sync().filter(_ -> !purpose.acceptsLoss());
+    // New data has no commits yet that a winner could lack.
+    var skipsComparison = purpose.acceptsLoss() || adopted.awaitsFirstLeader();
+    var sync = adopted.sync().filter(_ -> !skipsComparison);
     if (sync.isPresent()) {
       var missing = SynchronousWinRules.missing(turn, adopted, sync.get(), promises);
       if (missing.isPresent()) {
@@ -78,9 +82,9 @@ final class FirstRecord {
             ? new WinCheck.Waits()
             : missing.get();
       }
-    } else if (!goesOn && !isNear(turn, adopted, promises, purpose.acceptsLoss())) {
+    } else if (!goesOn && !isNear(turn, adopted, promises, skipsComparison)) {
       return new WinCheck.Unfit("another node holds WAL that would be lost");
-    } else if (!goesOn && !purpose.acceptsLoss() && !turn.hearing.hasLetGo()) {
+    } else if (!goesOn && !skipsComparison && !turn.hearing.hasLetGo()) {
       var better = better(turn, adopted, promises);
       if (better.isPresent()) {
         return new WinCheck.Behind(better.get());
@@ -92,7 +96,7 @@ final class FirstRecord {
             : onNewTimeline(turn, adopted, ballot, purpose);
     return new WinCheck.Wins(
         first.withSync(
-            purpose.acceptsLoss() && adopted.sync().isPresent()
+            skipsComparison && adopted.sync().isPresent()
                 ? Optional.of(SynchronousWinRules.alone(turn))
                 : sync.map(it -> SynchronousWinRules.joined(turn, it))));
   }
@@ -118,7 +122,7 @@ final class FirstRecord {
     var founded = adopted.systemIdentifier().isPresent();
     var able =
         founded
-            ? local.systemIdentifier().equals(adopted.systemIdentifier())
+            ? local.hasDataOf(adopted)
                 && local.position().filter(it -> isOfCluster(it, adopted)).isPresent()
             : local.position().isPresent() || others(turn, adopted, promises).findAny().isEmpty();
     var lacks = lacks(turn, adopted, promises).stream();
@@ -170,7 +174,11 @@ final class FirstRecord {
     var founded = adopted.systemIdentifier().isPresent();
     return promises.stream()
         .filter(it -> !it.from().equals(turn.self()))
-        .filter(it -> it.position().filter(at -> !founded || isOfCluster(at, adopted)).isPresent());
+        .filter(it ->
+            it.position()
+                .filter(at ->
+                    !founded || (isOfCluster(at, adopted) && adopted.isInGeneration(at.timeline())))
+                .isPresent());
   }
 
   private static ClusterRecord onNewTimeline(
@@ -204,6 +212,9 @@ final class FirstRecord {
   private static String reason(ClusterRecord adopted, ElectionRole.Purpose.Lead purpose) {
     if (adopted.elected().isEmpty() && adopted.systemIdentifier().isEmpty()) {
       return HistoryEntry.BOOTSTRAP;
+    }
+    if (adopted.awaitsFirstLeader()) {
+      return adopted.generation().orElseThrow().origin();
     }
     if (MajorityRecovery.isBegunBy(adopted)) {
       return "recovered after the loss of a majority, commits may be lost";

@@ -32,6 +32,11 @@ final class ProposalRules {
   }
 
   static void onPropose(Transition turn, ElectionRole.Request request) {
+    if (request.change() instanceof RecordChange.Replace replace
+        && turn.voter.record().filter(replace::isIn).isEmpty()) {
+      ReplacementRules.onPropose(turn, request, replace);
+      return;
+    }
     switch (turn.standing) {
       case ElectionRole.Leading leading when leading.queue().size() >= QUEUE_MAX ->
           turn.decided(

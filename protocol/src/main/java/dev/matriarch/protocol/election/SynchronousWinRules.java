@@ -31,7 +31,7 @@ final class SynchronousWinRules {
       SyncSet sync,
       Collection<ElectionMessage.Promise> promises) {
     var mine = ownPosition(turn, promises);
-    if (!turn.local.systemIdentifier().equals(adopted.systemIdentifier()) || !mayLead(turn)) {
+    if (!turn.local.hasDataOf(adopted) || !mayLead(turn)) {
       return Optional.of(new WinCheck.Unfit("this node may not lead"));
     }
     var counted = promises.stream().filter(it -> counts(it, sync, adopted)).toList();

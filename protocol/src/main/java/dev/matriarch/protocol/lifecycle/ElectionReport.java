@@ -7,6 +7,7 @@ import dev.matriarch.protocol.node.WalFenceRules;
 import dev.matriarch.protocol.node.state.HaView;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.sync.SyncView;
 import java.time.Duration;
@@ -57,7 +58,8 @@ record ElectionReport(NodeState node, Instance instance, LocalPostgres before, D
         node.followsSource() ? Long.MAX_VALUE : node.dynamic().maximumLagOnFailoverBytes(),
         replication(),
         node.orders().guardFor().filter(_ -> primaryOn.isEmpty() || endsWithLease()),
-        node.isOnLeadersSite());
+        node.isOnLeadersSite(),
+        node.postgres().observed().map(Observation::generation).orElse(before.generation()));
   }
 
   /**

@@ -69,7 +69,8 @@ final class PolicyView {
             node.dynamic(), turn.scaled(BROKEN_STREAM), turn.scaled(PROMOTION_NEEDS)),
         node.isPaused() || node.isInMaintenance()
             ? Optional.of(new HaView.Pause(node.isPaused(), node.work().stoppedByAgent()))
-            : Optional.empty());
+            : Optional.empty(),
+        node.hasSupersededData());
   }
 
   private static Goal goal(

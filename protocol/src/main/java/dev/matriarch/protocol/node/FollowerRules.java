@@ -33,6 +33,10 @@ final class FollowerRules {
     return switch (view.instance()) {
       case Unseen _ -> new Stay(HaPolicy.LOOKING);
       case Absent _ -> new Stay("this member is a witness; the leader is " + goal.leader());
+      case Empty _ when view.superseded() ->
+          goal.source().ready()
+              ? new Decision.Clone(source, true, HaPolicy.REPLACED)
+              : unready(source);
       case Empty(var remains, _, _) ->
           goal.source().ready() && goal.record().systemIdentifier().isPresent()
               ? new Decision.Clone(

@@ -38,6 +38,7 @@ import java.util.Optional;
 public final class HaPolicy {
 
   static final String LOOKING = "checking the state of PostgreSQL";
+  static final String REPLACED = "the cluster's data has been replaced";
   static final String KILLED =
       "PostgreSQL was killed, but its processes are stuck in the kernel. Check for hung disk I/O.";
 
@@ -71,6 +72,7 @@ public final class HaPolicy {
   private static Decision wish(HaView view) {
     return view.busy()
         .map(operation -> whileBusy(view, operation))
+        .or(() -> besideSupersededData(view))
         .or(() -> besideForeignData(view))
         .orElseGet(() -> towardGoal(view));
   }
@@ -145,6 +147,12 @@ public final class HaPolicy {
     return fenceHolds(view)
         ? busy(operation)
         : new Stop(true, "the leader lease was lost during " + operation.noun());
+  }
+
+  private static Optional<Decision> besideSupersededData(HaView view) {
+    return view.superseded() && !view.instance().isDown()
+        ? Optional.of(new Stop(view.instance().runsAsPrimary(), REPLACED))
+        : Optional.empty();
   }
 
   /** Another cluster's data directory is left untouched, whatever the goal is. */
@@ -324,6 +332,8 @@ public final class HaPolicy {
           when hasBackup && known.flatMap(ClusterRecord::systemIdentifier).isPresent() ->
           new Decision.CloneFromBackup(
               "the data directory is empty, and the cluster has no leader");
+      case Empty _ when view.superseded() ->
+          new Stay(REPLACED + "; waiting for a leader to copy it from");
       case Empty _ ->
           known.isPresent()
               ? new Stay("the data directory is empty, and the cluster has no leader")

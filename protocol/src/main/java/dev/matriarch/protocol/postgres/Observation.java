@@ -2,6 +2,7 @@ package dev.matriarch.protocol.postgres;
 
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.Instance.Shutdown;
+import dev.matriarch.protocol.record.Generation;
 import java.util.Optional;
 
 /**
@@ -11,13 +12,25 @@ import java.util.Optional;
  * @param postmaster the running server process
  * @param ending the postmaster is shutting down, and rejects connections
  * @param incarnation the number in the data directory; 0: data without one; absent: no data
+ * @param generation the generation ID in the data directory, or {@link Generation#NONE}
  */
 public record Observation(
     long epoch,
     Seen seen,
     Optional<Postmaster> postmaster,
     boolean ending,
-    Optional<Long> incarnation) {
+    Optional<Long> incarnation,
+    long generation) {
+
+  /** Of a data directory without a generation ID. */
+  public Observation(
+      long epoch,
+      Seen seen,
+      Optional<Postmaster> postmaster,
+      boolean ending,
+      Optional<Long> incarnation) {
+    this(epoch, seen, postmaster, ending, incarnation, Generation.NONE);
+  }
 
   /** A server process. The start time tells it from a later process with the same pid. */
   public record Postmaster(int pid, long startTicks) {}
@@ -26,8 +39,19 @@ public record Observation(
     return seen instanceof Seen.Up(var status, _) ? Optional.of(status) : Optional.empty();
   }
 
+  /** The system identifier of the data, if it could be read. */
+  public Optional<String> systemIdentifier() {
+    return switch (seen) {
+      case Seen.Down down -> Optional.of(down.systemIdentifier());
+      case Seen.Up up -> Optional.of(up.status().systemIdentifier());
+      case Seen.Starting starting -> starting.systemIdentifier();
+      case Seen.Silent silent -> silent.systemIdentifier();
+      case Seen.NoData _, Seen.Unusable _, Seen.Killed _, Seen.Promoting _ -> Optional.empty();
+    };
+  }
+
   public Observation with(Seen other) {
-    return new Observation(epoch, other, postmaster, ending, incarnation);
+    return new Observation(epoch, other, postmaster, ending, incarnation, generation);
   }
 
   /**

@@ -1,16 +1,19 @@
 package dev.matriarch.protocol.record;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.OrderedCopy;
 import dev.matriarch.protocol.model.StandbyCluster;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The cluster's whole consensus state. It is replaced as a whole; kilobytes, changed rarely.
@@ -23,10 +26,12 @@ import java.util.TreeMap;
  * @param voters whose votes count; none: a shared store keeps the lease
  * @param outgoing the voters before a change that is under way: every quorum needs both
  * @param sync absent in asynchronous mode
- * @param history the last {@link #HISTORY_MAX} leaderships that began a timeline, oldest first
+ * @param history the last {@link #HISTORY_MAX} leaderships that began a timeline in this
+ *     generation, oldest first
  * @param ttlMs length of the lease, milliseconds
  * @param systemIdentifier of the database cluster; absent until it has been made
  * @param config the dynamic configuration, in JSON's types
+ * @param generation absent until the data is replaced for the first time
  */
 public record ClusterRecord(
     long term,
@@ -39,7 +44,8 @@ public record ClusterRecord(
     List<HistoryEntry> history,
     long ttlMs,
     Optional<String> systemIdentifier,
-    Map<String, Object> config) {
+    Map<String, Object> config,
+    @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Generation> generation) {
 
   /**
    * The record travels as one message, so it must not grow for ever: this many entries are well
@@ -51,6 +57,66 @@ public record ClusterRecord(
     history =
         List.copyOf(history.subList(Math.max(0, history.size() - HISTORY_MAX), history.size()));
     config = OrderedCopy.map(config);
+  }
+
+  /** Of a cluster whose data has never been replaced. */
+  public ClusterRecord(
+      long term,
+      Optional<NodeId> leader,
+      Optional<NodeId> elected,
+      int timeline,
+      VoterSet voters,
+      Optional<VoterSet> outgoing,
+      Optional<SyncSet> sync,
+      List<HistoryEntry> history,
+      long ttlMs,
+      Optional<String> systemIdentifier,
+      Map<String, Object> config) {
+    this(
+        term,
+        leader,
+        elected,
+        timeline,
+        voters,
+        outgoing,
+        sync,
+        history,
+        ttlMs,
+        systemIdentifier,
+        config,
+        Optional.empty());
+  }
+
+  /**
+   * Whether a data directory with this generation ID is of the current generation. A cluster
+   * without one ignores the ID, which the directory may have from another cluster's backup.
+   */
+  public boolean isOfGeneration(long id) {
+    return generation.filter(it -> it.id() != id).isEmpty();
+  }
+
+  /** Whether this is the cluster's own data, and other data has replaced it. */
+  public boolean supersedes(String identifier, long id) {
+    var isCurrent = systemIdentifier.equals(Optional.of(identifier));
+    return isCurrent
+        ? !isOfGeneration(id)
+        : generation.filter(it -> it.formerIdentifiers().contains(identifier)).isPresent();
+  }
+
+  /** Whether a leader of the current generation can have written WAL on this timeline. */
+  public boolean isInGeneration(int held) {
+    return generation.filter(it -> held <= it.lastTimeline()).isEmpty();
+  }
+
+  /** Whether the data has been replaced, and no leader has been elected since. */
+  public boolean awaitsFirstLeader() {
+    return generation.isPresent() && elected.isEmpty();
+  }
+
+  /** The history of all generations, for display. */
+  public List<HistoryEntry> wholeHistory() {
+    var former = generation.map(Generation::formerHistory).orElse(List.of());
+    return Stream.concat(former.stream(), history.stream()).toList();
   }
 
   /** Whether these voters are a quorum for this record. */
@@ -113,7 +179,8 @@ public record ClusterRecord(
         history,
         ttlMs,
         systemIdentifier,
-        config);
+        config,
+        generation);
   }
 
   public ClusterRecord withTimeline(int newTimeline) {
@@ -128,7 +195,8 @@ public record ClusterRecord(
         history,
         ttlMs,
         systemIdentifier,
-        config);
+        config,
+        generation);
   }
 
   public ClusterRecord inCare(long newTerm) {
@@ -143,7 +211,8 @@ public record ClusterRecord(
         history,
         ttlMs,
         systemIdentifier,
-        config);
+        config,
+        generation);
   }
 
   public ClusterRecord withVoters(VoterSet newVoters, Optional<VoterSet> old) {
@@ -158,7 +227,8 @@ public record ClusterRecord(
         history,
         ttlMs,
         systemIdentifier,
-        config);
+        config,
+        generation);
   }
 
   public ClusterRecord withHistory(List<HistoryEntry> entries) {
@@ -173,7 +243,8 @@ public record ClusterRecord(
         entries,
         ttlMs,
         systemIdentifier,
-        config);
+        config,
+        generation);
   }
 
   public ClusterRecord withSystemIdentifier(String identifier) {
@@ -188,7 +259,8 @@ public record ClusterRecord(
         history,
         ttlMs,
         Optional.of(identifier),
-        config);
+        config,
+        generation);
   }
 
   public ClusterRecord withConfig(Map<String, Object> newConfig, long newTtlMs) {
@@ -203,7 +275,14 @@ public record ClusterRecord(
         history,
         newTtlMs,
         systemIdentifier,
-        newConfig);
+        newConfig,
+        generation);
+  }
+
+  ClusterRecord resumed() {
+    var changed = new LinkedHashMap<>(config);
+    changed.remove("pause");
+    return withConfig(changed, ttlMs);
   }
 
   public ClusterRecord withSync(Optional<SyncSet> set) {
@@ -218,6 +297,7 @@ public record ClusterRecord(
         history,
         ttlMs,
         systemIdentifier,
-        config);
+        config,
+        generation);
   }
 }

@@ -1,6 +1,5 @@
 package dev.matriarch.protocol.record;
 
-import java.util.LinkedHashMap;
 import java.util.Optional;
 import java.util.Set;
 
@@ -47,11 +46,10 @@ public final class MajorityRecovery {
     var newest = Math.max(survivor.promised().term(), record.term());
     var ballot = new Ballot((count(newest) + 1) * TERMS, survivor.node(), survivor.store());
     var alone = VoterSet.ofUnheard(Set.of()).with(survivor.voter());
-    var config = new LinkedHashMap<>(record.config());
-    config.remove("pause"); // somebody wants a leader
+
     var recovered =
         record
-            .withConfig(config, record.ttlMs())
+            .resumed() // somebody wants a leader
             .withVoters(alone, Optional.empty())
             .withSync(Optional.empty()) // its leader makes a new set, as in a new cluster
             .withTimeline(record.timeline() + TIMELINES)

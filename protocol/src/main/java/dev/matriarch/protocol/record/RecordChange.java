@@ -3,8 +3,10 @@ package dev.matriarch.protocol.record;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.OrderedCopy;
+import dev.matriarch.protocol.model.StandbyCluster;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -133,6 +135,69 @@ public sealed interface RecordChange {
     @Override
     public ClusterRecord apply(ClusterRecord record) {
       return record.withSync(set);
+    }
+  }
+
+  /**
+   * Makes a stopped data directory the cluster's data, and ends the pause. An ordinary election
+   * follows, which only a member with that data can win.
+   *
+   * @param id of the new {@link Generation}; the holders' directories contain it already
+   * @param timeline that the data is on
+   */
+  record Replace(long id, String systemIdentifier, int major, int timeline, List<NodeId> holders)
+      implements RecordChange {
+    public static final String NOT_WITH_ETCD =
+        "the data cannot be replaced while the cluster uses etcd";
+
+    public Replace {
+      holders = List.copyOf(holders);
+    }
+
+    public boolean isIn(ClusterRecord record) {
+      return record.generation().filter(it -> it.id() == id).isPresent();
+    }
+
+    /** Why this change cannot be made to {@code record}. */
+    public Optional<String> obstacle(ClusterRecord record) {
+      if (isIn(record)) {
+        return Optional.empty();
+      }
+      if (!record.isElected()) {
+        return Optional.of(NOT_WITH_ETCD);
+      }
+      if (StandbyCluster.isIn(record.config())) {
+        return Optional.of("the data of a standby cluster cannot be replaced");
+      }
+      return record.isPaused()
+          ? Optional.empty()
+          : Optional.of("the cluster is not paused. Run matriarch pause --wait first.");
+    }
+
+    @Override
+    public ClusterRecord apply(ClusterRecord record) {
+      if (isIn(record)) {
+        return record;
+      }
+      var former =
+          new ArrayList<>(record.generation().map(Generation::formerIdentifiers).orElse(List.of()));
+      record.systemIdentifier().ifPresent(former::add);
+      // The archive has history files of the earlier timelines, so their numbers are not reused.
+      var last = Math.max(record.timeline(), timeline);
+      return new ClusterRecord(
+              record.term(),
+              Optional.empty(),
+              Optional.empty(),
+              last,
+              record.voters(),
+              record.outgoing(),
+              record.sync(),
+              List.of(),
+              record.ttlMs(),
+              Optional.of(systemIdentifier),
+              record.config(),
+              Optional.of(new Generation(id, major, holders, last, former, record.wholeHistory())))
+          .resumed();
     }
   }
 

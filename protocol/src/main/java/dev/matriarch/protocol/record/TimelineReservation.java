@@ -33,6 +33,8 @@ public final class TimelineReservation {
   /** Whether the record's timeline is missing in the history, because it was only reserved. */
   public static boolean isOpen(ClusterRecord record) {
     var last = record.history().isEmpty() ? 0 : record.history().getLast().timeline();
-    return record.timeline() - last >= GAP_MIN && !MajorityRecovery.isBegunBy(record);
+    return record.timeline() - last >= GAP_MIN
+        && !record.awaitsFirstLeader()
+        && !MajorityRecovery.isBegunBy(record);
   }
 }

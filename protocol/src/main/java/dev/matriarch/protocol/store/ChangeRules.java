@@ -59,6 +59,8 @@ final class ChangeRules {
           end(turn, unsure(request, "this member is not the leader"));
         }
       }
+      case RecordChange.Replace _ ->
+          end(turn, new Verdict.Refused(RecordChange.Replace.NOT_WITH_ETCD));
       case RecordChange.Disenfranchise _, RecordChange.Enfranchise _, RecordChange.Settle _ ->
           end(turn, new Verdict.Refused("the cluster uses etcd, so its members have no votes"));
     }
@@ -165,7 +167,8 @@ final class ChangeRules {
       case RecordChange.Configure _,
           RecordChange.Disenfranchise _,
           RecordChange.Enfranchise _,
-          RecordChange.Settle _ ->
+          RecordChange.Settle _,
+          RecordChange.Replace _ ->
           throw new IllegalArgumentException("not the leader's: " + request.change());
     }
   }

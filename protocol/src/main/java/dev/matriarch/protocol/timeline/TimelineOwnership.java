@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.timeline;
 
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.HistoryEntry;
 import java.util.List;
 import java.util.Optional;
@@ -37,5 +38,16 @@ public final class TimelineOwnership {
         || history.isEmpty()
         || history.getFirst().timeline() > timeline
         || history.stream().anyMatch(it -> it.timeline() == timeline && it.leader().equals(self));
+  }
+
+  /** As above, by the newest record stored at this node. New data has no history yet. */
+  public static boolean isGiven(
+      NodeId self, int timeline, Optional<Integer> promotedTo, Optional<ClusterRecord> known) {
+    return known
+        .filter(ClusterRecord::awaitsFirstLeader)
+        .map(it -> timeline <= it.timeline())
+        .orElseGet(() ->
+            isGiven(
+                self, timeline, promotedTo, known.map(ClusterRecord::history).orElse(List.of())));
   }
 }

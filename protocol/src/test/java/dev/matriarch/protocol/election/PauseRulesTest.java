@@ -20,6 +20,7 @@ import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.record.Generation;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.Version;
 import java.util.Map;
@@ -109,7 +110,8 @@ class PauseRulesTest {
         it.lagMaxBytes(),
         it.replication(),
         Optional.of(change),
-        false);
+        false,
+        Generation.NONE);
   }
 
   @Test

@@ -362,7 +362,8 @@ public abstract class HaPolicySpace {
           task,
           writePath,
           PATIENT,
-          pause);
+          pause,
+          false);
     }
   }
 }

@@ -88,7 +88,7 @@ public final class MarkReader {
                   .filter(earlier -> earlier.position().isEmpty())
                   .isPresent() ->
           marks.reached(Mark.POSITION_TOLD_LATER);
-      case ElectionMessage.Prepare(var ballot, _, _, _)
+      case ElectionMessage.Prepare(var ballot, _, _, _, _)
           when before.standing() instanceof ElectionRole.Preparing it
               && !it.ballot().candidate().equals(ballot.candidate()) ->
           marks.reached(Mark.CANDIDATES_COLLIDED);

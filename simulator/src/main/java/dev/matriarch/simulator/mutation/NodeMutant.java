@@ -57,6 +57,7 @@ public final class NodeMutant {
         it.lagMaxBytes(),
         replication,
         it.guardedFor(),
-        it.onLeadersSite());
+        it.onLeadersSite(),
+        it.generation());
   }
 }

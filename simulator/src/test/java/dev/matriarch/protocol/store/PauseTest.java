@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.ResumePolicy;
+import dev.matriarch.protocol.record.Generation;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.store.key.StoreWrite;
 import dev.matriarch.protocol.store.state.StoreInput;
@@ -76,7 +77,8 @@ class PauseTest {
             it.lagMaxBytes(),
             it.replication(),
             guardFor(node),
-            false));
+            false,
+            Generation.NONE));
     bench.passes(SECOND.multipliedBy(2));
   }
 

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.election.state;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import dev.matriarch.protocol.model.NodeId;
@@ -107,9 +108,20 @@ public sealed interface ElectionMessage {
    * @param fence whether the cluster is in synchronous mode as far as the candidate knows: also
    *     voters that do not know it are fenced first
    * @param ordered whether an operator wants it, also in a paused cluster; absent: nobody asked
+   * @param replaces whether the candidate is a caretaker that is going to replace the data
    */
-  record Prepare(Ballot ballot, Optional<Integer> primaryOn, boolean fence, boolean ordered)
+  record Prepare(
+      Ballot ballot,
+      Optional<Integer> primaryOn,
+      boolean fence,
+      boolean ordered,
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean replaces)
       implements ElectionMessage {
+
+    public Prepare(Ballot ballot, Optional<Integer> primaryOn, boolean fence, boolean ordered) {
+      this(ballot, primaryOn, fence, ordered, false);
+    }
+
     /** That nobody asked for. */
     public Prepare(Ballot ballot, Optional<Integer> primaryOn, boolean fence) {
       this(ballot, primaryOn, fence, false);

@@ -4,6 +4,8 @@ import dev.matriarch.protocol.model.OrderedCopy;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.WalSource;
 import dev.matriarch.protocol.record.Ballot;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.Generation;
 import dev.matriarch.protocol.record.SyncSet;
 import java.util.Optional;
 import java.util.Set;
@@ -23,6 +25,7 @@ import java.util.Set;
  * @param guardedFor the change for which no primary here can outlive the lease, and will not be let
  *     before {@link ElectionOrders#guardFor} has gone
  * @param onLeadersSite whether it is on the site of the last leader
+ * @param generation the ID in the data directory, or {@link Generation#NONE}
  */
 public record LocalPostgres(
     boolean able,
@@ -34,7 +37,8 @@ public record LocalPostgres(
     long lagMaxBytes,
     Replication replication,
     Optional<Long> guardedFor,
-    boolean onLeadersSite) {
+    boolean onLeadersSite,
+    long generation) {
 
   /** Nothing is known yet. */
   public static final LocalPostgres NOTHING =
@@ -68,7 +72,8 @@ public record LocalPostgres(
         lagMaxBytes,
         replication,
         Optional.empty(),
-        false);
+        false,
+        Generation.NONE);
   }
 
   /**
@@ -104,6 +109,11 @@ public record LocalPostgres(
     public Replication {
       settings = OrderedCopy.set(settings);
     }
+  }
+
+  /** Whether the data is of the record's cluster, and of its current generation. */
+  public boolean hasDataOf(ClusterRecord record) {
+    return systemIdentifier.equals(record.systemIdentifier()) && record.isOfGeneration(generation);
   }
 
   /** Whether there is nothing here that WAL could reach. */

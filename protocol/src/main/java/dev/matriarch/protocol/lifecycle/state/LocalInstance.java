@@ -28,6 +28,8 @@ record LocalInstance(NodeState node, Duration now) {
       case Observation.Seen.NoData(var remains, var toRestore, var hasBackup) ->
           new Instance.Empty(remains, toRestore, hasBackup);
       case Observation.Seen.Unusable(var reason) -> new Instance.Unusable(reason);
+      // It is moved aside for a copy, like the remains of a failed one.
+      case Observation.Seen.Down _ when node.hasSupersededData() -> new Instance.Empty(true);
       case Observation.Seen.Down(var id, var newest, var shutdown) ->
           new Instance.Stopped(id, newest.timeline(), shutdown);
       case Observation.Seen.Killed() -> new Instance.Killed();

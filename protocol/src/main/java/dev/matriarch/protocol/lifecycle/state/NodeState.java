@@ -249,6 +249,19 @@ public record NodeState(
     return record().filter(instance::isForeignTo).isPresent();
   }
 
+  /** Whether the data directory, running or not, has data that the cluster has since replaced. */
+  public boolean hasSupersededData() {
+    if (record().flatMap(ClusterRecord::generation).isEmpty()) {
+      return false;
+    }
+    return postgres
+        .observed()
+        .flatMap(look ->
+            look.systemIdentifier()
+                .filter(it -> record().orElseThrow().supersedes(it, look.generation())))
+        .isPresent();
+  }
+
   /** Whether clients of a new primary wait for its first standby. Background work waits too. */
   public boolean awaitsFirstStandby(Duration now) {
     return isSynchronous() && postgres.awaitsFirstStandby(now);

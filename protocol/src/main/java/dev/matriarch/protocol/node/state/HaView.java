@@ -36,6 +36,7 @@ import java.util.Set;
  * @param task requested work, done when nothing is more urgent
  * @param writePath what to do about a primary that does not commit
  * @param pause present if the cluster is paused or this member is in maintenance mode
+ * @param superseded the cluster has replaced this data; once stopped, it is {@link Instance.Empty}
  */
 public record HaView(
     NodeId self,
@@ -60,7 +61,8 @@ public record HaView(
     Optional<NodeTask> task,
     WritePathVerdict writePath,
     Patience patience,
-    Optional<Pause> pause) {
+    Optional<Pause> pause,
+    boolean superseded) {
   /** After this many consecutive crashes, the leader releases the lease. */
   public static final int CRASHES_MAX = 3;
 

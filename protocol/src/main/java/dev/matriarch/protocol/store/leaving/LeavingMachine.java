@@ -5,6 +5,7 @@ import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.BootstrapConfig;
+import dev.matriarch.protocol.record.Generation;
 import dev.matriarch.protocol.store.key.StatusKey;
 import dev.matriarch.protocol.store.key.StoreChange;
 import dev.matriarch.protocol.store.state.HeldLease;
@@ -219,7 +220,8 @@ public record LeavingMachine(NodeId self) {
         it.lagMaxBytes(),
         it.replication(),
         it.guardedFor(),
-        it.onLeadersSite());
+        it.onLeadersSite(),
+        Generation.NONE);
   }
 
   private void show(LeavingTurn turn) {

@@ -3,6 +3,7 @@ package dev.matriarch.simulator;
 import dev.matriarch.simulator.basis.NotWell;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.election.ElectionWorld;
+import dev.matriarch.simulator.election.Replacements;
 import dev.matriarch.simulator.etcd.StoreWorld;
 import dev.matriarch.simulator.etcd.mutation.StoreRule;
 import dev.matriarch.simulator.mark.WalkReport;
@@ -49,6 +50,11 @@ public final class Walk {
   }
 
   private static WalkReport run(long seed, ElectionWorld world) {
+    if (world.mutation == Mutation.NONE
+        ? Replacements.areIn(seed)
+        : world.mutation.needsReplacements()) {
+      world.replacements.begin(seed);
+    }
     return run(
         seed,
         world,

@@ -42,6 +42,9 @@ final class ChangeRules {
     if (change instanceof RecordChange.Replace replace) {
       return replace.obstacle(record);
     }
+    if (record.awaitsFirstLeader() && change.apply(record).generation().isEmpty()) {
+      return Optional.of("the cluster cannot be demoted before its new data has had a leader");
+    }
     return change instanceof RecordChange.Configure configure && configure.isOutdated(record)
         ? Optional.of("the dynamic configuration was changed concurrently")
         : Optional.empty();

@@ -279,6 +279,21 @@ public record ClusterRecord(
         generation);
   }
 
+  ClusterRecord withoutGeneration() {
+    return new ClusterRecord(
+        term,
+        leader,
+        elected,
+        timeline,
+        voters,
+        outgoing,
+        sync,
+        history,
+        ttlMs,
+        systemIdentifier,
+        config);
+  }
+
   ClusterRecord resumed() {
     var changed = new LinkedHashMap<>(config);
     changed.remove("pause");

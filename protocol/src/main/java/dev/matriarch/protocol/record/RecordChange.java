@@ -122,7 +122,9 @@ public sealed interface RecordChange {
 
     @Override
     public ClusterRecord apply(ClusterRecord record) {
-      return record.withConfig(config, ttlMs);
+      var changed = record.withConfig(config, ttlMs);
+      // A standby cluster copies its data, with any generation ID, from the source.
+      return StandbyCluster.isIn(config) ? changed.withoutGeneration() : changed;
     }
   }
 

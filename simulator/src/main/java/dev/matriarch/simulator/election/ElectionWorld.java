@@ -42,6 +42,7 @@ import java.util.function.Consumer;
 public final class ElectionWorld extends World<ElectionHost> {
   private static final long HOSTILE_US = 40_000_000;
 
+  public final Replacements replacements = new Replacements(this);
   final Setup setup;
   final Surroundings surroundings;
   final Layout layout;
@@ -105,6 +106,7 @@ public final class ElectionWorld extends World<ElectionHost> {
     hostile = false;
     cascades.end();
     faults.end();
+    replacements.awaited(new Recovery(this));
     new Recovery(this).awaited();
     if (drills()) {
       new Recovery(this).becomesWell("the last checks");
@@ -191,6 +193,7 @@ public final class ElectionWorld extends World<ElectionHost> {
 
   @Override
   protected void written(Host primary) {
+    replacements.written(host(primary.id));
     ledger.written(primary.postgres.wal.orElseThrow());
     commits.acknowledged(host(primary.id));
   }

@@ -405,7 +405,7 @@ final class Faults {
 
   private void restartPostgres() {
     var host = leaderOrAnybody();
-    if (host.agent.isUp() && !host.witness) {
+    if (!world.replacements.protects(host) && host.agent.isUp() && !host.witness) {
       note(host, "an operator restarts PostgreSQL");
       host.agent
           .supervisor()

@@ -94,7 +94,7 @@ final class LossLedger {
   private void tell(
       NodeId from, Optional<Position> position, ClusterRecord adopted, List<Told> told) {
     position
-        .filter(it -> it.timeline() <= adopted.timeline())
+        .filter(it -> it.timeline() <= adopted.timeline() && adopted.isInGeneration(it.timeline()))
         .ifPresent(it -> told.add(new Told(world.host(from), it)));
   }
 

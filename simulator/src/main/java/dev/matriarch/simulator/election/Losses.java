@@ -26,6 +26,8 @@ final class Losses {
   /** What the leader had at some time. */
   private Optional<Wal> backup = Optional.empty();
 
+  private long backupGeneration;
+
   Losses(ElectionWorld world, Faults faults) {
     this.world = world;
     this.faults = faults;
@@ -37,7 +39,10 @@ final class Losses {
       world.hosts().stream()
           .filter(it -> it.lease().isPresent() && it.postgres.phase == Postgres.Phase.PRIMARY)
           .findFirst()
-          .ifPresent(it -> backup = it.postgres.wal);
+          .ifPresent(it -> {
+            backup = it.postgres.wal;
+            backupGeneration = it.postgres.generation;
+          });
     }
   }
 
@@ -149,7 +154,7 @@ final class Losses {
             faults.note(host, "its data are replaced by an old backup");
             host.crash(dice.between(5_000, 100_000));
             host.postgres.wiped();
-            host.postgres.has(backup.get());
+            host.postgres.provided(backup.get(), false, backupGeneration);
             faults.soon(dice.between(0, 50_000), () -> faults.hangAndCutOff(leader));
           }
         });

@@ -15,6 +15,7 @@ final class RecordOrder {
         () -> "a chosen record goes back: " + earlier + ", then " + later);
     Violation.require(
         earlier.systemIdentifier().isEmpty()
+            || !earlier.generation().equals(later.generation())
             || earlier.systemIdentifier().equals(later.systemIdentifier()),
         () -> "the system identifier changes: " + earlier + ", then " + later);
   }

@@ -145,7 +145,14 @@ final class Recovery {
   /** Data of another cluster are left alone. */
   static boolean follows(ElectionHost host, ElectionHost leader) {
     var its = host.postgres.wal.map(Wal::systemIdentifier);
-    var foreign = its.isPresent() && !its.equals(leader.postgres.wal.map(Wal::systemIdentifier));
+    var foreign =
+        its.isPresent()
+            && !its.equals(leader.postgres.wal.map(Wal::systemIdentifier))
+            && leader
+                .disk
+                .record()
+                .filter(it -> it.supersedes(its.get(), host.postgres.generation))
+                .isEmpty();
     return host.witness
         || foreign
         || (host.postgres.phase == Postgres.Phase.STANDBY

@@ -120,7 +120,7 @@ final class Referee {
     var same = records.putIfAbsent(value.version(), value.record());
     if (same == null) {
       mode.adoptable(adoptable().values());
-      if (value.record().sync().isEmpty()) {
+      if (value.record().sync().isEmpty() || value.record().awaitsFirstLeader()) {
         world.commits.forget();
       }
     }
@@ -128,6 +128,10 @@ final class Referee {
         same == null || same.equals(value.record()),
         () ->
             "two records have version " + value.version() + ": " + same + " and " + value.record());
+  }
+
+  Optional<ClusterRecord> newestChosen() {
+    return Optional.ofNullable(chosen.lastEntry()).map(Map.Entry::getValue);
   }
 
   private void choose(VersionedRecord value) {
@@ -326,6 +330,7 @@ final class Referee {
         && adoptable().entrySet().stream()
             .allMatch(it ->
                 it.getValue().sync().isPresent()
+                    && !it.getValue().awaitsFirstLeader()
                     && (chosen.containsKey(it.getKey()) || !forced.contains(it.getKey())));
   }
 
@@ -374,14 +379,16 @@ final class Referee {
     if (isMissed
         || chosen.isEmpty()
         || host.postgres.primaryOn().isPresent()
-        || isOnlyInData(host)) {
+        || isOnlyInData(host)
+        || world.replacements.protects(host)) {
       return false;
     }
-    var identifier = chosen.lastEntry().getValue().systemIdentifier();
+    var newest = chosen.lastEntry().getValue();
+    var identifier = newest.systemIdentifier();
     var held =
         world.hosts().stream()
             .filter(it -> it != host)
-            .filter(it -> !it.postgres.foreign)
+            .filter(it -> !it.postgres.foreign && newest.isOfGeneration(it.postgres.generation))
             .filter(it -> identifier.equals(it.postgres.wal.map(Wal::systemIdentifier)))
             .toList();
     // A member that has lost its record does not start PostgreSQL until it hears from a leader.

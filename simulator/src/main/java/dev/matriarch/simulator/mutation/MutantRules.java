@@ -11,12 +11,16 @@ import dev.matriarch.protocol.election.state.ElectionStep;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.Grant;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.VersionedRecord;
 import dev.matriarch.protocol.record.VoterState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** The election machine, with at most one rule switched off by changing its input or output. */
 public final class MutantRules {
@@ -101,10 +105,43 @@ public final class MutantRules {
     var input = new ElectionInput.Received(now, heard(state, message), jitter);
     var fed = before(state, input);
     var step = after(state, input, machine.step(fed, input));
+    if (mutation == Mutation.REPLACED_BESIDE_A_PRIMARY
+        && message instanceof ElectionMessage.Promise promise) {
+      return alsoFromTheLastLeader(step, input, promise);
+    }
     return mutation == Mutation.LEASE_FROM_A_MINORITY
             && message instanceof ElectionMessage.Granted granted
         ? alsoFromTheOthers(step, input, granted)
         : step;
+  }
+
+  /** Makes up the promise that a caretaker waits for. It has no vote. */
+  private ElectionStep alsoFromTheLastLeader(
+      ElectionStep step, ElectionInput.Received input, ElectionMessage.Promise promise) {
+    var last = step.state().voter().record().flatMap(ClusterRecord::elected);
+    if (last.isEmpty()
+        || !(step.state().standing() instanceof ElectionRole.Preparing preparing)
+        || !(preparing.purpose() instanceof ElectionRole.Purpose.Care(var request))
+        || !(request.change() instanceof RecordChange.Replace)
+        || preparing.promises().containsKey(last.get())) {
+      return step;
+    }
+    var madeUp =
+        new ElectionMessage.Promise(
+            last.get(),
+            StoreId.UNKNOWN,
+            promise.ballot(),
+            promise.incarnation(),
+            Optional.empty(),
+            Optional.empty(),
+            false,
+            false);
+    var next =
+        machine.step(step.state(), new ElectionInput.Received(input.now(), madeUp, input.jitter()));
+    return new ElectionStep(
+        next.state(),
+        next.save().or(step::save),
+        Stream.concat(step.effects().stream(), next.effects().stream()).toList());
   }
 
   /** What the machine is told in place of {@code message}. */

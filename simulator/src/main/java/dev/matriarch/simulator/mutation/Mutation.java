@@ -397,7 +397,19 @@ public enum Mutation {
       Needs.CLIENTS,
       Shows.VIOLATION,
       "address-first",
-      "a lease is released only after the virtual IP is gone");
+      "a lease is released only after the virtual IP is gone"),
+
+  // Replacing the data.
+  REPLACED_DATA_COUNTS(
+      Needs.REPLACEMENTS,
+      Shows.VIOLATION,
+      "generation",
+      "data of an earlier generation is never elected"),
+  REPLACED_BESIDE_A_PRIMARY(
+      Needs.REPLACEMENTS,
+      Shows.VIOLATION,
+      "last-leader",
+      "the data is replaced only if the last leader reports that it is not a primary");
 
   private enum Needs {
     EITHER,
@@ -407,6 +419,8 @@ public enum Mutation {
     SLOTS,
     /** In synchronous mode. */
     CLIENTS,
+    /** In either mode. */
+    REPLACEMENTS,
     DISTURBANCES
   }
 
@@ -445,7 +459,9 @@ public enum Mutation {
 
   /** Which mode shows that the rule is off; empty: there is no mutation. */
   public Optional<Boolean> needsSynchronousMode() {
-    return needs == Needs.EITHER ? Optional.empty() : Optional.of(needs != Needs.ASYNCHRONOUS);
+    return needs == Needs.EITHER || needs == Needs.REPLACEMENTS
+        ? Optional.empty()
+        : Optional.of(needs != Needs.ASYNCHRONOUS);
   }
 
   /** Whether only a run with replication slots shows that the rule is off. */
@@ -456,6 +472,11 @@ public enum Mutation {
   /** Whether only a run with PgBouncer and a virtual IP shows that the rule is off. */
   public boolean needsClients() {
     return needs == Needs.CLIENTS;
+  }
+
+  /** Whether only a run in which the data is replaced shows that the rule is off. */
+  public boolean needsReplacements() {
+    return needs == Needs.REPLACEMENTS;
   }
 
   /** Whether its absence shows as a failover in a cluster where nothing has failed. */

@@ -63,6 +63,9 @@ public final class RecordText {
     if (!was.systemIdentifier().equals(now.systemIdentifier())) {
       now.systemIdentifier().ifPresent(it -> news.add("the data are " + it));
     }
+    if (!was.generation().equals(now.generation())) {
+      now.generation().ifPresent(it -> news.add("new data on " + it.holders()));
+    }
     if (!was.config().equals(now.config())) {
       news.add("another configuration");
     }

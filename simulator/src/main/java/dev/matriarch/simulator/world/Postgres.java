@@ -3,6 +3,7 @@ package dev.matriarch.simulator.world;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.record.Generation;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mutation.Mutation;
@@ -40,6 +41,9 @@ public final class Postgres {
 
   /** The agent has found that out, and marked the data directory. */
   public boolean disowned;
+
+  /** The generation ID in the data directory. */
+  public long generation;
 
   Runnable onExit = () -> {};
 
@@ -164,7 +168,16 @@ public final class Postgres {
     foreign = false;
     disowned = false;
     replication.incarnation = 0;
+    generation = Generation.NONE;
     phase = Phase.NONE;
+  }
+
+  /** An operator puts other data here, which was shut down cleanly. */
+  public void provided(Wal data, boolean asPrimary, long id) {
+    has(data);
+    generation = id;
+    primaryOnDisk = Optional.of(data.timeline()).filter(_ -> asPrimary);
+    shutDown = asPrimary;
   }
 
   void numbered(long number) {

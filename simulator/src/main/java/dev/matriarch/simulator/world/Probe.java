@@ -8,6 +8,7 @@ import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.postgres.WalSpace;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.Generation;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.timeline.TimelineOwnership;
 import dev.matriarch.simulator.basis.Wal;
@@ -57,7 +58,8 @@ final class Probe {
             seen(),
             postmaster,
             false,
-            postgres.wal.map(_ -> postgres.replication.incarnation));
+            postgres.wal.map(_ -> postgres.replication.incarnation),
+            generation());
     host.agent()
         .later(
             world.delayUs(5_000, 0.02, 200_000),
@@ -69,6 +71,13 @@ final class Probe {
               waiting.ifPresent(this::observe);
               supervisor.take(now -> new NodeInput.Observed(now, observation, postgres.runs()));
             });
+  }
+
+  private long generation() {
+    var current = supervisor.node().record().flatMap(ClusterRecord::generation).map(Generation::id);
+    return current
+        .filter(_ -> world.mutation == Mutation.REPLACED_DATA_COUNTS)
+        .orElse(postgres.generation);
   }
 
   private Observation.Seen seen() {
@@ -103,12 +112,17 @@ final class Probe {
 
   /** What the real probe finds is written into the data directory, so it outlives the record. */
   private boolean isDisowned() {
-    var history = supervisor.node().record().map(ClusterRecord::history).orElse(List.of());
+    var record = supervisor.node().record();
+    postgres.disowned &=
+        record
+            .flatMap(ClusterRecord::generation)
+            .filter(it -> it.beginsWith(postgres.generation, postgres.timeline()))
+            .isEmpty();
     postgres.disowned |=
         world.mutation != Mutation.HAND_PROMOTED_DATA_COUNT
             && postgres
                 .primaryOnDisk
-                .filter(it -> !TimelineOwnership.isGiven(host.id, it, postgres.promotedTo, history))
+                .filter(it -> !TimelineOwnership.isGiven(host.id, it, postgres.promotedTo, record))
                 .isPresent();
     return postgres.disowned;
   }

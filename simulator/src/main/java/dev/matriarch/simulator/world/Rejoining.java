@@ -135,6 +135,7 @@ final class Rejoining {
                           "%s would be rewound to the wrong place with %s behind %s"
                               .formatted(host.id, own, theirs)));
           postgres.copied(theirs);
+          postgres.generation = leader.postgres.generation;
           var wanted = current.isWanted();
           mayFollow =
               allowed -> {

@@ -262,6 +262,14 @@ public record NodeState(
         .isPresent();
   }
 
+  /** Whether PostgreSQL is down, and the agent will not start it while the pause lasts. */
+  public boolean leavesDataAlone(Duration now) {
+    var instance = instance(now);
+    var wouldStart =
+        instance instanceof Instance.Stopped && (work.stoppedByAgent() || restart.isPresent());
+    return isPaused() && work.isIdle() && instance.isDown() && !wouldStart;
+  }
+
   /** Whether clients of a new primary wait for its first standby. Background work waits too. */
   public boolean awaitsFirstStandby(Duration now) {
     return isSynchronous() && postgres.awaitsFirstStandby(now);

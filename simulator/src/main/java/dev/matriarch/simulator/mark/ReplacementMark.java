@@ -1,0 +1,11 @@
+package dev.matriarch.simulator.mark;
+
+/** What runs must reach in which an operator replaces the cluster's data. */
+public enum ReplacementMark implements Situation {
+  UPGRADED,
+  RESTORED,
+  REPLACED_AGAIN,
+  REPLACED_DURING_FAULTS,
+  SECOND_HOLDER_ELECTED,
+  REPLACEMENT_BEGUN_AGAIN
+}

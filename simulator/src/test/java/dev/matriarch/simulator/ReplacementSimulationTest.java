@@ -1,0 +1,29 @@
+package dev.matriarch.simulator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.simulator.election.Replacements;
+import dev.matriarch.simulator.mark.Marks;
+import dev.matriarch.simulator.mark.ReplacementMark;
+import dev.matriarch.simulator.mutation.Mutation;
+import dev.matriarch.simulator.world.Slots;
+import java.util.Optional;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+/** Runs in which an operator replaces the cluster's data; no other fixed seed has that. */
+class ReplacementSimulationTest {
+  @Test
+  void theRunsAreSafeAndReachEachSituation() {
+    var marks = new Marks();
+    LongStream.iterate(Slots.FIRST_SEED, it -> it + 1)
+        .filter(Replacements::areIn)
+        .limit(Long.getLong("sim.replacements", 80))
+        .mapToObj(seed -> Walk.report(seed, Mutation.NONE, Optional.empty()))
+        .forEach(it -> {
+          assertThat(it.failure()).as("seed %d", it.seed()).isEmpty();
+          marks.add(it.marks());
+        });
+    assertThat(ReplacementMark.values()).allMatch(it -> marks.count(it) > 0);
+  }
+}

@@ -58,6 +58,7 @@ class MutationTest {
     NOTICED_LAST_BY.put(Mutation.NO_RESUME_SCRIPT, 75L);
     NOTICED_LAST_BY.put(Mutation.ADDRESS_FOR_THE_WHOLE_LEASE, 17L);
     NOTICED_LAST_BY.put(Mutation.RELEASED_WITH_THE_ADDRESS, 8L);
+    NOTICED_LAST_BY.put(Mutation.REPLACED_BESIDE_A_PRIMARY, 10L);
   }
 
   static Stream<Mutation> mutations() {

@@ -12,6 +12,7 @@ import dev.matriarch.simulator.mark.ReplacementMark;
 import dev.matriarch.simulator.world.Host;
 import dev.matriarch.simulator.world.Slots;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -117,7 +118,9 @@ public final class Replacements {
 
   /** Asks for a pause unless {@code host} knows of one, and then stops the primary. */
   private boolean isPausedFor(ElectionHost host) {
-    if (!world.pauses.isKnownTo(host) || !world.referee.newestChosen().orElseThrow().isPaused()) {
+    var newest =
+        world.hosts().stream().max(Comparator.comparing(it -> it.disk.version())).orElseThrow();
+    if (!world.pauses.isKnownTo(host) || !world.pauses.isKnownTo(newest)) {
       var leader = world.hosts().stream().filter(it -> it.lease().isPresent()).findFirst();
       leader.orElse(host).agent.ask(world.change(true, world.setup.ttlMs()));
       return false;

@@ -107,6 +107,32 @@ groups:
         annotations:
           summary: "{{ $labels.scope }}: PgBouncer on {{ $labels.name }} is down, or does not route to the primary"
           manual: production/pgbouncer.md#pgbouncer-does-not-route
+      - alert: MatriarchBackupOverdue
+        expr: max by (scope) (time() - matriarch_backup_last_success_timestamp_seconds - matriarch_backup_max_age_seconds) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.scope }}: no good backup is younger than backup.max_age"
+          manual: production/backup.md#backup-health
+      - alert: MatriarchBackupRepositoryError
+        expr: max by (scope) (matriarch_backup_repository_error) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.scope }}: the backup repository cannot be used; run matriarch list for the reason"
+          manual: production/backup.md#backup-health
+      - alert: MatriarchArchiveFailing
+        expr: max by (scope) (matriarch_archive_failing_seconds) > 300
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.scope }}: WAL archiving has been failing for 5 minutes"
+          manual: production/backup.md#backup-health
+      - alert: MatriarchArchiveHole
+        expr: max by (scope) (matriarch_archive_hole) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.scope }}: the WAL archive has a hole after the last good backup; run matriarch backup"
+          manual: production/backup.md#backup-health
       - alert: MatriarchPaused
         expr: max by (scope) (patroni_is_paused) > 0
         for: 1h

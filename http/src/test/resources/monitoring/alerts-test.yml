@@ -108,3 +108,40 @@ tests:
         exp_alerts:
           - exp_labels: {scope: well, name: a, slot: cdc, type: logical, state: waiting, severity: warning}
             exp_annotations: {summary: 'well: logical slot cdc would not survive a failover', manual: 'production/replication-slots.md#slot-states'}
+  - interval: 1m
+    input_series:
+      - {series: 'matriarch_backup_last_success_timestamp_seconds{scope="well", name="a"}', values: '60+60x40'}
+      - {series: 'matriarch_backup_max_age_seconds{scope="well", name="a"}', values: '600x40'}
+      - {series: 'matriarch_archive_failing_seconds{scope="well", name="a"}', values: '0x10 60 120 0x28'}
+      - {series: 'matriarch_archive_hole{scope="well", name="a"}', values: '0x40'}
+      - {series: 'matriarch_backup_repository_error{scope="well", name="a"}', values: '0x10 1x3 0x25'}
+      - {series: 'matriarch_backup_last_success_timestamp_seconds{scope="old", name="b"}', values: '60x40'}
+      - {series: 'matriarch_backup_max_age_seconds{scope="old", name="b"}', values: '600x40'}
+      - {series: 'matriarch_archive_failing_seconds{scope="old", name="b"}', values: '0x10 60+60x29'}
+      - {series: 'matriarch_archive_hole{scope="old", name="b"}', values: '0x20 1x19'}
+      - {series: 'matriarch_backup_repository_error{scope="old", name="b"}', values: '0x10 1x29'}
+    alert_rule_test:
+      - {eval_time: 13m, alertname: MatriarchBackupOverdue}
+      - {eval_time: 13m, alertname: MatriarchBackupRepositoryError}
+      - {eval_time: 12m, alertname: MatriarchArchiveFailing}
+      - {eval_time: 13m, alertname: MatriarchArchiveHole}
+      - eval_time: 30m
+        alertname: MatriarchBackupOverdue
+        exp_alerts:
+          - exp_labels: {scope: old, severity: warning}
+            exp_annotations: {summary: 'old: no good backup is younger than backup.max_age', manual: 'production/backup.md#backup-health'}
+      - eval_time: 30m
+        alertname: MatriarchBackupRepositoryError
+        exp_alerts:
+          - exp_labels: {scope: old, severity: warning}
+            exp_annotations: {summary: 'old: the backup repository cannot be used; run matriarch list for the reason', manual: 'production/backup.md#backup-health'}
+      - eval_time: 30m
+        alertname: MatriarchArchiveFailing
+        exp_alerts:
+          - exp_labels: {scope: old, severity: critical}
+            exp_annotations: {summary: 'old: WAL archiving has been failing for 5 minutes', manual: 'production/backup.md#backup-health'}
+      - eval_time: 30m
+        alertname: MatriarchArchiveHole
+        exp_alerts:
+          - exp_labels: {scope: old, severity: critical}
+            exp_annotations: {summary: 'old: the WAL archive has a hole after the last good backup; run matriarch backup', manual: 'production/backup.md#backup-health'}

@@ -2,6 +2,7 @@ package dev.matriarch.actors;
 
 import dev.matriarch.actors.address.KeeperPipe;
 import dev.matriarch.actors.address.VirtualAddresses;
+import dev.matriarch.actors.backup.Backups;
 import dev.matriarch.actors.operation.CheckpointBeforeStop;
 import dev.matriarch.actors.operation.CurrentOperation;
 import dev.matriarch.actors.operation.Operations;
@@ -30,6 +31,7 @@ import dev.matriarch.protocol.node.GuardianRules;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.ArchiveBacklog;
+import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.Rebuilding;
 import dev.matriarch.protocol.status.Rehearsal;
 import java.time.Duration;
@@ -47,9 +49,16 @@ final class LocalServer {
       Rebuilding.Amount copied,
       Optional<Rehearsal> rehearsal,
       List<String> problems,
-      Optional<ArchiveBacklog> archiveBacklog) {
+      Optional<ArchiveBacklog> archiveBacklog,
+      Optional<BackupReport> backup) {
     static final Upkeep NONE =
-        new Upkeep(false, Rebuilding.Amount.UNKNOWN, Optional.empty(), List.of(), Optional.empty());
+        new Upkeep(
+            false,
+            Rebuilding.Amount.UNKNOWN,
+            Optional.empty(),
+            List.of(),
+            Optional.empty(),
+            Optional.empty());
   }
 
   private final PostgresHost host;
@@ -66,6 +75,7 @@ final class LocalServer {
   private final RehearsalWatch rehearsals;
   private final Problems problems = new Problems();
   private final ArchiveWatch archive;
+  private final Backups backups;
   private final ConfigurationWatch configuration;
   private final PgBouncerKeeper pgBouncer;
   private final VirtualAddresses addresses;
@@ -92,6 +102,7 @@ final class LocalServer {
     writes = new WriteAttempts(host, inbox);
     chores = new PrimaryChores(host, inbox, problems, now);
     archive = new ArchiveWatch(host, problems);
+    backups = new Backups(host, problems);
     configuration = new ConfigurationWatch(host, problems);
     pgBouncer = new PgBouncerKeeper(host, inbox, problems);
     addresses =
@@ -101,6 +112,11 @@ final class LocalServer {
   void close() {
     pgBouncer.close();
     addresses.close();
+    backups.close();
+  }
+
+  Backups backups() {
+    return backups;
   }
 
   PgBouncerKeeper pgBouncer() {
@@ -191,6 +207,7 @@ final class LocalServer {
     guardian.decided(node);
     chores.look(node, now);
     operations.turn(node, now);
+    var backup = backups.look(node, now);
     archive.look(node, now);
     configuration.look(node, now);
     addresses.expect(node.servesAsLeader() && !node.followsSource());
@@ -199,6 +216,7 @@ final class LocalServer {
         operations.copied(),
         Optional.of(rehearsals.look(node, now)),
         problems.with(node.failures()),
-        archive.backlog());
+        archive.backlog(),
+        backup);
   }
 }

@@ -10,6 +10,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
 import dev.matriarch.protocol.operator.RemovalPolicy;
+import dev.matriarch.protocol.operator.request.BackupRequest;
 import dev.matriarch.protocol.operator.request.LeaveStoreRequest;
 import dev.matriarch.protocol.operator.request.OperatorRequest;
 import dev.matriarch.protocol.operator.request.RebuildRequest;
@@ -143,6 +144,8 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
       case Ask(SwitchoverRequest request, var replyTo) -> ask(request, replyTo);
       case Ask(SettingsRequest request, var replyTo) -> ask(request, replyTo);
       case Ask(SwitchoverSchedule request, var replyTo) -> ask(request, replyTo);
+      case Ask(BackupRequest request, var replyTo) ->
+          with.supervisor().tell(new Supervisor.Backup(request, replyTo));
       case Ask(RestartRequest request, var replyTo) -> restart(request, replyTo::tell);
       case Ask(RestartSchedule request, var replyTo) -> schedules.change(request, replyTo::tell);
       case Ask(RebuildRequest request, var replyTo) ->

@@ -117,7 +117,8 @@ final class StatusPublisher {
                     upkeep.problems().stream(),
                     EffectiveTags.of(agent, node.dynamic()).problem().stream())
                 .toList(),
-            upkeep.archiveBacklog());
+            upkeep.archiveBacklog(),
+            upkeep.backup());
     var status = MemberReport.of(node, details, now);
     if (!toldMembers.equals(Optional.of(status))) {
       toldMembers = Optional.of(status);

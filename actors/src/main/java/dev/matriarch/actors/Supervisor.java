@@ -17,6 +17,7 @@ import dev.matriarch.protocol.node.GuardianRules;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.operator.request.BackupRequest;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.Failover;
@@ -74,6 +75,8 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
 
   /** {@code reply} is called in this actor. */
   record Restart(Duration timeout, Consumer<OperatorAnswer> reply) implements Command {}
+
+  record Backup(BackupRequest request, ActorRef<OperatorAnswer> replyTo) implements Command {}
 
   /** See {@link NodeInput.SwitchoverAsked}; {@code reply} is called in this actor. */
   record Switch(SwitchoverRequest request, boolean elsewhere, Consumer<OperatorAnswer> reply)
@@ -178,6 +181,11 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
         next.turned();
         take(new NodeInput.Poll(now));
       }
+      case Backup(var request, var replyTo) ->
+          replyTo.tell(
+              server
+                  .map(it -> it.backups().start(request, node))
+                  .orElseGet(() -> OperatorAnswer.notPossible("a witness has no data to back up")));
       case Won(var failover) -> failovers.elected(failover);
       case IsIdle(var replyTo) -> replyTo.tell(MACHINE.isIdle(node, now));
     }

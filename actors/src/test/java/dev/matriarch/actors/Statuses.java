@@ -104,6 +104,7 @@ public final class Statuses {
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),
+        Optional.empty(),
         Optional.empty());
   }
 
@@ -148,6 +149,7 @@ public final class Statuses {
         Set.of(),
         incarnation,
         incarnation.map(_ -> Ability.FREE),
+        Optional.empty(),
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),

@@ -33,6 +33,7 @@ import dev.matriarch.protocol.record.Version;
 import dev.matriarch.protocol.record.VersionedRecord;
 import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.status.Ability;
+import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.EarlyFollowers;
 import dev.matriarch.protocol.status.Failover;
 import dev.matriarch.protocol.status.FailoverPhase;
@@ -383,6 +384,17 @@ class WireMessageTest {
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),
+        Optional.of(
+            new BackupReport(
+                Optional.of(
+                    new BackupReport.Repository(
+                        Optional.of(new BackupReport.Backup("20270314-010000F", "full", 1, 2)),
+                        Optional.of("00000002.history"),
+                        Optional.empty())),
+                Optional.of(new BackupReport.ArchiverFailure("00000003.history", 3)),
+                Optional.of(
+                    new BackupReport.Job(
+                        4, 50, Optional.of(new BackupReport.Result(false, "canceled")))))),
         Optional.empty(),
         Optional.empty(),
         Optional.empty());

@@ -127,6 +127,7 @@ class DefaultsTest {
                 new TreeMap<>(),
                 List.of(),
                 new TreeMap<>(),
+                Optional.empty(),
                 Optional.empty()));
   }
 

@@ -34,7 +34,7 @@ class UnreadKeysTest {
       """
       bootstrap:
         method: restore
-        dcs: {standby_cluster: {host: a}}
+        dcs: {standby_cluster: {host: a}, backup: {stanza: a}}
         restore: {command: a, no_params: false, keep_existing_recovery_conf: false}
       postgresql:
         create_replica_methods: [script, older]

@@ -1,5 +1,6 @@
 package dev.matriarch.deploy;
 
+import dev.matriarch.deploy.cli.BackupCommand;
 import dev.matriarch.deploy.cli.ExplainCommand;
 import dev.matriarch.deploy.cli.FlushCommand;
 import dev.matriarch.deploy.cli.HistoryCommand;
@@ -69,6 +70,7 @@ public final class Matriarch implements Callable<Integer> {
           TopCommand.class,
           HistoryCommand.class,
           SlotsCommand.class,
+          BackupCommand.class,
           SwitchoverCommand.class,
           FailoverCommand.class,
           RestartCommand.class,

@@ -18,10 +18,12 @@ import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.VoterSet;
+import dev.matriarch.protocol.settings.BackupSettings;
 import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.status.Ability;
+import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.Failover;
 import dev.matriarch.protocol.status.FailoverLog;
 import dev.matriarch.protocol.status.FailoverPhase;
@@ -58,7 +60,7 @@ public final class Views {
   public static final Duration LEASE_END = Duration.ofSeconds(103);
   public static final Identity IDENTITY = new Identity("0.1.0", "main", DB2);
 
-  public static final DynamicSettings DYNAMIC = settings(false, Set.of());
+  public static final DynamicSettings DYNAMIC = settings(false, Set.of(), false);
 
   private PgState state = PgState.RUNNING;
   private PgRole role = PgRole.REPLICA;
@@ -84,6 +86,7 @@ public final class Views {
   private boolean hangs;
   private Optional<SlotReport> slots = Optional.empty();
   private Optional<List<PoolerReport>> poolers = Optional.empty();
+  private Optional<BackupReport> backup = Optional.empty();
   private Set<NodeId> maintenance = Set.of();
   private Rehearsal rehearsal = Rehearsal.PASSED;
   private Optional<Rebuilding> rebuilding = Optional.empty();
@@ -112,6 +115,11 @@ public final class Views {
   /** The PgBouncer processes of this node. */
   public Views poolers(PoolerReport.State... states) {
     poolers = Optional.of(Stream.of(states).map(it -> new PoolerReport(it, 0)).toList());
+    return this;
+  }
+
+  public Views backup(BackupReport report) {
+    backup = Optional.of(report);
     return this;
   }
 
@@ -275,7 +283,7 @@ public final class Views {
     return this;
   }
 
-  private static DynamicSettings settings(boolean pause, Set<NodeId> maintenance) {
+  private static DynamicSettings settings(boolean pause, Set<NodeId> maintenance, boolean backsUp) {
     return new DynamicSettings(
         Duration.ofSeconds(5),
         Duration.ofSeconds(1),
@@ -297,6 +305,7 @@ public final class Views {
         new TreeMap<>(),
         List.of(),
         new TreeMap<>(),
+        Optional.of(new BackupSettings("main", Duration.ofHours(36))).filter(_ -> backsUp),
         Optional.empty());
   }
 
@@ -335,7 +344,7 @@ public final class Views {
         List.of(DB1, DB2, DB3),
         Optional.of(record()).filter(_ -> hasRecord),
         Optional.of(Instant.ofEpochSecond(1_772_360_402)),
-        settings(pause, maintenance),
+        settings(pause, maintenance, backup.isPresent()),
         NOW.plusSeconds(1),
         "stay",
         writePath,
@@ -465,6 +474,7 @@ public final class Views {
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),
+        backup.filter(_ -> node.equals(self)),
         slots.filter(_ -> node.equals(self)),
         Optional.empty(),
         poolers.filter(_ -> node.equals(self)));

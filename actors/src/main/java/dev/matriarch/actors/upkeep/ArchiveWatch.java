@@ -11,6 +11,8 @@ import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.status.ArchiveBacklog;
+import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.status.MemberStatus;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.sql.Connection;
@@ -67,10 +69,16 @@ public final class ArchiveWatch {
     var isIdle = node.work().isIdle() && running.filter(Thread::isAlive).isEmpty();
     if (isIdle && now.compareTo(nextAt) >= 0 && !node.awaitsFirstStandby(now)) {
       nextAt = now.plus(EVERY);
+      var backup =
+          node.leaderStatus()
+              .flatMap(MemberStatus::backup)
+              .flatMap(BackupReport::repository)
+              .flatMap(BackupReport.Repository::last);
 
       // On a hung disk a virtual thread would hold one of the few carriers.
       running =
-          Optional.of(Thread.ofPlatform().daemon().name("archive").start(() -> check(primary)));
+          Optional.of(
+              Thread.ofPlatform().daemon().name("archive").start(() -> check(primary, backup)));
     }
   }
 
@@ -84,8 +92,11 @@ public final class ArchiveWatch {
                     new Primary(status.startedAt(), new Position(it.timeline(), it.flushed()))));
   }
 
-  private void check(Optional<Primary> primary) {
+  private void check(Optional<Primary> primary, Optional<BackupReport.Backup> lastGood) {
     try {
+      if (lastGood.isPresent()) {
+        host.archiveGap().clearIfBefore(Instant.ofEpochSecond(lastGood.get().startedAt()));
+      }
       problems.report("archive", host.archiveGap().problem());
       if (primary.isPresent()) {
         check(primary.get());

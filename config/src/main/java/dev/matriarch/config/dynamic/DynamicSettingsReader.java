@@ -138,6 +138,7 @@ public final class DynamicSettingsReader {
             parameters,
             postgresql.lines("pg_hba"),
             scripts(postgresql, unused),
+            BackupKeys.read(root, warnings, unused),
             StandbyClusterKeys.read(root, warnings, unused));
     postgresql.finish(unusedOfPostgres(), unused);
     root.finish(UNUSED, unused);

@@ -25,6 +25,7 @@ import dev.matriarch.protocol.store.state.FailsafeAnswer;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -41,6 +42,7 @@ public record ControlApi(AgentAccess sources) {
   private static final String RESTART = "/restart";
   private static final String RESTART_AGENT = "/restart-agent";
   private static final String REINITIALIZE = "/reinitialize";
+  private static final String BACKUP = "/backup";
   private static final String REMOVE = "/remove";
   private static final String DOCTOR = "/doctor";
   private static final String RELOAD = "/reload";
@@ -56,6 +58,7 @@ public record ControlApi(AgentAccess sources) {
           method.equals("POST");
       // They change nothing, but name weaknesses of the host, or connect to another.
       case DOCTOR, CHECK_SOURCE -> method.equals("POST");
+      case BACKUP -> method.equals("POST");
       case FAILSAFE -> method.equals("POST") && sources.store().isPresent();
       case CONFIG -> method.equals("PATCH") || method.equals("PUT");
       default -> false;
@@ -88,7 +91,7 @@ public record ControlApi(AgentAccess sources) {
     if (path.equals(RESTART_AGENT)) {
       return sources.restart().get().thenApply(ControlApi::scheduled);
     }
-    var optional = path.equals(RESTART) || path.equals(REINITIALIZE) || path.equals(LEAVE_STORE);
+    var optional = Set.of(RESTART, REINITIALIZE, LEAVE_STORE, BACKUP).contains(path);
     return switch (RequestJson.read(optional && body.isBlank() ? "{}" : body)) {
       case RequestJson.Refused(var why) -> now(Answer.text(400, why));
       case RequestJson.Read(var json) -> answer(method, path, Query.parse(rawQuery), json);
@@ -103,6 +106,7 @@ public record ControlApi(AgentAccess sources) {
               .map(FailsafeEndpoint::letGoOn)
               .map(it -> it.thenApply(this::toLeader))
               .orElseThrow();
+      case BACKUP -> BackupApi.answer(json, sources, this::ask);
       case CONFIG -> configure(method.equals("PUT"), json, query);
       case RESTART ->
           switch (RestartBody.read(json, Instant.now())) {

@@ -14,6 +14,7 @@ import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.Rehearsal;
 import dev.matriarch.protocol.status.Silence;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -235,6 +236,7 @@ final class ClusterJson {
         });
     member.trouble().ifPresent(it -> row.put("trouble", it));
     member.problems().ifPresent(it -> row.put("problems", it));
+    member.backup().ifPresent(it -> row.put("backup", BackupJson.of(it, Instant.now())));
     member
         .rehearsal()
         .flatMap(Rehearsal::failure)

@@ -10,6 +10,7 @@ import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.slot.SlotOverview;
 import dev.matriarch.protocol.slot.SlotSummary;
+import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.Failover;
 import dev.matriarch.protocol.status.FailoverLog;
 import dev.matriarch.protocol.status.MemberStatus;
@@ -75,6 +76,7 @@ final class Metrics {
     metrics.addForecast();
     metrics.addFailovers();
     picture.map(NodeSnapshot::view).ifPresent(metrics::addSlots);
+    picture.map(NodeSnapshot::view).ifPresent(metrics::addBackups);
     metrics.addCertificates(certificates);
     return metrics.page.toString();
   }
@@ -331,6 +333,40 @@ final class Metrics {
               Map.of("slot", slot.name(), "state", slot.state().text(), "type", slot.type()));
       sample(state, with(more), "1");
     }
+  }
+
+  private void addBackups(NodeView view) {
+    var settings = view.settings().backup();
+    var report = view.self().backup().filter(_ -> view.holdsLease());
+    if (settings.isEmpty() || report.isEmpty()) {
+      return;
+    }
+    var now = Instant.now().getEpochSecond();
+    gauge(
+        "matriarch_archive_failing_seconds",
+        "How long the archiver has been unable to archive a WAL file, 0 if it works",
+        report.get().archiver().map(it -> Math.max(0, now - it.since())).orElse(0L));
+    gauge(
+        "matriarch_backup_max_age_seconds",
+        "The age at which the last good backup is overdue",
+        seconds(settings.get().maxAge()));
+    report
+        .get()
+        .repository()
+        .ifPresent(it -> {
+          gauge(
+              "matriarch_backup_last_success_timestamp_seconds",
+              "End of the last good backup in epoch seconds, 0 if none is known",
+              it.last().map(BackupReport.Backup::finishedAt).orElse(0L));
+          gauge(
+              "matriarch_archive_hole",
+              "1 if the WAL archive lacks a file that a recovery from the last good backup needs",
+              it.hole().isPresent() ? 1 : 0);
+          gauge(
+              "matriarch_backup_repository_error",
+              "1 if the backup repository cannot be read, or its stanza does not match the data",
+              it.error().isPresent() ? 1 : 0);
+        });
   }
 
   private void addCertificates(Map<String, Instant> certificates) {

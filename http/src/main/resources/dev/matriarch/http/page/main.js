@@ -12,12 +12,14 @@ let newest;
 function wellbeing(picture) {
   const { weight, headline, concerns } = picture.wellbeing;
   const forecast = picture.cluster.if_leader_lost;
+  const backup = picture.cluster.members.find((it) => it.role === 'leader')?.backup?.text;
   return [
     el('p', { class: `mark ${weight}`, 'aria-hidden': 'true' }, MARKS[weight]),
     el('div', {},
       el('h1', {}, headline),
       recent(picture) && el('p', {}, recent(picture)),
       forecast && el('p', { class: forecast.successor ? 'forecast' : 'forecast nobody' }, `${forecast.text}.`),
+      backup && el('p', { class: 'backup' }, `${backup}.`),
       concerns.some((it) => it.text !== forecast?.text) && el('ul', { class: 'concerns' },
         concerns.filter((it) => it.text !== forecast?.text).map((it) =>
           el('li', { class: it.weight }, el('b', {}, `${it.text}.`), ' ', it.advice ?? '')))),

@@ -44,6 +44,7 @@ class MonitoringTest {
     var views =
         Views.leader()
             .failovers(Views.log(Views.won(5)))
+            .backup(BackupStatusTest.DAMAGED)
             .poolers(PoolerReport.State.OPEN)
             .slots(ReplicationSlot.physical("db2", Optional.empty()));
     var there =

@@ -20,6 +20,7 @@ import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.ArchiveBacklog;
+import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.Hindrance;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.Rebuilding;
@@ -52,7 +53,8 @@ public final class MemberReport {
       Optional<Rehearsal> rehearsal,
       Optional<String> replacedAlive,
       List<String> problems,
-      Optional<ArchiveBacklog> archiveBacklog) {}
+      Optional<ArchiveBacklog> archiveBacklog,
+      Optional<BackupReport> backup) {}
 
   public static MemberStatus of(NodeState node, Agent agent, Duration now) {
     var status = node.postgres().status();
@@ -99,6 +101,7 @@ public final class MemberReport {
                 Stream.concat(agent.problems().stream(), FeedRules.problem(node).stream()).toList())
             .filter(it -> !it.isEmpty()),
         primary.flatMap(_ -> agent.archiveBacklog()),
+        agent.backup(),
         SlotRules.report(node),
         node.clients().hold().flatMap(ClientHold::published),
         Optional.of(node.clients().poolers()).filter(it -> !it.isEmpty()));

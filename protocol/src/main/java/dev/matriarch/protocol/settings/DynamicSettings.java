@@ -31,6 +31,7 @@ import java.util.SortedMap;
  * @param parameters PostgreSQL parameters for every member
  * @param scripts programs of the operator with their first arguments, by the names of their keys,
  *     {@code on_start}; for members whose files name none
+ * @param backup present if the leader watches a pgBackRest stanza
  * @param standbyCluster present if this cluster replicates another one
  */
 public record DynamicSettings(
@@ -54,6 +55,7 @@ public record DynamicSettings(
     SortedMap<String, String> parameters,
     List<String> pgHba,
     SortedMap<String, List<String>> scripts,
+    Optional<BackupSettings> backup,
     Optional<StandbyCluster> standbyCluster) {
 
   public DynamicSettings with(SlotSettings other) {
@@ -78,6 +80,7 @@ public record DynamicSettings(
         parameters,
         pgHba,
         scripts,
+        backup,
         standbyCluster);
   }
 }

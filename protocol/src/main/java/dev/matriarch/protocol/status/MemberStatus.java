@@ -54,6 +54,7 @@ import java.util.Set;
  *     leader, and which timeout would have been enough; absent: it was not
  * @param problems for people: what has failed on this member and needs attention; absent: nothing
  * @param archiveBacklog absent: not a primary, {@code archive_mode} is not {@code on}, or not known
+ * @param backup absent: it neither watches the backups as the leader nor has taken one
  * @param slots absent: PostgreSQL is not running, or an agent of an earlier version or of Patroni
  * @param hold of a leader that is about to stop its primary on purpose
  * @param poolers absent: the agent controls no PgBouncer
@@ -92,6 +93,7 @@ public record MemberStatus(
     Optional<String> replacedAlive,
     Optional<List<String>> problems,
     Optional<ArchiveBacklog> archiveBacklog,
+    Optional<BackupReport> backup,
     Optional<SlotReport> slots,
     Optional<Hold> hold,
     Optional<List<PoolerReport>> poolers) {

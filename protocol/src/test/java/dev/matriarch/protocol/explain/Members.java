@@ -64,6 +64,7 @@ final class Members {
         new TreeMap<>(),
         List.of(),
         new TreeMap<>(),
+        Optional.empty(),
         Optional.empty());
   }
 
@@ -309,6 +310,7 @@ final class Members {
           Optional.empty(),
           Optional.empty(),
           rehearsal,
+          Optional.empty(),
           Optional.empty(),
           Optional.empty(),
           Optional.empty(),

@@ -100,6 +100,7 @@ public final class DrivenNode {
         new TreeMap<>(),
         List.of(),
         new TreeMap<>(),
+        Optional.empty(),
         Optional.empty());
   }
 

@@ -98,6 +98,7 @@ class OperationResultRulesTest {
             Optional.empty(),
             Optional.empty(),
             List.of(),
+            Optional.empty(),
             Optional.empty());
     assertThat(MemberReport.of(node.state, agent, node.now).rebuilding())
         .contains(new Rebuilding(false, B, why, copied));

@@ -199,6 +199,7 @@ public final class SlotScene {
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),
+        Optional.empty(),
         slots,
         Optional.empty(),
         Optional.empty());

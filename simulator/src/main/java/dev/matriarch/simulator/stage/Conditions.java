@@ -74,6 +74,7 @@ public record Conditions(
         Collections.emptySortedMap(),
         List.of(),
         Collections.emptySortedMap(),
+        Optional.empty(),
         Optional.of(SOURCE).filter(_ -> StandbyCluster.isIn(config)));
   }
 }

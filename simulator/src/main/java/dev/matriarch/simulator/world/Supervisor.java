@@ -315,6 +315,7 @@ public final class Supervisor {
             Optional.empty(),
             Optional.empty(),
             List.of(),
+            Optional.empty(),
             Optional.empty());
     leadership.publish(MemberReport.of(node, details, host.now()));
   }

@@ -3,13 +3,14 @@ package dev.matriarch.actors.postgres.file;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records that the WAL archive may have a gap. The agent cannot see the archive or the backups, so
- * the operator removes the file.
+ * Records that the WAL archive may have a gap. The operator removes the file, unless the leader
+ * watches the backups.
  */
 public record ArchiveGapFile(Path controlDir) {
   private static final Logger LOG = LoggerFactory.getLogger(ArchiveGapFile.class);
@@ -23,6 +24,15 @@ public record ArchiveGapFile(Path controlDir) {
       }
     } catch (IOException e) {
       LOG.warn("could not write {}: {}", file(), e.toString());
+    }
+  }
+
+  /** Forgets a gap that was recorded before a good backup began. */
+  public void clearIfBefore(Instant backupStart) throws IOException {
+    if (Files.exists(file())
+        && Files.getLastModifiedTime(file()).toInstant().isBefore(backupStart)) {
+      DurableFiles.delete(file());
+      LOG.info("removed {}, because a good backup was taken after the gap", file());
     }
   }
 

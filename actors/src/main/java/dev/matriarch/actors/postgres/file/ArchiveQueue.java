@@ -19,6 +19,7 @@ import java.util.regex.Pattern;
 public record ArchiveQueue(Path dataDir) {
   private static final Pattern SEGMENT = Pattern.compile("[0-9A-F]{24}");
   private static final Pattern HISTORY = Pattern.compile("[0-9A-F]{8}\\.history");
+  private static final Pattern ANY = Pattern.compile("[0-9A-F]{8}.*");
   private static final String READY = ".ready";
   private static final String DONE = ".done";
   private static final int TIMELINE_DIGITS = 8;
@@ -41,6 +42,15 @@ public record ArchiveQueue(Path dataDir) {
             .orElse(current);
     return new ArchiveBacklog(
         first, names(wal(), HISTORY, "").stream().filter(it -> !has(it, DONE)).toList());
+  }
+
+  /** The file that the archiver takes next: history files first, then the oldest. */
+  public Optional<String> next() throws IOException {
+    var ready = names(status(), ANY, READY);
+    return ready.stream()
+        .filter(HISTORY.asMatchPredicate())
+        .findFirst()
+        .or(() -> ready.stream().findFirst());
   }
 
   /**

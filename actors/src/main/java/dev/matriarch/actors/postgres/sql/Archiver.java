@@ -20,6 +20,11 @@ public final class Archiver {
        WHERE last_failed_time > last_archived_time + interval '1.5 s'\
       """;
 
+  private static final String FAILING =
+      """
+      SELECT last_failed_time > coalesce(last_archived_time, '-infinity') FROM pg_stat_archiver\
+      """;
+
   /**
    * The settings that only a restart changes.
    *
@@ -34,6 +39,11 @@ public final class Archiver {
 
   public static Settings settings(Connection connection) throws SQLException {
     return Sql.row(connection, SETTINGS, row -> new Settings(row.getBoolean(1), row.getLong(2)));
+  }
+
+  /** Whether the archiver's last attempt failed. */
+  public static boolean isFailing(Connection connection) throws SQLException {
+    return Sql.row(connection, FAILING, row -> row.getBoolean(1));
   }
 
   public static Optional<Stuck> stuck(Connection connection) throws SQLException {

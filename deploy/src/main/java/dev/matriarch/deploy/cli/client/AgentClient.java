@@ -102,8 +102,8 @@ public final class AgentClient implements AutoCloseable {
     return ClusterReport.parse(cluster, systemIdentifier());
   }
 
-  /** Afterwards all members are known. */
-  private JsonNode members() {
+  /** The body of {@code /cluster}. Afterwards all members are known. */
+  public JsonNode members() {
     var cluster = first("/cluster");
     for (var member : cluster.path("members")) {
       var url = member.path("api_url").asText("");

@@ -76,6 +76,11 @@ final class TopScreen {
     if (!forecast.isEmpty()) {
       addWrapped("", forecast);
     }
+    for (var member : picture.at("/cluster/members")) {
+      if (member.path("backup").has("text")) {
+        addWrapped("", member.at("/backup/text").asText());
+      }
+    }
     for (var it : wellbeing.path("concerns")) {
       if (!it.path("text").asText().equals(forecast)) {
         addWrapped(

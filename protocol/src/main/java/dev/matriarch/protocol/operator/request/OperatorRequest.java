@@ -8,6 +8,7 @@ public sealed interface OperatorRequest
     permits SwitchoverRequest,
         SwitchoverSchedule,
         SettingsRequest,
+        BackupRequest,
         RestartRequest,
         RestartSchedule,
         RebuildRequest,

@@ -1,0 +1,97 @@
+package dev.matriarch.actors.backup;
+
+import dev.matriarch.protocol.backup.BackupRules;
+import dev.matriarch.protocol.operator.request.BackupRequest;
+import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.status.BackupReport.Result;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** One backup, on a thread of its own. It succeeds if it becomes the last good backup. */
+final class BackupJob {
+  private static final Logger LOG = LoggerFactory.getLogger(BackupJob.class);
+
+  private final long id = System.currentTimeMillis();
+  private final BackupRequest request;
+  private final PgBackRest pgBackRest;
+  private final RepositoryWatch repository;
+  private final Thread thread = Thread.ofPlatform().daemon().name("backup").unstarted(this::run);
+  private volatile int percent;
+  private volatile Optional<String> canceled = Optional.empty();
+  private volatile Optional<Result> result = Optional.empty();
+
+  BackupJob(BackupRequest request, PgBackRest pgBackRest, RepositoryWatch repository) {
+    this.request = request;
+    this.pgBackRest = pgBackRest;
+    this.repository = repository;
+  }
+
+  void start() {
+    thread.start();
+  }
+
+  BackupRequest request() {
+    return request;
+  }
+
+  BackupReport.Job report() {
+    return new BackupReport.Job(id, percent, result);
+  }
+
+  boolean isRunning() {
+    return result.isEmpty();
+  }
+
+  void cancel(String reason) {
+    if (canceled.isEmpty()) {
+      canceled = Optional.of("it was canceled, because " + reason);
+      thread.interrupt();
+    }
+  }
+
+  private void run() {
+    var ended = new Result(false, "an internal error occurred. See the agent's log");
+    try {
+      ended = new Result(true, backUp());
+      LOG.info("backup {} is complete", ended.text());
+    } catch (IOException | SQLException | InterruptedException | RuntimeException e) {
+      ended = new Result(false, canceled.orElseGet(() -> RepositoryWatch.reason(e)));
+      LOG.warn("could not take a backup: {}", ended.text());
+      repository.checkSoon();
+    } finally {
+      result = Optional.of(ended);
+    }
+  }
+
+  /** Returns the label. */
+  private String backUp() throws IOException, SQLException, InterruptedException {
+    var primary = repository.lineage();
+    var stanza = pgBackRest.info();
+    var mismatch = BackupRules.mismatch(stanza, primary);
+    var obstacle =
+        BackupRules.unavailable(stanza).or(() -> mismatch.filter(_ -> !request.upgradesStanza()));
+    if (obstacle.isPresent()) {
+      throw new PgBackRest.Failure(obstacle.get());
+    }
+    var options = request.type().map(it -> List.of("--type=" + it)).orElse(List.of());
+    if (mismatch.isPresent()) {
+      pgBackRest.write("stanza-upgrade", List.of(), _ -> {});
+      // The backups of the former data are the way back from the upgrade.
+      options = List.of("--type=full", "--no-expire-auto");
+    }
+    pgBackRest.write("backup", options, it -> percent = it);
+    var after = repository.check();
+    return after
+        .last()
+        .filter(it -> stanza.backups().stream().noneMatch(old -> old.summary().equals(it)))
+        .orElseThrow(() ->
+            new PgBackRest.Failure(
+                "pgBackRest finished, but no new good backup was found: "
+                    + after.error().orElse("check the agent's log for invalid page checksums")))
+        .label();
+  }
+}

@@ -1,0 +1,155 @@
+package dev.matriarch.actors.backup;
+
+import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.actors.upkeep.Problems;
+import dev.matriarch.protocol.backup.BackupText;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.operator.request.BackupRequest;
+import dev.matriarch.protocol.settings.BackupSettings;
+import dev.matriarch.protocol.status.BackupReport;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Watches the backups and runs the backup job while this member is the leader. Used only by the
+ * supervisor; no method blocks.
+ */
+public final class Backups {
+  private record Watches(
+      RepositoryWatch repository, ArchiverWatch archiver, List<Thread> threads) {}
+
+  private interface Loop {
+    void run() throws InterruptedException;
+  }
+
+  private final PostgresHost host;
+  private final Problems problems;
+  private Optional<Watches> watches = Optional.empty();
+  private Optional<BackupJob> job = Optional.empty();
+  private int problemCount;
+
+  public Backups(PostgresHost host, Problems problems) {
+    this.host = host;
+    this.problems = problems;
+  }
+
+  /** Called after each decision. Returns what to publish. */
+  public Optional<BackupReport> look(NodeState node, Duration now) {
+    if (!node.holdsLease()) {
+      job.ifPresent(it -> it.cancel(node.self() + " is no longer the leader"));
+    }
+    var settings = node.dynamic().backup().filter(_ -> node.holdsLease() && !node.followsSource());
+    // A primary that misses a probe keeps its watches.
+    if (settings.isEmpty()) {
+      stopWatching();
+    } else if (node.servesAsLeader() && !node.awaitsFirstStandby(now)) {
+      watch(node, settings.get());
+    }
+    var report =
+        new BackupReport(
+            watches.flatMap(it -> it.repository().known()),
+            watches.flatMap(it -> it.archiver().failure()),
+            job.map(BackupJob::report));
+    show(settings.map(it -> BackupText.problems(report, it, Instant.now())).orElse(List.of()));
+    return Optional.of(report).filter(_ -> watches.isPresent() || job.isPresent());
+  }
+
+  /** Starts a backup, or joins the running one. The text of a successful answer is the job's ID. */
+  public OperatorAnswer start(BackupRequest request, NodeState node) {
+    var running = job.filter(BackupJob::isRunning);
+    var obstacle = obstacle(node, running.isPresent());
+    if (obstacle.isPresent()) {
+      return OperatorAnswer.notPossible(obstacle.get());
+    }
+    if (running.filter(it -> !request.isFulfilledBy(it.request())).isPresent()) {
+      return new OperatorAnswer(
+          OperatorAnswer.Result.BUSY,
+          "a backup with other options is running. Wait for it with `matriarch backup`, then try"
+              + " again.");
+    }
+    if (running.isEmpty()) {
+      var settings = node.dynamic().backup().orElseThrow();
+      var repository = watch(node, settings).repository();
+      job =
+          Optional.of(new BackupJob(request, new PgBackRest(host, settings.stanza()), repository));
+      job.get().start();
+    }
+    return new OperatorAnswer(
+        OperatorAnswer.Result.DONE, Long.toString(job.orElseThrow().report().id()));
+  }
+
+  public void close() {
+    stopWatching();
+    job.ifPresent(it -> it.cancel("the agent is stopping"));
+  }
+
+  private static Optional<String> obstacle(NodeState node, boolean joins) {
+    if (!node.holdsLease()) {
+      return Optional.of(node.self() + " is not the leader. Send the request to the leader.");
+    }
+    if (node.followsSource()) {
+      return Optional.of("a standby cluster has no primary. Back up its source cluster.");
+    }
+    if (node.dynamic().backup().isEmpty()) {
+      return Optional.of(
+          "backups are not configured. Name pgBackRest's stanza with `matriarch edit-config -s"
+              + " backup.stanza=NAME`.");
+    }
+    return Optional.of("PostgreSQL is not running as the primary. Try again when it is.")
+        .filter(_ -> !joins && !node.servesAsLeader());
+  }
+
+  /** Only while this node serves as the primary. */
+  private Watches watch(NodeState node, BackupSettings settings) {
+    var status = node.postgres().status().orElseThrow();
+    var primary = node.postgres().primary().orElseThrow();
+    var subject =
+        new RepositoryWatch.Subject(
+            settings.stanza(),
+            status.systemIdentifier(),
+            status.serverVersion() / 10_000,
+            primary.timeline());
+    var current = watches.filter(it -> it.repository().subject().equals(subject));
+    if (current.isPresent()) {
+      current.get().repository().advance(primary.flushed());
+      return current.get();
+    }
+    stopWatching();
+    var repository = new RepositoryWatch(new PgBackRest(host, settings.stanza()), subject);
+    repository.advance(primary.flushed());
+    // An archiver can also recover by dropping WAL, as with archive-push-queue-max.
+    var archiver = new ArchiverWatch(host, repository::checkSoon);
+    var threads = List.of(begin("repository", repository::run), begin("archiver", archiver::run));
+    watches = Optional.of(new Watches(repository, archiver, threads));
+    return watches.get();
+  }
+
+  /** On a hung disk a virtual thread would hold one of the few carriers. */
+  private static Thread begin(String name, Loop loop) {
+    return Thread.ofPlatform()
+        .daemon()
+        .name(name)
+        .start(() -> {
+          try {
+            loop.run();
+          } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+          }
+        });
+  }
+
+  private void stopWatching() {
+    watches.ifPresent(it -> it.threads().forEach(Thread::interrupt));
+    watches = Optional.empty();
+  }
+
+  private void show(List<String> current) {
+    for (var i = 0; i < Math.max(problemCount, current.size()); i++) {
+      problems.report("backup " + i, current.stream().skip(i).findFirst());
+    }
+    problemCount = current.size();
+  }
+}

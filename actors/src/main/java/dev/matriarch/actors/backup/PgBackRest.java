@@ -1,0 +1,162 @@
+package dev.matriarch.actors.backup;
+
+import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.actors.postgres.file.SecretFile;
+import dev.matriarch.actors.postgres.os.OsUser;
+import dev.matriarch.actors.postgres.os.PgCommand;
+import dev.matriarch.protocol.backup.Stanza;
+import dev.matriarch.protocol.model.Endpoint;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.IntConsumer;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs pgBackRest as PostgreSQL's user. The program and its configuration are found through the
+ * agent's environment, as they are for {@code archive_command}. Each call blocks until the program
+ * exits, and an interrupt kills the program.
+ */
+record PgBackRest(PostgresHost host, String stanza) {
+  private static final Logger LOG = LoggerFactory.getLogger(PgBackRest.class);
+  private static final Duration READ_TIMEOUT = Duration.ofMinutes(3);
+  private static final int MESSAGE_LENGTH_MAX = 1500;
+
+  /** A segment has its checksum appended. Partial segments and backup labels do not match. */
+  private static final Pattern WAL_FILE =
+      Pattern.compile("^(?:[0-9A-F]{24}(?=-)|[0-9A-F]{8}\\.history$)", Pattern.MULTILINE);
+
+  /** A command failed; the message is for the operator. */
+  static final class Failure extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    Failure(String message) {
+      super(message);
+    }
+  }
+
+  /** The output goes through a file, because it can be too large for the agent's heap. */
+  Stanza info() throws IOException {
+    try (var output = SecretFile.of(host.agentDir(), "", OsUser.of(host.dataDir()).switchTo())) {
+      var _ = read(shell("\"$@\" >\"$0\"", output), "info", "--output=json");
+      return StanzaJson.read(stanza, output.path());
+    }
+  }
+
+  /** The names of the WAL files in one directory of the archive. */
+  Set<String> archived(Stanza.Database database, String directory) {
+    var path = "archive/%s/%s/%s".formatted(stanza, database.archiveId(), directory);
+    var listing =
+        read(List.of(), "repo-ls", "--repo=" + database.repository(), path.replaceFirst("/$", ""));
+    return WAL_FILE.matcher(listing).results().map(it -> it.group()).collect(Collectors.toSet());
+  }
+
+  private String read(List<String> prefix, String command, String... options) {
+    return run(prefix, command, List.of(options), "error", READ_TIMEOUT, PgCommand.Listener.NONE);
+  }
+
+  /**
+   * Runs a command that connects to PostgreSQL and writes to the repository.
+   *
+   * @param progress gets the percentage of the data that is copied
+   */
+  void write(String command, List<String> options, IntConsumer progress) throws IOException {
+    var settings = host.settings();
+    try (var passwords =
+        SecretFile.passFile(
+            host.agentDir(),
+            new Endpoint("*", settings.port()),
+            settings.superuser(),
+            OsUser.of(host.dataDir()).switchTo())) {
+      var shell = shell("PGPASSFILE=$0 \"$@\"", passwords);
+      var _ = run(shell, command, options, "detail", Duration.ofDays(365), new Log(progress));
+    }
+  }
+
+  /**
+   * The shell stays, with the file's name in its command line. If this agent is killed, the next
+   * one finds and ends the program by that name.
+   */
+  private static List<String> shell(String script, SecretFile file) {
+    return List.of("sh", "-c", script + "; exit", file.path().toString());
+  }
+
+  private String run(
+      List<String> prefix,
+      String command,
+      List<String> options,
+      String logLevel,
+      Duration timeout,
+      PgCommand.Listener listener) {
+    var argv = new ArrayList<>(prefix);
+    argv.addAll(
+        List.of(
+            "pgbackrest",
+            "--stanza=" + stanza,
+            "--log-level-console=off",
+            "--log-level-stderr=" + logLevel,
+            command));
+    argv.addAll(options);
+    var user = OsUser.of(host.dataDir());
+    return switch (new PgCommand(user.switchTo(), argv, user.environment())
+        .run(timeout, listener)) {
+      case PgCommand.Result.Exited(var code, var output, _) when code == 0 -> output;
+      case PgCommand.Result.Exited(var code, _, var said) ->
+          throw new Failure(
+              "pgbackrest %s exited with status %d: %s".formatted(command, code, shortened(said)));
+      case PgCommand.Result.TimedOut(var after, _) ->
+          throw new Failure(
+              "pgbackrest %s timed out after %d s".formatted(command, after.toSeconds()));
+      case PgCommand.Result.NotRun(var reason) -> throw new Failure(reason);
+    };
+  }
+
+  /** On one line, and short enough for the member's status. */
+  static String shortened(String message) {
+    var line = message.strip().replaceAll("\\s+", " ");
+    return line.length() > MESSAGE_LENGTH_MAX
+        ? line.substring(0, MESSAGE_LENGTH_MAX) + "..."
+        : line;
+  }
+
+  /** Passes pgBackRest's log on to the agent's, and leaves only its errors for the result. */
+  private static final class Log implements PgCommand.Listener {
+    private static final Pattern LEVEL = Pattern.compile("\\b(ERROR|WARN|INFO|DETAIL): ");
+    private static final Pattern PERCENT = Pattern.compile(", (\\d{1,3})(?:\\.\\d+)?%\\)");
+
+    private final IntConsumer progress;
+
+    /** An indented line continues the previous message. */
+    private String level = "ERROR";
+
+    Log(IntConsumer progress) {
+      this.progress = progress;
+    }
+
+    @Override
+    public boolean isNews(String line) {
+      if (!line.startsWith(" ")) {
+        var found = LEVEL.matcher(line);
+        level = found.find() ? found.group(1) : "ERROR";
+      }
+      switch (level) {
+        case "DETAIL" ->
+            PERCENT
+                .matcher(line)
+                .results()
+                .forEach(it -> progress.accept(Integer.parseInt(it.group(1))));
+        case "INFO" -> LOG.info("pgbackrest: {}", line.strip());
+        case "WARN" -> LOG.warn("pgbackrest: {}", line.strip());
+        default -> {
+          return false;
+        }
+      }
+      return true;
+    }
+  }
+}

@@ -1,0 +1,142 @@
+package dev.matriarch.actors.backup;
+
+import dev.matriarch.actors.postgres.connection.PgConnection;
+import dev.matriarch.actors.postgres.file.ArchiveQueue;
+import dev.matriarch.actors.postgres.file.TimelineFiles;
+import dev.matriarch.actors.postgres.sql.Archiver;
+import dev.matriarch.protocol.backup.BackupRules;
+import dev.matriarch.protocol.backup.Lineage;
+import dev.matriarch.protocol.backup.Stanza;
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.status.BackupReport.Repository;
+import dev.matriarch.protocol.timeline.TimelineHistory;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+
+/** Reads the stanza periodically, and compares it with the WAL of the local primary. */
+final class RepositoryWatch {
+  private static final Duration EVERY = Duration.ofMinutes(5);
+  private static final Duration AFTER_ERROR = Duration.ofSeconds(30);
+
+  /** What is watched. A change of any part makes earlier results meaningless. */
+  record Subject(String stanza, String systemIdentifier, int major, int timeline) {}
+
+  private final PgBackRest pgBackRest;
+  private final Subject subject;
+  private final Semaphore due = new Semaphore(0);
+
+  /** A slow check must not overwrite the result of one that began after a backup. */
+  private final ReentrantLock checking = new ReentrantLock();
+
+  private volatile Optional<Lineage> lineage = Optional.empty();
+  private volatile Lsn flushed = Lsn.ZERO;
+  private volatile Optional<Repository> known = Optional.empty();
+
+  RepositoryWatch(PgBackRest pgBackRest, Subject subject) {
+    this.pgBackRest = pgBackRest;
+    this.subject = subject;
+  }
+
+  Subject subject() {
+    return subject;
+  }
+
+  Optional<Repository> known() {
+    return known;
+  }
+
+  void advance(Lsn end) {
+    flushed = end;
+  }
+
+  void checkSoon() {
+    due.release();
+  }
+
+  /** Ends when the thread is interrupted. */
+  void run() throws InterruptedException {
+    while (true) {
+      var pause = check().error().isPresent() ? AFTER_ERROR : EVERY;
+      var _ = due.tryAcquire(pause.toMillis(), TimeUnit.MILLISECONDS);
+      due.drainPermits();
+    }
+  }
+
+  /** Reads the repository now. If that fails, the last result is kept and gets the error. */
+  Repository check() throws InterruptedException {
+    checking.lockInterruptibly();
+    try {
+      var result = readOrKeep();
+      if (Thread.interrupted()) {
+        throw new InterruptedException();
+      }
+      known = Optional.of(result);
+      return result;
+    } finally {
+      checking.unlock();
+    }
+  }
+
+  private Repository readOrKeep() {
+    try {
+      var first = read();
+      // A backup that ended during the check may have expired the WAL of the previous one.
+      return first.hole().isPresent() ? read() : first;
+    } catch (IOException | SQLException | RuntimeException e) {
+      return new Repository(
+          known.flatMap(Repository::last), known.flatMap(Repository::hole), Optional.of(reason(e)));
+    }
+  }
+
+  private Repository read() throws IOException, SQLException {
+    var primary = lineage();
+    var backlog =
+        new ArchiveQueue(pgBackRest.host().dataDir())
+            .backlog(new Position(subject.timeline(), flushed), primary.segmentBytes());
+    var stanza = pgBackRest.info();
+    var last = BackupRules.lastGood(stanza, primary);
+    if (last.isEmpty() && !stanza.errors().isEmpty()) {
+      throw new PgBackRest.Failure(stanza.errors().getFirst());
+    }
+    return new Repository(
+        last.map(Stanza.Backup::summary),
+        last.flatMap(backup ->
+            BackupRules.hole(
+                backup, primary, backlog, it -> pgBackRest.archived(backup.database(), it))),
+        BackupRules.problem(stanza, primary));
+  }
+
+  /** Kept, so that checks also work while PostgreSQL restarts. */
+  Lineage lineage() throws SQLException {
+    if (lineage.isEmpty()) {
+      var host = pgBackRest.host();
+      try (var connection =
+          host.local().open(PgConnection.SHORT_JOB, PgConnection.STATEMENT_TIMEOUT)) {
+        lineage =
+            Optional.of(
+                new Lineage(
+                    subject.systemIdentifier(),
+                    subject.major(),
+                    subject.timeline(),
+                    TimelineFiles.history(host.dataDir(), subject.timeline())
+                        .orElse(TimelineHistory.EMPTY),
+                    Archiver.settings(connection).segmentBytes()));
+      }
+    }
+    return lineage.orElseThrow();
+  }
+
+  static String reason(Exception failure) {
+    return switch (failure) {
+      case PgBackRest.Failure _ -> String.valueOf(failure.getMessage());
+      case SQLException _ -> "could not query PostgreSQL: " + failure.getMessage();
+      default -> failure.toString();
+    };
+  }
+}

@@ -1,0 +1,122 @@
+package dev.matriarch.actors.backup;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.matriarch.protocol.backup.Stanza;
+import dev.matriarch.protocol.status.BackupReport;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+
+/** Reads the output of {@code pgbackrest info --output=json} for one stanza. */
+final class StanzaJson {
+  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final Pattern SEGMENT = Pattern.compile("[0-7][0-9A-F]{23}");
+
+  /** The status of a repository that could not be read; the exit status is 0 all the same. */
+  private static final int UNREADABLE = 99;
+
+  /** A backup, and the entry of {@code db} that it belongs to. */
+  private record Entry(
+      int repository, int database, Function<Stanza.Database, Stanza.Backup> backup) {}
+
+  private StanzaJson() {}
+
+  /** Takes the backups one by one: each lists all that it refers to, which adds up to megabytes. */
+  static Stanza read(String name, Path output) throws IOException {
+    var stanza = JSON.createObjectNode();
+    var entries = new ArrayList<Entry>();
+    try (var parser = JSON.createParser(output.toFile())) {
+      var found =
+          parser.nextToken() == JsonToken.START_ARRAY
+              && parser.nextToken() == JsonToken.START_OBJECT;
+      while (found && parser.nextToken() == JsonToken.FIELD_NAME) {
+        var field = parser.currentName();
+        if (parser.nextToken() == JsonToken.START_ARRAY && field.equals("backup")) {
+          while (parser.nextToken() == JsonToken.START_OBJECT) {
+            entry(JSON.readTree(parser)).ifPresent(entries::add);
+          }
+        } else {
+          stanza.set(field, JSON.readTree(parser));
+        }
+      }
+    } catch (JsonProcessingException e) {
+      throw new PgBackRest.Failure("the output of pgbackrest info is not valid JSON");
+    }
+    return stanza(name, stanza, entries);
+  }
+
+  private static Stanza stanza(String name, JsonNode stanza, List<Entry> entries) {
+    if (!stanza.path("repo").isArray()) {
+      throw new PgBackRest.Failure(
+          "pgbackrest info lists no repository. Version 2.33 or later is required");
+    }
+    var databases = new ArrayList<Stanza.Database>();
+    var backups = new ArrayList<Stanza.Backup>();
+    var errors = new ArrayList<String>();
+    for (var repository : stanza.path("repo")) {
+      var key = repository.path("key").asInt();
+      if (repository.at("/status/code").asInt() == UNREADABLE) {
+        var message = repository.at("/status/message").asText();
+        errors.add("repo%d: %s".formatted(key, PgBackRest.shortened(message)));
+      }
+      stanza
+          .path("db")
+          .valueStream()
+          .filter(it -> it.path("repo-key").asInt() == key)
+          .max(Comparator.comparingInt(it -> it.path("id").asInt()))
+          .ifPresent(current -> {
+            var database = database(stanza, current);
+            databases.add(database);
+            entries.stream()
+                .filter(it -> it.repository() == key && it.database() == current.path("id").asInt())
+                .forEach(it -> backups.add(it.backup().apply(database)));
+          });
+    }
+    return new Stanza(name, databases, backups, errors);
+  }
+
+  private static Stanza.Database database(JsonNode stanza, JsonNode current) {
+    var major = current.path("version").asText();
+    return new Stanza.Database(
+        current.path("repo-key").asInt(),
+        stanza
+            .path("archive")
+            .valueStream()
+            .filter(it -> it.at("/database/id").equals(current.path("id")))
+            .filter(it -> it.at("/database/repo-key").equals(current.path("repo-key")))
+            .map(it -> it.path("id").asText())
+            .findFirst()
+            .orElse(major + "-" + current.path("id").asInt()),
+        current.path("system-id").asText(),
+        major);
+  }
+
+  /** Empty for a backup of a stopped server: it names no WAL, so its timeline is unknown. */
+  private static Optional<Entry> entry(JsonNode backup) {
+    var first = backup.at("/archive/start").asText();
+    var last = backup.at("/archive/stop").asText();
+    if (!SEGMENT.matcher(first).matches() || !SEGMENT.matcher(last).matches()) {
+      return Optional.empty();
+    }
+    var summary =
+        new BackupReport.Backup(
+            backup.path("label").asText(),
+            backup.path("type").asText(),
+            backup.at("/timestamp/start").asLong(),
+            backup.at("/timestamp/stop").asLong());
+    var hasErrors = backup.path("error").asBoolean();
+    return Optional.of(
+        new Entry(
+            backup.at("/database/repo-key").asInt(),
+            backup.at("/database/id").asInt(),
+            it -> new Stanza.Backup(summary, it, first, last, hasErrors)));
+  }
+}

@@ -1,0 +1,64 @@
+package dev.matriarch.http.control;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.matriarch.http.exchange.AgentAccess;
+import dev.matriarch.http.exchange.Answer;
+import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.operator.request.BackupRequest;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+
+/** {@code POST /backup}. */
+final class BackupApi {
+  private static final String IF_LEADER = "if_leader";
+  private static final String STANZA_UPGRADE = "stanza_upgrade";
+
+  private BackupApi() {}
+
+  static CompletionStage<Answer> answer(
+      JsonNode body,
+      AgentAccess agent,
+      BiFunction<BackupRequest, Function<OperatorAnswer, Answer>, CompletionStage<Answer>> ask) {
+    var type = Optional.of(body.path("type")).filter(_ -> body.hasNonNull("type"));
+    if (type.filter(it -> !BackupRequest.TYPES.contains(it.asText())).isPresent()) {
+      return now(400, "type must be full, diff or incr");
+    }
+    for (var flag : List.of(IF_LEADER, STANZA_UPGRADE)) {
+      if (body.hasNonNull(flag) && !body.path(flag).isBoolean()) {
+        return now(400, flag + " must be true or false");
+      }
+    }
+    var member = agent.identity().name().value();
+    var isElsewhere =
+        agent
+            .views()
+            .get()
+            .filter(it -> !it.holdsLease() || it.settings().standbyCluster().isPresent())
+            .isPresent();
+    if (isElsewhere && body.path(IF_LEADER).asBoolean()) {
+      return now(200, member + " does not run the primary; no backup was started");
+    }
+    return ask.apply(
+        new BackupRequest(type.map(JsonNode::asText), body.path(STANZA_UPGRADE).asBoolean()),
+        it ->
+            it.result() == OperatorAnswer.Result.DONE
+                ? accepted(member, Long.parseLong(it.text()))
+                : Answer.text(it.result() == OperatorAnswer.Result.BUSY ? 409 : 412, it.text()));
+  }
+
+  private static Answer accepted(String member, long id) {
+    var job = new LinkedHashMap<String, Object>();
+    job.put("member", member);
+    job.put("id", id);
+    return Answer.json(202, job);
+  }
+
+  private static CompletionStage<Answer> now(int status, String text) {
+    return CompletableFuture.completedFuture(Answer.text(status, text));
+  }
+}

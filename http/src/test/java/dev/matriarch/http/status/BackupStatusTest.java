@@ -1,0 +1,54 @@
+package dev.matriarch.http.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.http.Views;
+import dev.matriarch.http.exchange.Json;
+import dev.matriarch.protocol.status.BackupReport;
+import java.time.Instant;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** The {@code backup} field and the metrics. */
+class BackupStatusTest {
+  static final BackupReport DAMAGED =
+      new BackupReport(
+          Optional.of(
+              new BackupReport.Repository(
+                  Optional.of(new BackupReport.Backup("1F", "full", 60, 120)),
+                  Optional.of("00000002.history"),
+                  Optional.empty())),
+          Optional.of(new BackupReport.ArchiverFailure("00000003.history", 180)),
+          Optional.of(new BackupReport.Job(7, 40, Optional.empty())));
+
+  @Test
+  void theFieldHasTheBackupTheArchiveAndTheJob() {
+    assertThat(Json.write(BackupJson.of(DAMAGED, Instant.ofEpochSecond(420))))
+        .isEqualTo(
+            """
+            {"text": "Last good backup: 5 min ago (full, 1F); a backup is running (40%)", \
+            "last": {"label": "1F", "type": "full", "finished_at": "1970-01-01T00:02:00Z"}, \
+            "hole": "00000002.history", "archive_failing_since": "1970-01-01T00:03:00Z", \
+            "job": {"id": 7, "state": "running", "percent": 40}}\
+            """);
+  }
+
+  @Test
+  void onlyALeaderThatWatchesBackupsHasTheMetrics() {
+    var labels = "{scope=\"main\",name=\"db2\"} ";
+
+    assertThat(metrics(Views.leader().backup(DAMAGED)))
+        .contains(
+            "matriarch_backup_last_success_timestamp_seconds" + labels + "120\n",
+            "matriarch_backup_max_age_seconds" + labels + "129600\n",
+            "matriarch_backup_repository_error" + labels + "0\n",
+            "matriarch_archive_hole" + labels + "1\n")
+        .containsPattern("matriarch_archive_failing_seconds\\{.*} [1-9]");
+    assertThat(metrics(Views.leader()) + metrics(Views.replica().backup(DAMAGED)))
+        .doesNotContain("matriarch_backup", "matriarch_archive");
+  }
+
+  private static String metrics(Views views) {
+    return Metrics.page(Views.IDENTITY, views.picture());
+  }
+}

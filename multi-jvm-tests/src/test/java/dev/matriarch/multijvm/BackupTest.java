@@ -1,0 +1,278 @@
+package dev.matriarch.multijvm;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import dev.matriarch.multijvm.browser.Browser;
+import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.PostgresPrograms;
+import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.os.Launch;
+import dev.matriarch.multijvm.store.EtcdServers;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Agents with the real pgBackRest and a shared repository. */
+class BackupTest {
+  private static final String HOLE = "matriarch_archive_hole";
+  private static final String FAILING = "matriarch_archive_failing_seconds";
+
+  /** Files in the shared folder make the command fail, or discard WAL. */
+  private static final String ARCHIVE_COMMAND =
+      "'test -e $SHARED/discard || { test ! -e $SHARED/down && pgbackrest --stanza=main"
+          + " archive-push %p; }'";
+
+  private TestCluster cluster;
+  private Path shared;
+
+  @BeforeEach
+  void configure() throws IOException {
+    cluster =
+        TestCluster.onLoopback(
+            "backup",
+            3,
+            TestCluster.quorumMode()
+                .with("backup", "{stanza: main}")
+                .with("postgresql.parameters.archive_mode", "'on'")
+                .with("postgresql.parameters.archive_command", ARCHIVE_COMMAND));
+    assumeTrue(Files.isExecutable(Path.of("/usr/bin/pgbackrest")), "without pgbackrest");
+    shared = Files.createDirectory(cluster.folder().resolve("shared"));
+    Files.setPosixFilePermissions(shared, PosixFilePermissions.fromString("rwxrwxrwx"));
+    for (var node : cluster.nodes()) {
+      Files.writeString(
+          configuration(node),
+          """
+          [global]
+          repo1-path=%1$s/repo
+          lock-path=%1$s/lock-%2$s
+          log-level-file=off
+          log-level-console=info
+          compress-type=lz4
+          start-fast=y
+          [main]
+          pg1-path=%3$s
+          pg1-socket-path=%4$s
+          pg1-port=%5$s
+          pg1-user=postgres
+          """
+              .formatted(
+                  shared,
+                  node.name(),
+                  node.dataDir(),
+                  node.folder(),
+                  node.place().postgres().replaceFirst(".*:", "")));
+      node.setEnvironment("PGBACKREST_CONFIG", configuration(node).toString());
+      node.setEnvironment("SHARED", shared.toString());
+      node.edit("local all all peer", "local all all scram-sha-256");
+    }
+  }
+
+  @AfterEach
+  void end() {
+    cluster.close();
+  }
+
+  @Test
+  void aFailingArchiverAHoleAndAFailoverAreShownAndANewBackupHeals() throws IOException {
+    assumeKnownVersion();
+    cluster.startAll();
+    var leader = cluster.awaitWhole();
+    cluster.awaitQuorum(leader, 2);
+    var standby = cluster.others(leader).getFirst();
+    assertThatThrownBy(() -> standby.operate("backup"))
+        .hasMessageContainingAll("status 1", "pgbackrest --stanza=main stanza-create");
+    createStanza(leader, leader.dataDir());
+
+    assertThat(standby.operate("backup", "--if-leader")).contains("no backup was started");
+    var output = leader.operate("backup", "--if-leader", "--type", "full");
+    var full = backup(leader).at("/last/label").asText();
+    assertThat(output).contains("Success: backup %s is complete".formatted(full));
+    assertThat(backup(leader).at("/job/percent").asInt()).isEqualTo(100);
+    assertThat(leader.rest().metric(HOLE)).contains(0.0);
+
+    Files.createFile(shared.resolve("down"));
+    var lost = switchWal(leader);
+    await("the failure", () -> leader.rest().metric(FAILING).orElse(0.0) > 0);
+    assertThat(leader.operate("list"))
+        .contains("unable to archive WAL file", "Last good backup: 0 min ago (full, " + full);
+    Files.createFile(shared.resolve("discard"));
+    leader.execute("SELECT pg_switch_wal(), pg_reload_conf()");
+    await("the hole", () -> backup(standby, leader).path("hole").asText().equals(lost));
+    Files.delete(shared.resolve("discard"));
+    assertThat(leader.rest().metric(HOLE)).contains(1.0);
+    assertThat(standby.operate("list")).contains("hole in the WAL archive: " + lost);
+
+    // The leader loses its quorum while this backup waits for the archive, which is still down.
+    var interrupted = CompletableFuture.supplyAsync(() -> standby.operate("backup"));
+    awaitBackupStart(leader);
+    var programs = programs(leader);
+    cluster.others(leader).forEach(JvmNode::freezeAgent);
+    await("the end of pgBackRest", () -> programs.stream().noneMatch(ProcessHandle::isAlive));
+    assertThatThrownBy(interrupted::join).hasMessageContaining("the backup failed");
+    leader.crash();
+    Files.delete(shared.resolve("down"));
+    cluster.others(leader).forEach(JvmNode::thawAgent);
+    var next = cluster.awaitPrimary(cluster.others(leader), TestCluster.PATIENCE);
+    await("the new leader's check", () -> backup(next).path("hole").asText().equals(lost));
+    assertThat(backup(next).at("/last/label").asText()).isEqualTo(full);
+
+    var marker = next.stateDir().resolve("control/archive-gap");
+    Files.writeString(marker, "a segment was removed");
+    assertThat(next.operate("backup", "--type", "diff")).containsPattern(full + "_\\S+D is");
+    assertThat(next.rest().metric(HOLE)).contains(0.0);
+    await("the end of all problems", () -> !next.rest().self().orElseThrow().has("problems"));
+    assertThat(marker).doesNotExist();
+  }
+
+  @Test
+  @Tag("long")
+  void withEtcdAForeignStanzaIsRefusedAndJobsAreJoinedAndEnded() throws IOException {
+    assumeKnownVersion();
+    assumeTrue(EtcdServers.isPossible(), "there is no etcd here: apt-get install etcd-server");
+    cluster.useOwnEtcd();
+    cluster.startAll();
+    var leader = cluster.awaitWhole();
+    cluster.awaitQuorum(leader, 2);
+    var standby = cluster.others(leader).getFirst();
+    createStanza(leader, shared.resolve("other"));
+    var info = shared.resolve("repo/backup/main/backup.info");
+    var before = Files.readString(info);
+    assertThatThrownBy(() -> standby.operate("backup", "--type", "full"))
+        .hasMessageContaining("matriarch backup --stanza-upgrade");
+    assertThat(info).hasContent(before);
+    assertThat(standby.operate("backup", "--stanza-upgrade", "--type", "incr"))
+        .containsPattern("backup \\S+F is complete");
+
+    Files.createFile(shared.resolve("down"));
+    var id = start(leader, "diff");
+    awaitBackupStart(leader);
+    assertThat(start(leader, "diff")).isEqualTo(id);
+    assertThatThrownBy(() -> standby.operate("backup", "--type", "full"))
+        .hasMessageContaining("a backup with other options is running");
+    var programs = programs(leader);
+    leader.operate("restart-agent", leader.name(), "--force");
+    await("the end of pgBackRest", () -> programs.stream().noneMatch(ProcessHandle::isAlive));
+
+    await("the repository", () -> backup(leader).has("last"));
+    start(leader, "diff");
+    awaitBackupStart(leader);
+    var interrupted = programs(leader);
+    leader.operate("switchover", "--candidate", standby.name(), "--force");
+    await("the end of pgBackRest", () -> interrupted.stream().noneMatch(ProcessHandle::isAlive));
+    Files.delete(shared.resolve("down"));
+    assertThat(cluster.awaitWhole()).isEqualTo(standby);
+    assertThat(leader.operate("backup")).containsPattern("backup \\S+I is complete");
+    assertThat(standby.rest().metric(HOLE)).contains(0.0);
+
+    assumeTrue(Browser.program().isPresent(), "without chromium");
+    try (var browser = Browser.start(Files.createDirectory(cluster.folder().resolve("browser")))) {
+      browser.open("http://%s/ui".formatted(leader.place().rest()));
+      browser.awaitText("#wellbeing .backup", "Last good backup: 0 min ago (incr");
+    }
+  }
+
+  /** Debian's pgBackRest does not know the PostgreSQL versions that came after it. */
+  private void assumeKnownVersion() throws IOException {
+    var other = shared.resolve("other");
+    var programs = PostgresPrograms.usual().folder();
+    asOwner(programs.resolve("initdb").toString(), "--no-sync", "--pgdata=" + other).require();
+    var trial =
+        stanzaCreate(cluster.nodes().getFirst(), other, "--repo1-path=" + shared.resolve("trial"))
+            .run();
+    assumeTrue(!trial.contains("unexpected control version"), trial);
+  }
+
+  private void createStanza(JvmNode node, Path data) {
+    stanzaCreate(node, data).require();
+  }
+
+  private Launch stanzaCreate(JvmNode node, Path data, String... more) {
+    var words =
+        new ArrayList<>(
+            List.of("pgbackrest", "--stanza=main", "--no-online", "--pg1-path=" + data));
+    words.addAll(List.of(more));
+    words.add("stanza-create");
+    return asOwner(words.toArray(String[]::new))
+        .with(Map.of("PGBACKREST_CONFIG", configuration(node).toString()));
+  }
+
+  private Launch asOwner(String... command) {
+    var words = new ArrayList<>(List.of(command));
+    if (System.getProperty("user.name").equals("root")) {
+      words.addAll(0, List.of("setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups"));
+    }
+    return new Launch(words).from(shared);
+  }
+
+  private Path configuration(JvmNode node) {
+    return shared.resolve(node.name() + ".conf");
+  }
+
+  private static String start(JvmNode leader, String type) {
+    var answer =
+        leader.rest().post("/backup", "{\"type\": \"%s\"}".formatted(type), Duration.ofSeconds(10));
+    assertThat(answer.status()).as(answer.body()).isEqualTo(202);
+    return answer.body();
+  }
+
+  private void awaitBackupStart(JvmNode leader) {
+    await(
+        "the start of the backup",
+        () ->
+            !leader
+                .query(
+                    "SELECT 1 FROM pg_stat_activity WHERE application_name ~ '^pgBackRest .backup'")
+                .isEmpty());
+  }
+
+  /** The processes of the running backup. */
+  private static List<ProcessHandle> programs(JvmNode leader) {
+    var found =
+        ProcessHandle.of(leader.agentPid().orElseThrow())
+            .orElseThrow()
+            .children()
+            .filter(it -> it.info().commandLine().orElse("").contains("PGPASSFILE=$0"))
+            .flatMap(ProcessHandle::children)
+            .toList();
+    assertThat(found).isNotEmpty();
+    return found;
+  }
+
+  /** Returns the first segment that waits to be archived afterwards. */
+  private static String switchWal(JvmNode leader) {
+    leader.execute("CREATE TABLE t AS SELECT 1");
+    return leader.query("SELECT pg_walfile_name(pg_switch_wal())").getFirst();
+  }
+
+  private static JsonNode backup(JvmNode node) {
+    return backup(node, node);
+  }
+
+  private static JsonNode backup(JvmNode asked, JvmNode member) {
+    return asked.rest().json("/cluster").stream()
+        .flatMap(it -> it.path("members").valueStream())
+        .filter(it -> it.path("name").asText().equals(member.name()))
+        .map(it -> it.path("backup"))
+        .findFirst()
+        .orElse(MissingNode.getInstance());
+  }
+
+  private void await(String what, BooleanSupplier condition) {
+    cluster.await(what, TestCluster.PATIENCE, condition);
+  }
+}

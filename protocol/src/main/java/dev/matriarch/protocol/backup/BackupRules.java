@@ -1,0 +1,119 @@
+package dev.matriarch.protocol.backup;
+
+import dev.matriarch.protocol.status.ArchiveBacklog;
+import java.util.Comparator;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+
+/** Decides whether a stanza could restore the primary's present state. */
+public final class BackupRules {
+  /** pgBackRest stores a segment in a directory named after its first digits. */
+  private static final int DIRECTORY_DIGITS = 16;
+
+  private BackupRules() {}
+
+  /**
+   * The newest backup of this data that has no errors and lies on the primary's timeline history. A
+   * backup that ended after its timeline was abandoned contains changes that the primary never had.
+   */
+  public static Optional<Stanza.Backup> lastGood(Stanza stanza, Lineage primary) {
+    return stanza.backups().stream()
+        .filter(it -> primary.matches(it.database()) && !it.hasErrors())
+        .filter(it -> primary.contains(it.lastSegment()))
+        // By WAL position, because the clocks of the members can differ.
+        .max(
+            Comparator.comparing(Stanza.Backup::lastSegment)
+                .thenComparing(it -> it.summary().finishedAt()));
+  }
+
+  /**
+   * A file that a recovery from {@code backup} needs, and that is neither in the archive nor
+   * waiting to be archived.
+   *
+   * @param backlog of the primary, from before the archive is listed
+   * @param archived the WAL file names in a directory of the archive; "" has the history files
+   */
+  public static Optional<String> hole(
+      Stanza.Backup backup,
+      Lineage primary,
+      ArchiveBacklog backlog,
+      Function<String, Set<String>> archived) {
+    var listed = "";
+    var files = Set.<String>of();
+    var end = primary.number(backlog.firstSegment());
+    for (var number = primary.number(backup.firstSegment()); number < end; number++) {
+      var segment = primary.segment(number);
+      if (segment.compareTo(backlog.firstSegment()) >= 0) {
+        break; // the archiver is still at an earlier timeline
+      }
+      if (!segment.substring(0, DIRECTORY_DIGITS).equals(listed)) {
+        listed = segment.substring(0, DIRECTORY_DIGITS);
+        files = archived.apply(listed);
+      }
+      if (!files.contains(segment)) {
+        return Optional.of(segment);
+      }
+    }
+    return missingHistory(backup, primary, backlog, archived);
+  }
+
+  /** Skipped numbers count too: the search for the latest timeline stops at a missing file. */
+  private static Optional<String> missingHistory(
+      Stanza.Backup backup,
+      Lineage primary,
+      ArchiveBacklog backlog,
+      Function<String, Set<String>> archived) {
+    var needed =
+        IntStream.rangeClosed(
+                Integer.parseInt(backup.lastSegment(), 0, 8, 16) + 1, primary.timeline())
+            .mapToObj(it -> String.format(Locale.ROOT, "%08X.history", it))
+            .filter(it -> !backlog.historyFiles().contains(it))
+            .toList();
+    var files = needed.isEmpty() ? Set.<String>of() : archived.apply("");
+    return needed.stream().filter(it -> !files.contains(it)).findFirst();
+  }
+
+  /** Why no backup can be taken, other than a {@link #mismatch}. */
+  public static Optional<String> unavailable(Stanza stanza) {
+    return stanza.databases().isEmpty()
+        ? error(stanza)
+            .or(() ->
+                Optional.of(
+                    "stanza %1$s does not exist. Check the repository, or run on the leader: pgbackrest --stanza=%1$s stanza-create"
+                        .formatted(stanza.name())))
+        : Optional.empty();
+  }
+
+  /**
+   * Why the stanza refuses the primary's data. A major upgrade and another cluster's stanza look
+   * the same, so only the operator can allow {@code stanza-upgrade}.
+   */
+  public static Optional<String> mismatch(Stanza stanza, Lineage primary) {
+    return stanza.databases().stream()
+        .filter(it -> !primary.matches(it))
+        .findFirst()
+        .map(it ->
+            ("stanza %s is for PostgreSQL %s with system identifier %s, but this cluster is"
+                    + " PostgreSQL %d with %s. If the stanza belongs to another cluster, correct"
+                    + " backup.stanza. If it is this cluster's, as after a major upgrade, run:"
+                    + " matriarch backup --stanza-upgrade")
+                .formatted(
+                    stanza.name(),
+                    it.major(),
+                    it.systemIdentifier(),
+                    primary.major(),
+                    primary.systemIdentifier()));
+  }
+
+  /** Anything about the stanza that needs an operator's attention. */
+  public static Optional<String> problem(Stanza stanza, Lineage primary) {
+    return unavailable(stanza).or(() -> mismatch(stanza, primary)).or(() -> error(stanza));
+  }
+
+  private static Optional<String> error(Stanza stanza) {
+    return stanza.errors().stream().findFirst();
+  }
+}

@@ -1,0 +1,81 @@
+package dev.matriarch.protocol.backup;
+
+import dev.matriarch.protocol.settings.BackupSettings;
+import dev.matriarch.protocol.status.BackupReport;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Describes the leader's {@link BackupReport} for operators. */
+public final class BackupText {
+  private static final String RUN = ". Run: matriarch backup";
+
+  private BackupText() {}
+
+  /** One line with the age of the last good backup; empty if the repository was not read. */
+  public static Optional<String> summary(BackupReport report, Instant now) {
+    var running =
+        report
+            .job()
+            .filter(it -> it.result().isEmpty())
+            .map(it -> "; a backup is running (%d%%)".formatted(it.percent()))
+            .orElse("");
+    return report
+        .repository()
+        .map(repository ->
+            repository
+                .last()
+                .map(it -> "%s ago (%s, %s)".formatted(text(age(it, now)), it.type(), it.label()))
+                .orElse(repository.error().isPresent() ? "unknown" : "none"))
+        .map(it -> "Last good backup: " + it + running);
+  }
+
+  /** Sentences whose subject, the leader, is left out. */
+  public static List<String> problems(BackupReport report, BackupSettings settings, Instant now) {
+    var problems = new ArrayList<String>();
+    report
+        .archiver()
+        .ifPresent(it ->
+            problems.add(
+                "has been unable to archive WAL file %s since %s. PostgreSQL's log has the output of archive_command"
+                    .formatted(it.file(), Instant.ofEpochSecond(it.since()))));
+    if (report.repository().isEmpty()) {
+      return problems;
+    }
+    var repository = report.repository().get();
+    var last = repository.last();
+    repository.error().ifPresent(it -> problems.add("cannot use the backup repository: " + it));
+    if (last.isEmpty() && repository.error().isEmpty()) {
+      problems.add("has no good backup in stanza " + settings.stanza() + RUN);
+    }
+    last.map(it -> age(it, now))
+        .filter(it -> it.compareTo(settings.maxAge()) > 0)
+        .ifPresent(_ -> problems.add("has no good backup younger than backup.max_age" + RUN));
+    repository
+        .hole()
+        .ifPresent(it ->
+            problems.add(
+                "found a hole in the WAL archive: %s is missing, so a recovery from the last good backup would stop early%s"
+                    .formatted(it, RUN)));
+    report
+        .job()
+        .filter(job -> last.filter(it -> it.startedAt() * 1000 > job.id()).isEmpty())
+        .flatMap(BackupReport.Job::result)
+        .filter(it -> !it.succeeded() && !repository.error().equals(Optional.of(it.text())))
+        .ifPresent(it -> problems.add("could not take a backup: " + it.text()));
+    return problems;
+  }
+
+  private static Duration age(BackupReport.Backup backup, Instant now) {
+    return Duration.ofSeconds(Math.max(0, now.getEpochSecond() - backup.finishedAt()));
+  }
+
+  private static String text(Duration age) {
+    if (age.toHours() < 2) {
+      return age.toMinutes() + " min";
+    }
+    return age.toDays() < 2 ? age.toHours() + " h" : age.toDays() + " days";
+  }
+}

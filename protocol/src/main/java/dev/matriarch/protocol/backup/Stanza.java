@@ -1,0 +1,43 @@
+package dev.matriarch.protocol.backup;
+
+import dev.matriarch.protocol.status.BackupReport;
+import java.util.List;
+
+/**
+ * What {@code pgbackrest info} reports about a stanza.
+ *
+ * @param databases for each repository that has the stanza, the data that it currently accepts
+ * @param backups of those databases, not of the ones before a {@code stanza-upgrade}
+ * @param errors of the repositories that could not be read
+ */
+public record Stanza(
+    String name, List<Database> databases, List<Backup> backups, List<String> errors) {
+
+  public Stanza {
+    databases = List.copyOf(databases);
+    backups = List.copyOf(backups);
+    errors = List.copyOf(errors);
+  }
+
+  /**
+   * The data that one repository is set up for.
+   *
+   * @param repository its number, as in {@code --repo}
+   * @param archiveId the directory of its WAL archive, such as {@code 17-2}
+   */
+  public record Database(int repository, String archiveId, String systemIdentifier, String major) {}
+
+  /**
+   * A completed backup.
+   *
+   * @param firstSegment name of the first WAL segment that makes it consistent
+   * @param lastSegment name of the last one
+   * @param hasErrors pgBackRest found invalid page checksums
+   */
+  public record Backup(
+      BackupReport.Backup summary,
+      Database database,
+      String firstSegment,
+      String lastSegment,
+      boolean hasErrors) {}
+}

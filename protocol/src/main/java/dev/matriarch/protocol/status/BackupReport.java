@@ -1,0 +1,41 @@
+package dev.matriarch.protocol.status;
+
+import java.util.Optional;
+
+/**
+ * What a member knows about backups. Times are epoch seconds.
+ *
+ * @param repository absent: not the leader, or it has not read the repository yet
+ * @param archiver absent: not the leader, or archiving works
+ * @param job the running or the last backup of this agent, also after it has lost the lease
+ */
+public record BackupReport(
+    Optional<Repository> repository, Optional<ArchiverFailure> archiver, Optional<Job> job) {
+
+  /**
+   * The result of reading the repository.
+   *
+   * @param last the last good backup
+   * @param hole a file that a recovery from that backup needs, and that the archive lacks
+   * @param error why the stanza cannot be read or used; the other values may then be outdated
+   */
+  public record Repository(Optional<Backup> last, Optional<String> hole, Optional<String> error) {}
+
+  /** A completed backup, with pgBackRest's label and type. */
+  public record Backup(String label, String type, long startedAt, long finishedAt) {}
+
+  /** The archiver has not got past {@code file} since that time. */
+  public record ArchiverFailure(String file, long since) {}
+
+  /**
+   * A backup that the agent runs.
+   *
+   * @param id its start in epoch milliseconds
+   * @param percent of the data that is copied
+   * @param result absent while it runs
+   */
+  public record Job(long id, int percent, Optional<Result> result) {}
+
+  /** How a job ended: with the label of its backup, or with the error. */
+  public record Result(boolean succeeded, String text) {}
+}

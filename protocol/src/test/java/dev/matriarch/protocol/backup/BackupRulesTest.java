@@ -1,0 +1,155 @@
+package dev.matriarch.protocol.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.protocol.status.ArchiveBacklog;
+import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.timeline.TimelineHistory;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class BackupRulesTest {
+  private static final Stanza.Database OURS = new Stanza.Database(1, "17-1", "71", "17");
+
+  /** Timeline 1 ends within segment 0/FE, and 2 with segment 1/01. The number 3 was skipped. */
+  private static final Lineage PRIMARY =
+      new Lineage("71", 17, 4, TimelineHistory.parse("1 0/FE000100\n2 1/2000000\n"), 16 << 20);
+
+  private static final List<String> ARCHIVE =
+      List.of(
+          segment(1, 0xFC),
+          segment(1, 0xFD),
+          segment(2, 0xFE),
+          segment(2, 0xFF),
+          segment(2, 0x100),
+          segment(2, 0x101),
+          segment(4, 0x102),
+          segment(4, 0x103),
+          "00000002.history",
+          "00000003.history",
+          "00000004.history");
+
+  private static final Stanza.Backup FIRST = backup(1, 0xFC, 0xFD);
+  private static final ArchiveBacklog NONE = new ArchiveBacklog(segment(4, 0x104), List.of());
+
+  @Test
+  void theLastGoodBackupIsTheNewestOnTheHistory() {
+    var newest = backup(2, 0x100, 0x101);
+
+    assertThat(lastGood(newest, FIRST)).contains(newest);
+    assertThat(lastGood(FIRST, backup(4, 0x102, 0x102), newest)).contains(backup(4, 0x102, 0x102));
+    assertThat(lastGood()).isEmpty();
+  }
+
+  @Test
+  void aBackupOfAnAbandonedBranchIsNotGood() {
+    assertThat(lastGood(FIRST, backup(1, 0xFD, 0xFE))).contains(FIRST);
+    assertThat(lastGood(FIRST, backup(2, 0x101, 0x102))).contains(FIRST);
+    assertThat(lastGood(FIRST, backup(3, 0x102, 0x102))).contains(FIRST);
+    assertThat(lastGood(FIRST, backup(5, 0x103, 0x103))).contains(FIRST);
+  }
+
+  @Test
+  void aBackupWithErrorsOrOfOtherDataIsNotGood() {
+    var at = segment(4, 0x103);
+    var otherCluster = new Stanza.Database(2, "17-1", "72", "17");
+    var otherMajor = new Stanza.Database(3, "16-1", "71", "16");
+
+    assertThat(
+            lastGood(
+                FIRST,
+                new Stanza.Backup(FIRST.summary(), OURS, at, at, true),
+                new Stanza.Backup(FIRST.summary(), otherCluster, at, at, false),
+                new Stanza.Backup(FIRST.summary(), otherMajor, at, at, false)))
+        .contains(FIRST);
+  }
+
+  @Test
+  void everyFileOnTheWayToThePrimaryIsNeeded() {
+    assertThat(hole(FIRST, NONE)).isEmpty();
+    for (var file : ARCHIVE) {
+      assertThat(hole(FIRST, NONE, file)).contains(file);
+    }
+  }
+
+  @Test
+  void aNewerBackupHealsAHole() {
+    assertThat(hole(backup(4, 0x102, 0x102), NONE, segment(2, 0x101), "00000003.history"))
+        .isEmpty();
+  }
+
+  @Test
+  void whatWaitsToBeArchivedIsNoHole() {
+    var backlog = new ArchiveBacklog(segment(2, 0x101), List.of("00000003.history"));
+
+    assertThat(hole(FIRST, backlog, segment(2, 0x101), segment(4, 0x102), "00000003.history"))
+        .isEmpty();
+    assertThat(hole(FIRST, backlog, segment(2, 0x100))).contains(segment(2, 0x100));
+  }
+
+  @Test
+  void segmentsOfLaterTimelinesWaitBehindOneOfAnAbandonedBranch() {
+    var backlog = new ArchiveBacklog(segment(1, 0x100), List.of());
+
+    assertThat(hole(FIRST, backlog, segment(2, 0xFE))).isEmpty();
+  }
+
+  @Test
+  void theSegmentSizeDeterminesTheNames() {
+    var primary = new Lineage("71", 17, 1, TimelineHistory.EMPTY, 1 << 30);
+
+    assertThat(primary.segment(primary.number("000000010000000200000003") + 1))
+        .isEqualTo("000000010000000300000000");
+  }
+
+  @Test
+  void aStanzaThatCannotBeUsedSaysWhy() {
+    var other = new Stanza.Database(2, "15-1", "70", "15");
+
+    assertThat(problem(List.of(OURS))).isEmpty();
+    assertThat(problem(List.of()).orElseThrow()).endsWith("pgbackrest --stanza=main stanza-create");
+    assertThat(problem(List.of(), "repo1: denied")).contains("repo1: denied");
+    assertThat(problem(List.of(OURS), "repo2: denied")).contains("repo2: denied");
+    assertThat(problem(List.of(OURS, other)).orElseThrow())
+        .contains("PostgreSQL 15 with system identifier 70", "PostgreSQL 17 with 71")
+        .endsWith("matriarch backup --stanza-upgrade");
+  }
+
+  private static Optional<String> problem(List<Stanza.Database> databases, String... errors) {
+    return BackupRules.problem(new Stanza("main", databases, List.of(), List.of(errors)), PRIMARY);
+  }
+
+  private static Optional<Stanza.Backup> lastGood(Stanza.Backup... backups) {
+    return BackupRules.lastGood(
+        new Stanza("main", List.of(OURS), List.of(backups), List.of()), PRIMARY);
+  }
+
+  private static Optional<String> hole(
+      Stanza.Backup backup, ArchiveBacklog backlog, String... missing) {
+    return BackupRules.hole(
+        backup,
+        PRIMARY,
+        backlog,
+        directory ->
+            ARCHIVE.stream()
+                .filter(it -> Stream.of(missing).noneMatch(it::equals))
+                .filter(it -> directory.equals(it.endsWith(".history") ? "" : it.substring(0, 16)))
+                .collect(Collectors.toSet()));
+  }
+
+  private static Stanza.Backup backup(int timeline, int first, int last) {
+    return new Stanza.Backup(
+        new BackupReport.Backup("label", "full", 1, 2),
+        OURS,
+        segment(timeline, first),
+        segment(timeline, last),
+        false);
+  }
+
+  private static String segment(int timeline, int number) {
+    return "%08X%08X%08X".formatted(timeline, number >> 8, number & 0xFF);
+  }
+}

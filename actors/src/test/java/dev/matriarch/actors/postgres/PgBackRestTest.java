@@ -87,7 +87,7 @@ class PgBackRestTest {
         """
         method: pgbackrest
         pgbackrest:
-          command: %s --pg1-path=%s/data --type=time "--target=%s" restore
+          command: %s --pg1-path=%s/data --type=time "--target=%s" --target-timeline=1 restore
           no_params: true
           keep_existing_recovery_conf: true
         """

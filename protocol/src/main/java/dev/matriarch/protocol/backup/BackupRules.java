@@ -26,7 +26,7 @@ public final class BackupRules {
         // By WAL position, because the clocks of the members can differ.
         .max(
             Comparator.comparing(Stanza.Backup::lastSegment)
-                .thenComparing(it -> it.summary().finishedAt()));
+                .thenComparingLong(it -> it.summary().finishedAt()));
   }
 
   /**

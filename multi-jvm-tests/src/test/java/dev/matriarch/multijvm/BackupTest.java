@@ -64,6 +64,8 @@ class BackupTest {
           log-level-console=info
           compress-type=lz4
           start-fast=y
+          # A backup that waits for the archive must not end by itself.
+          archive-timeout=600
           [main]
           pg1-path=%3$s
           pg1-socket-path=%4$s

@@ -26,6 +26,7 @@ import java.util.stream.Stream;
 public final class Replacements {
   private static final long EVERY_US = 200_000;
   private static final long CARELESS_US = 4_000_000;
+  private static final long OBSERVED_WITHIN_US = 600_000;
   private static final long WITHIN_US = 40_000_000;
 
   /** A restore that was promoted manually is on a timeline that the cluster has not reached. */
@@ -39,6 +40,7 @@ public final class Replacements {
   private boolean isUsed;
   private boolean isWanted;
   private long carelessUntilUs;
+  private long providedAtUs;
   private Optional<Attempt> attempt = Optional.empty();
 
   Replacements(ElectionWorld world) {
@@ -85,6 +87,11 @@ public final class Replacements {
     return attempt.filter(it -> it.change().holders().contains(host.id)).isPresent();
   }
 
+  /** Whether the agents may not have observed the new data yet, and would start it if resumed. */
+  boolean isProviding() {
+    return attempt.isPresent() && world.time.nowUs() < providedAtUs + OBSERVED_WITHIN_US;
+  }
+
   private void step() {
     var chosen = world.referee.newestChosen();
     if (attempt
@@ -122,7 +129,10 @@ public final class Replacements {
         world.hosts().stream().max(Comparator.comparing(it -> it.disk.version())).orElseThrow();
     if (!world.pauses.isKnownTo(host) || !world.pauses.isKnownTo(newest)) {
       var leader = world.hosts().stream().filter(it -> it.lease().isPresent()).findFirst();
-      leader.orElse(host).agent.ask(world.change(true, world.setup.ttlMs()));
+      leader
+          .orElse(world.pauses.isKnownTo(host) ? newest : host)
+          .agent
+          .ask(world.change(true, world.setup.ttlMs()));
       return false;
     }
     var carelessUs = carelessUntilUs - world.time.nowUs();
@@ -179,6 +189,7 @@ public final class Replacements {
     }
     var change = new RecordChange.Replace(id, data.systemIdentifier(), 0, data.timeline(), holders);
     attempt = Optional.of(new Attempt(change, data, isUpgrade));
+    providedAtUs = world.time.nowUs();
   }
 
   private boolean isReady(ElectionHost host) {
@@ -194,6 +205,7 @@ public final class Replacements {
     if (!holder.agent.isUp()) {
       return;
     }
+    holder.tag("nofailover", false); // the command refuses a member that has this tag
     if (holder.disk.record().filter(current.change()::isIn).isPresent()) {
       if (world.referee.newestChosen().filter(current.change()::isIn).isEmpty()) {
         holder.agent.ask(current.change());

@@ -81,8 +81,18 @@ public final class BusyCluster implements AutoCloseable {
   private boolean isHealthy() {
     var primaries = hosts.nodes().stream().filter(it -> it.rest().isPrimary()).toList();
     return primaries.size() == 1
-        && (!patroni.isEmpty() || hosts.isWhole(hosts.nodes()))
+        && (patroni.isEmpty() ? hosts.isWhole(hosts.nodes()) : hasSuccessor(primaries.getFirst()))
         && primaries.getFirst().tryQuery(STANDBYS_ARE_READY).equals(Optional.of("t"));
+  }
+
+  /**
+   * Patroni promotes only a standby that is named in its {@code sync} key, and writes that key up
+   * to 2 s after PostgreSQL reports the standby as synchronous.
+   */
+  private static boolean hasSuccessor(JvmNode patroniLeader) {
+    return patroniLeader.rest().json("/cluster").stream()
+        .flatMap(it -> it.findValuesAsText("role").stream())
+        .anyMatch(List.of("sync_standby", "quorum_standby")::contains);
   }
 
   private String state() {

@@ -16,7 +16,9 @@ import dev.matriarch.protocol.operator.SwitchoverView;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.sync.SyncMode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -119,7 +121,7 @@ final class SwitchoverRules {
             EarlyFollowing.of(successor, others(turn.node()).values(), turn.node().syncSet())
                 .map(it -> new SwitchoverOrder(successor, Optional.of(it), Optional.empty()));
       }
-      case HOLD_CLIENTS -> check();
+      case AWAIT_QUORUM, HOLD_CLIENTS -> check();
       case STEP_DOWN -> {
         stepDown();
         proceed();
@@ -138,6 +140,11 @@ final class SwitchoverRules {
     var patience = OperatorAnswer.patience(turn.dynamic.loopWait());
     switch (current.step()) {
       case CHECKPOINT, STEP_DOWN, FORCE_ELECTION -> {}
+      case AWAIT_QUORUM -> {
+        if (isUrgent() || !isQuorumGrowing(turn.node()) || hasLasted(STANDBYS_TIMEOUT)) {
+          proceed();
+        }
+      }
       case MOVE_STANDBYS -> {
         // After a reload the primary has to be observed before it can be judged.
         if (turn.postgres.observed().isPresent()
@@ -163,9 +170,27 @@ final class SwitchoverRules {
     }
   }
 
+  private boolean isUrgent() {
+    return plan.request().kind() == SwitchoverRequest.Kind.FAILOVER;
+  }
+
+  /** Whether a streaming standby that qualifies for the quorum is not in it yet. */
+  private static boolean isQuorumGrowing(NodeState node) {
+    var policy = node.syncPolicy(node.self());
+    var members =
+        node.syncSet().stream()
+            .flatMap(it -> it.members().stream())
+            .map(Incarnation::node)
+            .toList();
+    return policy.mode() == SyncMode.QUORUM
+        && others(node).values().stream()
+            .filter(it -> it.streams() && it.tags().replicateFrom().isEmpty())
+            .filter(it -> it.tags().syncPriority() > 0 && policy.placement().admits(it.node()))
+            .anyMatch(it -> !members.contains(it.node()));
+  }
+
   private void awaitHold() {
-    var isUrgent = plan.request().kind() == SwitchoverRequest.Kind.FAILOVER;
-    switch (HoldRules.await(turn, ClientHold.Cause.SWITCHOVER, isUrgent)) {
+    switch (HoldRules.await(turn, ClientHold.Cause.SWITCHOVER, isUrgent())) {
       case HoldRules.Verdict.Wait() -> {}
       case HoldRules.Verdict.Proceed() -> {
         if (turn.postgres.observed().isPresent()) {

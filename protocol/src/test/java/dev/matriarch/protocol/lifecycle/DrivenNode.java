@@ -31,12 +31,14 @@ import dev.matriarch.protocol.settings.DetectionSettings;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncPolicy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -75,7 +77,7 @@ public final class DrivenNode {
     return new DrivenNode(false);
   }
 
-  /** The defaults, but for {@code ttl} and {@code primary_start_timeout}. */
+  /** The defaults, but for {@code ttl}, {@code primary_start_timeout} and quorum mode. */
   public static DynamicSettings settings(Map<String, Object> config) {
     Function<String, Optional<Duration>> seconds =
         key -> Optional.ofNullable(config.get(key)).map(it -> Duration.ofSeconds((Integer) it));
@@ -84,7 +86,9 @@ public final class DrivenNode {
         Duration.ofSeconds(1),
         DetectionSettings.DEFAULT,
         1 << 20,
-        SyncPolicy.ASYNCHRONOUS,
+        "quorum".equals(config.get("synchronous_mode"))
+            ? new SyncPolicy(SyncMode.QUORUM, false, 1, OptionalLong.empty(), SyncPolicy.PATIENCE)
+            : SyncPolicy.ASYNCHRONOUS,
         seconds.apply("primary_start_timeout"),
         Duration.ofSeconds(10),
         OnDiskFull.HAND_OVER,

@@ -28,6 +28,7 @@ import dev.matriarch.protocol.status.MemberStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
@@ -95,6 +96,51 @@ class SwitchoverRulesTest {
     assertThat(node.answers()).isEmpty();
     node.members(Statuses.primary(B, AT, 4));
     assertOver(SWITCHED);
+  }
+
+  @Test
+  void itWaitsUntilAStreamingStandbyIsInTheQuorum() {
+    leadsQuorumWithoutC();
+    ask(TO_B, false);
+    assertThat(operations()).isEmpty();
+
+    node.leads(quorum(new Incarnation(A, 1), new Incarnation(B, 2), new Incarnation(C, 3)));
+    assertThat(operations()).containsExactly(new NodeEffect.RunCheckpoint());
+  }
+
+  @Test
+  void itWaitsForTheQuorumAtMostTwoSeconds() {
+    leadsQuorumWithoutC();
+    ask(TO_B, false);
+    node.pass(Duration.ofSeconds(2));
+    assertThat(operations()).containsExactly(new NodeEffect.RunCheckpoint());
+  }
+
+  @Test
+  void itDoesNotWaitForAStandbyThatIsDown() {
+    leadsQuorumWithoutC();
+    node.members(B_STREAMS, Statuses.cutOff(new Incarnation(C, 3), AT, "0/9"));
+    ask(TO_B, false);
+    assertThat(operations()).containsExactly(new NodeEffect.RunCheckpoint());
+  }
+
+  @Test
+  void aFailoverDoesNotWaitForTheQuorum() {
+    leadsQuorumWithoutC();
+    ask(new SwitchoverRequest(Kind.FAILOVER, Optional.empty(), Optional.of(B)), false);
+    assertThat(operations()).containsExactly(new NodeEffect.RunCheckpoint());
+  }
+
+  private void leadsQuorumWithoutC() {
+    node = new DrivenNode();
+    node.members(B_STREAMS, C_STREAMS);
+    node.leadsAsPrimary(quorum(new Incarnation(A, 1), new Incarnation(B, 2)));
+  }
+
+  private static ClusterRecord quorum(Incarnation... members) {
+    return RECORD
+        .withConfig(Map.of("synchronous_mode", "quorum"), 5_000)
+        .withSync(Optional.of(new SyncSet(Set.of(members), 2)));
   }
 
   @Test

@@ -4,6 +4,11 @@ import java.util.List;
 
 /** One step of a switchover. When a step fails, it and all earlier ones are undone, last first. */
 public enum SwitchoverStep {
+  /**
+   * Wait until a standby that has just returned is in the quorum. Otherwise the successor's first
+   * commits would wait for the stopped primary until it had changed the set.
+   */
+  AWAIT_QUORUM(Undo.NOTHING),
   /** Checkpoint while clients still write, so that the shutdown is short. */
   CHECKPOINT(Undo.NOTHING),
   /** Have the other standbys follow the successor. */
@@ -20,7 +25,7 @@ public enum SwitchoverStep {
   AWAIT_OTHER_AGENT(Undo.NOTHING);
 
   public static final List<SwitchoverStep> ON_LEADER =
-      List.of(CHECKPOINT, MOVE_STANDBYS, HOLD_CLIENTS, STEP_DOWN, AWAIT_PRIMARY);
+      List.of(AWAIT_QUORUM, CHECKPOINT, MOVE_STANDBYS, HOLD_CLIENTS, STEP_DOWN, AWAIT_PRIMARY);
   public static final List<SwitchoverStep> ON_STANDBY_LEADER = List.of(STEP_DOWN, AWAIT_PRIMARY);
   public static final List<SwitchoverStep> WITHOUT_LEADER = List.of(FORCE_ELECTION, AWAIT_PRIMARY);
   public static final List<SwitchoverStep> THROUGH_ETCD = List.of(AWAIT_OTHER_AGENT);

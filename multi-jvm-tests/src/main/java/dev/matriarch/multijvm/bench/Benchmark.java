@@ -203,7 +203,12 @@ final class Benchmark extends Program {
 
   private boolean measureClients() {
     require("--switchovers", switchovers, 0, 10_000);
-    var plan = new ClientsBench.Plan(busy.runs(this, runs), switchovers, set);
+    var plan =
+        new ClientsBench.Plan(
+            busy.runs(this, runs),
+            switchovers,
+            set,
+            seconds("suspicion", Timeouts.DEFAULT.suspicion()));
     var machine = comparison(CLIENTS, plan.runs().keySet());
     try (var lines = lines()) {
       var results = ClientsBench.run(plan, new JsonLines(lines));

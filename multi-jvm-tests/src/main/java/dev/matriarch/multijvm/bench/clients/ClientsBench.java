@@ -11,9 +11,9 @@ import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.cluster.VirtualIp;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.OsProcess;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -25,14 +25,18 @@ public final class ClientsBench {
   /** Before and after an event. It exceeds the time for which pgjdbc caches a host's role. */
   private static final Duration MARGIN = Duration.ofMillis(1100);
 
+  private static final Duration REFUSAL_GOAL = Duration.ofSeconds(10);
+
   /**
    * What to run.
    *
    * @param runs of each event, by system
    * @param switchovers under pgbench, in all
    * @param set changes to Matriarch's dynamic configuration
+   * @param suspicion Matriarch's, on which the goals for a dead host depend
    */
-  public record Plan(Map<Product, Integer> runs, int switchovers, Map<String, String> set) {}
+  public record Plan(
+      Map<Product, Integer> runs, int switchovers, Map<String, String> set, Duration suspicion) {}
 
   private final Product product;
   private final TestCluster hosts;
@@ -64,7 +68,7 @@ public final class ClientsBench {
   }
 
   public static ClientsResults run(Plan plan, JsonLines lines) {
-    var results = new ClientsResults();
+    var results = new ClientsResults(plan.suspicion());
     plan.runs()
         .forEach((product, runs) -> {
           var settings =
@@ -134,7 +138,7 @@ public final class ClientsBench {
       apply(event, primary);
       successor =
           hosts.awaitPrimary(
-              event == Event.RESTART ? List.of(primary) : hosts.others(primary),
+              event == Event.DEAD_HOST ? hosts.others(primary) : hosts.nodes(),
               TestCluster.PATIENCE);
       writers.awaitCommits();
       Await.pause(MARGIN);
@@ -174,6 +178,8 @@ public final class ClientsBench {
       case SWITCHOVER -> switchOver(primary);
       case RESTART -> post(primary, "/restart", "{}");
       case AGENT_STOP -> primary.stop(TestCluster.PATIENCE);
+      case ROLLING_RESTART -> primary.operate("restart", "--rolling", "--force");
+      case LONG_TRANSACTION -> switchOverInVain(primary);
       case DEAD_HOST -> {
         hosts.network().unplug(hosts.number(primary));
 
@@ -184,7 +190,29 @@ public final class ClientsBench {
   }
 
   private static void switchOver(JvmNode primary) {
-    post(primary, "/switchover", "{\"leader\": \"%s\"}".formatted(primary.name()));
+    post(primary, "/switchover", request(primary));
+  }
+
+  private static String request(JvmNode leader) {
+    return "{\"leader\": \"%s\"}".formatted(leader.name());
+  }
+
+  private void switchOverInVain(JvmNode primary) {
+    var from = Optional.of(hosts.network().clients());
+    try (var connection =
+            installation.pgbouncer(primary).connect(from, "user=postgres&prepareThreshold=0");
+        var statement = connection.createStatement()) {
+      statement.execute("BEGIN");
+      var answer = primary.rest().post("/switchover", request(primary), REFUSAL_GOAL);
+      if (answer.status() != 412) {
+        throw new IllegalStateException(
+            "the switchover was not refused within %d s: %s"
+                .formatted(REFUSAL_GOAL.toSeconds(), answer));
+      }
+      statement.execute("COMMIT");
+    } catch (SQLException e) {
+      throw new IllegalStateException("the long transaction failed: " + e.getMessage(), e);
+    }
   }
 
   private static void post(JvmNode node, String path, String json) {

@@ -2,17 +2,21 @@ package dev.matriarch.multijvm.bench.clients;
 
 import dev.matriarch.multijvm.bench.busy.Product;
 import dev.matriarch.multijvm.bench.result.Markdown;
+import dev.matriarch.multijvm.report.Summary;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.ToLongFunction;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /** All runs of the scenario, and their tables. The goals apply to Matriarch only. */
 public final class ClientsResults {
-  private static final Duration SLOWEST_GOAL = Duration.ofMillis(600);
-
   /**
    * What the writer on one route saw of one event.
    *
@@ -24,31 +28,34 @@ public final class ClientsResults {
   record Run(Product product, Event event, List<Seen> routes, Optional<AddressMove> address) {}
 
   /** A series of switchovers under pgbench. */
-  record Series(int switchovers, long transactions, int failed, Duration slowest, long lostRows) {
-    Series plus(Series other) {
-      return new Series(
-          switchovers + other.switchovers,
-          transactions + other.transactions,
-          failed + other.failed,
-          slowest.compareTo(other.slowest) > 0 ? slowest : other.slowest,
-          lostRows + other.lostRows);
+  record Series(int switchovers, long transactions, int failed, Duration slowest, long lostRows) {}
+
+  /** An upper limit for a figure. */
+  private record Goal(String what, long limit, long measured) {
+    boolean isMet() {
+      return measured <= limit;
     }
 
-    boolean meetsGoal() {
-      return failed == 0 && lostRows == 0 && slowest.compareTo(SLOWEST_GOAL) <= 0;
+    List<String> row() {
+      return List.of(what, "" + limit, measured + (isMet() ? "" : " (missed)"));
     }
   }
 
+  private final Duration suspicion;
   private final List<Run> runs = new ArrayList<>();
+  private final List<Series> series = new ArrayList<>();
   private final List<String> failures = new ArrayList<>();
-  private Series series = new Series(0, 0, 0, Duration.ZERO, 0);
+
+  ClientsResults(Duration suspicion) {
+    this.suspicion = suspicion;
+  }
 
   void add(Run run) {
     runs.add(run);
   }
 
   void add(Series more) {
-    series = series.plus(more);
+    series.add(more);
   }
 
   void addFailure(String message) {
@@ -57,116 +64,131 @@ public final class ClientsResults {
 
   /** Whether every run was measured and Matriarch met all goals. */
   public boolean good() {
-    return failures.isEmpty() && series.meetsGoal() && missed().findAny().isEmpty();
+    return failures.isEmpty() && goals().stream().allMatch(Goal::isMet);
   }
 
-  private Stream<String> missed() {
-    return runs.stream()
-        .filter(it -> it.product() == Product.MATRIARCH)
-        .flatMap(ClientsResults::missed)
-        .distinct();
-  }
-
-  private static Stream<String> missed(Run run) {
-    var missed = new ArrayList<String>();
-    for (var seen : run.routes()) {
-      if (seen.lostRows() > 0) {
-        missed.add("rows lost through " + seen.route().option());
-      }
-      if (seen.route() == Route.PGBOUNCER && run.event() != Event.DEAD_HOST && seen.errors() > 0) {
-        missed.add("errors through PgBouncer");
-      }
+  private List<Goal> goals() {
+    var goals = new ArrayList<Goal>();
+    if (!series.isEmpty()) {
+      var what =
+          "%d switchovers under pgbench, %d transactions: "
+              .formatted(total(Series::switchovers), total(Series::transactions));
+      var slowest = series.stream().mapToLong(it -> it.slowest().toMillis()).max().orElseThrow();
+      goals.add(new Goal(what + "failed or lost", 0, total(it -> it.failed() + it.lostRows())));
+      goals.add(new Goal(what + "the slowest, in ms", 600, slowest));
     }
-    if (run.address().filter(AddressMove::onTwoHosts).isPresent()) {
-      missed.add("the address was on two hosts");
+    var own = runs.stream().filter(it -> it.product() == Product.MATRIARCH).toList();
+    if (own.isEmpty()) {
+      return goals;
     }
-    return missed.stream().map(it -> "goal missed in %s: %s".formatted(run.event().option(), it));
+    var planned = own.stream().filter(it -> it.event() != Event.DEAD_HOST).toList();
+    var errors = seen(planned, Route.PGBOUNCER).mapToLong(Seen::errors).sum();
+    var lost = own.stream().flatMap(it -> it.routes().stream()).mapToLong(Seen::lostRows).sum();
+    var twice = moves(own).filter(AddressMove::onTwoHosts).count();
+    goals.add(new Goal("errors through PgBouncer in planned work", 0, errors));
+    goals.add(new Goal("acknowledged rows lost", 0, lost));
+    goals.add(new Goal("events with the virtual IP on two hosts", 0, twice));
+    pauses(of(Event.LONG_TRANSACTION, Product.MATRIARCH), Route.PGBOUNCER)
+        .map(it ->
+            new Goal(
+                "long transaction: worst pause through PgBouncer, in ms",
+                1200,
+                Math.round(it.worst())))
+        .ifPresent(goals::add);
+    var dead = of(Event.DEAD_HOST, Product.MATRIARCH);
+    var detection = suspicion.toMillis();
+    for (var route : List.of(Route.HAPROXY, Route.PGBOUNCER)) {
+      median("dead host: median pause through " + route.title, detection + 700, pauses(dead, route))
+          .ifPresent(goals::add);
+    }
+    median("dead host: median time without the virtual IP", detection + 900, absences(dead))
+        .ifPresent(goals::add);
+    median(
+            "switchover: median time without the virtual IP",
+            400,
+            absences(of(Event.SWITCHOVER, Product.MATRIARCH)))
+        .ifPresent(goals::add);
+    return goals;
   }
 
+  private static Optional<Goal> median(String what, long limit, Optional<Summary> millis) {
+    return millis.map(it -> new Goal(what + ", in ms", limit, Math.round(it.median())));
+  }
+
+  private long total(ToLongFunction<Series> figure) {
+    return series.stream().mapToLong(figure).sum();
+  }
+
+  /** The tables of docs/reference/benchmarks.md. */
   public String text() {
-    var writes = new ArrayList<List<String>>();
-    var moves = new ArrayList<List<String>>();
-    for (var event : Event.values()) {
-      for (var route : Route.values()) {
-        Stream.of(Product.values())
-            .forEach(it -> writesRow(event, route, it).ifPresent(writes::add));
-      }
-      Stream.of(Product.values()).forEach(it -> addressRow(event, it).ifPresent(moves::add));
+    var pauses = new LinkedHashMap<String, Function<List<Run>, Optional<Summary>>>();
+    var errors = new LinkedHashMap<String, Function<List<Run>, Optional<Summary>>>();
+    for (var route : Route.values()) {
+      pauses.put(route.title, it -> pauses(it, route));
+      errors.put(route.title, it -> summary(seen(it, route).mapToLong(Seen::errors)));
     }
+    pauses.put("time for which no host has the virtual IP", ClientsResults::absences);
     var parts = new ArrayList<String>();
-    parts.add(
-        Markdown.table(
-            List.of(
-                "event",
-                "route",
-                "system",
-                "runs",
-                "pause in ms, median / worst",
-                "errors, median / worst",
-                "rows lost"),
-            writes));
-    if (!moves.isEmpty()) {
-      parts.add(
-          Markdown.table(
-              List.of("event", "system", "address absent in ms, median / worst", "on two hosts"),
-              moves));
+    parts.add("The longest pause in milliseconds, median / worst:");
+    parts.add(table(pauses));
+    parts.add("Errors, median / worst:");
+    parts.add(table(errors));
+    var goals = goals().stream().map(Goal::row).toList();
+    if (!goals.isEmpty()) {
+      parts.add(Markdown.table(List.of("goal", "at most", "measured"), goals));
     }
-    if (series.switchovers() > 0) {
-      parts.add(
-          "%d switchovers under pgbench through PgBouncer: %d transactions, %d failed, %d lost, the slowest %d ms (goal: none failed or lost, at most %d ms): %s"
-              .formatted(
-                  series.switchovers(),
-                  series.transactions(),
-                  series.failed(),
-                  series.lostRows(),
-                  series.slowest().toMillis(),
-                  SLOWEST_GOAL.toMillis(),
-                  series.meetsGoal() ? "ok" : "**missed**"));
-    }
-    missed().forEach(parts::add);
     parts.addAll(failures);
     return String.join("\n\n", parts);
   }
 
-  private Stream<Run> of(Event event, Product product) {
-    return runs.stream().filter(it -> it.event() == event && it.product() == product);
+  /** One row for each figure, and one column for each event and system that was measured. */
+  private String table(Map<String, Function<List<Run>, Optional<Summary>>> figures) {
+    var heads = new ArrayList<>(List.of("route"));
+    var columns = new ArrayList<List<Run>>();
+    for (var event : Event.values()) {
+      for (var product : Product.values()) {
+        if (!of(event, product).isEmpty()) {
+          heads.add(
+              event.option().replace('-', ' ')
+                  + (product == Product.PATRONI ? " with Patroni" : ""));
+          columns.add(of(event, product));
+        }
+      }
+    }
+    var rows = new ArrayList<List<String>>();
+    figures.forEach((title, figure) -> {
+      var cells = columns.stream().map(figure).map(it -> it.map(ClientsResults::cell).orElse(""));
+      rows.add(Stream.concat(Stream.of(title), cells).toList());
+    });
+    return Markdown.table(heads, rows);
   }
 
-  private Optional<List<String>> writesRow(Event event, Route route, Product product) {
-    var seen =
-        of(event, product)
-            .flatMap(it -> it.routes().stream())
-            .filter(it -> it.route() == route)
-            .toList();
-    return seen.isEmpty()
-        ? Optional.empty()
-        : Optional.of(
-            List.of(
-                event.option(),
-                route.option(),
-                product.option(),
-                "" + seen.size(),
-                spread(seen, it -> it.pause().toMillis()),
-                spread(seen, Seen::errors),
-                "" + seen.stream().mapToInt(Seen::lostRows).sum()));
+  private static String cell(Summary summary) {
+    return Math.round(summary.median())
+        + (summary.count() > 1 ? " / " + Math.round(summary.worst()) : "");
   }
 
-  private Optional<List<String>> addressRow(Event event, Product product) {
-    var moves = of(event, product).flatMap(it -> it.address().stream()).toList();
-    var twice = moves.stream().filter(AddressMove::onTwoHosts).count();
-    return moves.isEmpty()
-        ? Optional.empty()
-        : Optional.of(
-            List.of(
-                event.option(),
-                product.option(),
-                spread(moves, it -> it.absent().toMillis()),
-                "%d of %d".formatted(twice, moves.size())));
+  private List<Run> of(Event event, Product product) {
+    return runs.stream().filter(it -> it.event() == event && it.product() == product).toList();
   }
 
-  private static <T> String spread(List<T> all, ToLongFunction<T> figure) {
-    var sorted = all.stream().mapToLong(figure).sorted().toArray();
-    var median = (sorted[(sorted.length - 1) / 2] + sorted[sorted.length / 2] + 1) / 2;
-    return "%d / %d".formatted(median, sorted[sorted.length - 1]);
+  private static Stream<Seen> seen(List<Run> runs, Route route) {
+    return runs.stream().flatMap(it -> it.routes().stream()).filter(it -> it.route() == route);
+  }
+
+  private static Stream<AddressMove> moves(List<Run> runs) {
+    return runs.stream().flatMap(it -> it.address().stream());
+  }
+
+  private static Optional<Summary> pauses(List<Run> runs, Route route) {
+    return summary(seen(runs, route).mapToLong(it -> it.pause().toMillis()));
+  }
+
+  private static Optional<Summary> absences(List<Run> runs) {
+    return summary(moves(runs).mapToLong(it -> it.absent().toMillis()));
+  }
+
+  private static Optional<Summary> summary(LongStream values) {
+    return Summary.of(values.asDoubleStream().boxed().toList(), Comparator.naturalOrder());
   }
 }

@@ -7,5 +7,8 @@ enum Event implements Choice {
   SWITCHOVER,
   RESTART,
   AGENT_STOP,
+  ROLLING_RESTART,
+  /** A switchover that is refused because a transaction through PgBouncer does not end. */
+  LONG_TRANSACTION,
   DEAD_HOST
 }

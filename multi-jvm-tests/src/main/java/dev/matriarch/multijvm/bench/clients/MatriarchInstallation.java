@@ -47,7 +47,12 @@ final class MatriarchInstallation implements Installation {
 
   @Override
   public List<Event> plannedEvents() {
-    return List.of(Event.SWITCHOVER, Event.RESTART, Event.AGENT_STOP);
+    return List.of(
+        Event.SWITCHOVER,
+        Event.RESTART,
+        Event.AGENT_STOP,
+        Event.ROLLING_RESTART,
+        Event.LONG_TRANSACTION);
   }
 
   /** The rate leaves CPU time for the cluster, whose hosts share this machine. */

@@ -4,9 +4,15 @@ import dev.matriarch.multijvm.os.Choice;
 
 /** How a client finds the primary. */
 enum Route implements Choice {
-  LIBPQ,
-  PGJDBC,
-  HAPROXY,
-  PGBOUNCER,
-  VIRTUAL_IP
+  LIBPQ("libpq host list"),
+  PGJDBC("pgjdbc host list"),
+  HAPROXY("HAProxy"),
+  PGBOUNCER("PgBouncer"),
+  VIRTUAL_IP("virtual IP");
+
+  final String title;
+
+  Route(String title) {
+    this.title = title;
+  }
 }

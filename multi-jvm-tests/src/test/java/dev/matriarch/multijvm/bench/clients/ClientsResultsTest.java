@@ -12,7 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 final class ClientsResultsTest {
-  private final ClientsResults results = new ClientsResults();
+  private final ClientsResults results = new ClientsResults(Duration.ofSeconds(2));
 
   @ParameterizedTest
   @CsvSource({
@@ -37,7 +37,27 @@ final class ClientsResultsTest {
             product, event, List.of(seen), Optional.of(new AddressMove(Duration.ZERO, twice))));
 
     assertThat(results.good()).isEqualTo(good);
-    assertThat(results.text()).contains("400 / 400");
+  }
+
+  @Test
+  void aDeadHostIsJudgedByTheMedianAndShownBesidePatroni() {
+    addDeadHost(Product.PATRONI, 20_000);
+    addDeadHost(Product.MATRIARCH, 2400);
+    addDeadHost(Product.MATRIARCH, 3000);
+
+    assertThat(results.good()).isTrue();
+    assertThat(results.text().replaceAll(" +", " "))
+        .contains(
+            "| route | dead host | dead host with Patroni |", "| HAProxy | 2700 / 3000 | 20000 |");
+
+    addDeadHost(Product.MATRIARCH, 2701);
+
+    assertThat(results.good()).isFalse();
+  }
+
+  private void addDeadHost(Product product, int pause) {
+    var seen = new ClientsResults.Seen(Route.HAPROXY, Duration.ofMillis(pause), 1, 0);
+    results.add(new ClientsResults.Run(product, Event.DEAD_HOST, List.of(seen), Optional.empty()));
   }
 
   @Test
@@ -46,7 +66,7 @@ final class ClientsResultsTest {
     results.add(new ClientsResults.Series(30, 100, 0, Duration.ofMillis(400), 0));
 
     assertThat(results.good()).isFalse();
-    assertThat(results.text()).contains("50 switchovers", "the slowest 601 ms");
+    assertThat(results.text()).contains("50 switchovers", "601 (missed)");
   }
 
   @Test

@@ -32,7 +32,12 @@ public record PostgresPrograms(Path folder) {
    * @throws IllegalStateException if they cannot be had, with the reason
    */
   public static PostgresPrograms of(int version) {
-    var said = OsProcess.require(List.of(FETCH.toString(), Integer.toString(version))).lines();
+    return of(Integer.toString(version));
+  }
+
+  /** As {@link #of(int)}; also of a minor version, such as 16.4. */
+  public static PostgresPrograms of(String version) {
+    var said = OsProcess.require(List.of(FETCH.toString(), version)).lines();
     return new PostgresPrograms(Path.of(said.reduce("", (_, last) -> last)));
   }
 

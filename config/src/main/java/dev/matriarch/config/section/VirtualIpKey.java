@@ -1,23 +1,18 @@
 package dev.matriarch.config.section;
 
 import dev.matriarch.config.yaml.Findings;
+import dev.matriarch.config.yaml.ListenAddress;
 import dev.matriarch.config.yaml.Section;
 import dev.matriarch.protocol.model.Endpoint;
 import java.net.InetAddress;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Reads {@code virtual_ip}. */
 public final class VirtualIpKey {
   private static final String KEY = "virtual_ip";
-
-  /** Java also takes forms that the keeper does not, such as 10.1, 010.0.0.1 and zones. */
-  private static final Pattern FORM =
-      Pattern.compile(
-          "[1-9]\\d{0,2}(\\.(0|[1-9]\\d{0,2})){3}|[1-9a-fA-F]\\p{XDigit}{0,3}:[\\p{XDigit}:]+");
 
   private VirtualIpKey() {}
 
@@ -42,11 +37,11 @@ public final class VirtualIpKey {
                     .flatMap(Optional::stream),
                 cluster.members.values().stream())
             .map(Endpoint::host)
-            .flatMap(it -> literal(it).stream())
+            .flatMap(it -> ListenAddress.literal(it).stream())
             .toList();
     var seen = new HashSet<InetAddress>();
     for (var text : texts) {
-      var address = literal(text).filter(it -> FORM.matcher(text).matches() && isUnicast(it));
+      var address = ListenAddress.literal(text).filter(it -> isUsable(text, it));
       if (address.isEmpty()) {
         root.problem(
             KEY,
@@ -74,20 +69,10 @@ public final class VirtualIpKey {
     return hosts.contains(address.contains(":") ? "::" : "0.0.0.0");
   }
 
-  private static boolean isUnicast(InetAddress address) {
-    var bytes = address.getAddress();
-    return !address.isAnyLocalAddress()
-        && !address.isLoopbackAddress()
+  /** The keeper rejects the reserved ranges, which begin with zero or are above multicast. */
+  private static boolean isUsable(String text, InetAddress address) {
+    return ListenAddress.isUnicast(address)
         && !address.isLinkLocalAddress()
-        && !address.isMulticastAddress()
-        && (bytes.length > 4 || Byte.toUnsignedInt(bytes[0]) < 224);
-  }
-
-  private static Optional<InetAddress> literal(String text) {
-    try {
-      return Optional.of(InetAddress.ofLiteral(text));
-    } catch (IllegalArgumentException e) {
-      return Optional.empty();
-    }
+        && !text.matches("[0:].*|2[45]\\d\\..*");
   }
 }

@@ -2,6 +2,7 @@ package dev.matriarch.config.yaml;
 
 import dev.matriarch.protocol.model.Endpoint;
 import java.net.Inet6Address;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -18,6 +19,10 @@ import java.util.regex.Pattern;
 public record ListenAddress(List<String> hosts, int port) {
   private static final Pattern HOST = Pattern.compile("\\*|[A-Za-z0-9_.:%-]+");
   private static final Pattern PORT = Pattern.compile("\\d{1,5}");
+
+  /** Four decimal numbers: Java also accepts {@code 10.1}, and libc reads {@code 010} as octal. */
+  private static final Pattern IPV4 = Pattern.compile("((0|[1-9]\\d*)\\.){3}(0|[1-9]\\d*)");
+
   private static final Set<String> WILDCARDS = Set.of("*", "0.0.0.0", "::");
 
   /** The port stands after the last host only; empty if the text has another form. */
@@ -79,6 +84,27 @@ public record ListenAddress(List<String> hosts, int port) {
   public static boolean isLoopback(String host) {
     var lower = host.toLowerCase(Locale.ROOT);
     return lower.equals("localhost") || lower.equals("::1") || lower.matches("127(\\.\\d+){3}");
+  }
+
+  /** Empty unless the host is an IP address that all programs read in the same way. */
+  public static Optional<InetAddress> literal(String host) {
+    try {
+      return Optional.of(InetAddress.ofLiteral(host))
+          .filter(it ->
+              it instanceof Inet6Address
+                  ? host.matches("[0-9A-Fa-f:]+")
+                  : IPV4.matcher(host).matches());
+    } catch (IllegalArgumentException _) {
+      return Optional.empty();
+    }
+  }
+
+  /** Whether other hosts could connect to it without naming an interface. */
+  public static boolean isUnicast(InetAddress address) {
+    return !address.isLoopbackAddress()
+        && !address.isAnyLocalAddress()
+        && !address.isMulticastAddress()
+        && !(address instanceof Inet6Address && address.isLinkLocalAddress());
   }
 
   private static boolean isIpv6(String host) {

@@ -1,6 +1,7 @@
 package dev.matriarch.deploy.setup;
 
 import dev.matriarch.config.SettingsWarnings;
+import dev.matriarch.config.yaml.ListenAddress;
 import dev.matriarch.deploy.cli.client.CliFailure;
 import dev.matriarch.deploy.cli.client.Prompt;
 import java.nio.file.Path;
@@ -120,7 +121,7 @@ public final class InitCommand implements Callable<Integer> {
     var isValid =
         parts.length == 2
             && parts[1].matches("0|[1-9]\\d{0,2}")
-            && Member.address(parts[0])
+            && ListenAddress.literal(parts[0])
                 .filter(it -> Integer.parseInt(parts[1]) <= it.getAddress().length * Byte.SIZE)
                 .isPresent();
     if (!isValid) {
@@ -176,10 +177,7 @@ public final class InitCommand implements Callable<Integer> {
   private static String pgBouncerSteps() {
     return NewPgBouncer.commands("FOLDER").stream()
         .collect(
-            Collectors.joining(
-                "\n     ",
-                "   Then, on each host with PostgreSQL:\n     apt-get install pgbouncer\n     ",
-                "\n"));
+            Collectors.joining("\n     ", "   Then, on each host with PostgreSQL:\n     ", "\n"));
   }
 
   /** As one word of a shell command. */

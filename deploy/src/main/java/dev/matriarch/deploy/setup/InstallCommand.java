@@ -140,7 +140,9 @@ public final class InstallCommand implements Callable<Integer> {
             ? "  systemctl enable --now matriarch"
             : "  matriarch run " + target.file(CONFIGURATION));
     if (hasPgBouncer) {
-      say("Then replace PgBouncer's configuration (the old files are kept with the suffix ~):");
+      say(
+          "Then install PgBouncer and replace its configuration (the old files are kept with the"
+              + " suffix ~):");
       NewPgBouncer.commands(InitCommand.word(folder)).forEach(it -> say("  " + it));
       say("Finally remove %s, which contains passwords.".formatted(folder));
     }

@@ -6,7 +6,6 @@ import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.slot.SlotNames;
 import dev.matriarch.protocol.sync.IncarnationName;
-import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -28,9 +27,6 @@ record Member(String name, String host, boolean isWitness) {
   private static final Pattern HOST_NAME =
       Pattern.compile(
           "(?=.{1,253}$)([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\\.)*[a-z]([a-z0-9-]{0,61}[a-z0-9])?");
-
-  /** Four decimal numbers: Java also accepts {@code 10.1}, and libc reads {@code 010} as octal. */
-  private static final Pattern IPV4 = Pattern.compile("((0|[1-9]\\d*)\\.){3}(0|[1-9]\\d*)");
 
   /**
    * The members of one cluster, each written as {@code [NAME=]HOST}.
@@ -81,13 +77,13 @@ record Member(String name, String host, boolean isWitness) {
   static Member parse(String text, int number, boolean isWitness) {
     var equals = text.indexOf('=');
     var host = text.substring(equals + 1).toLowerCase(Locale.ROOT).replaceFirst("^\\[(.*)]$", "$1");
-    var address = address(host);
+    var address = ListenAddress.literal(host);
     if (address.isEmpty() && !HOST_NAME.matcher(host).matches()) {
       throw new CliFailure(
           "\"%s\" is not a host name or an IP address. Use NAME=HOST or HOST, without a port."
               .formatted(text));
     }
-    if (ListenAddress.isLoopback(host) || address.filter(Member::isUnreachable).isPresent()) {
+    if (ListenAddress.isLoopback(host) || !address.map(ListenAddress::isUnicast).orElse(true)) {
       throw new CliFailure(
           "other hosts cannot connect to \"%s\". Use the member's address in their network."
               .formatted(host));
@@ -111,29 +107,9 @@ record Member(String name, String host, boolean isWitness) {
     return name;
   }
 
-  /** Empty unless the text is an IP address that all programs read in the same way. */
-  static Optional<InetAddress> address(String text) {
-    try {
-      return Optional.of(InetAddress.ofLiteral(text))
-          .filter(it ->
-              it instanceof Inet6Address
-                  ? text.matches("[0-9A-Fa-f:]+")
-                  : IPV4.matcher(text).matches());
-    } catch (IllegalArgumentException _) {
-      return Optional.empty();
-    }
-  }
-
-  private static boolean isUnreachable(InetAddress address) {
-    return address.isLoopbackAddress()
-        || address.isAnyLocalAddress()
-        || address.isMulticastAddress()
-        || (address instanceof Inet6Address && address.isLinkLocalAddress());
-  }
-
   /** Empty for a host name. */
   Optional<InetAddress> address() {
-    return address(host);
+    return ListenAddress.literal(host);
   }
 
   boolean isIpv6() {

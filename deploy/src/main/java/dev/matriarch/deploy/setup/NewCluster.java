@@ -115,18 +115,21 @@ final class NewCluster {
   }
 
   String haproxy() {
+    return withMembers(shipped("haproxy/haproxy.cfg"), 5432)
+        .replaceFirst("(?m)^# Replace the addresses with those of your members. ", "# ");
+  }
+
+  /** A shipped HAProxy configuration with these members instead of the example's. */
+  String withMembers(String haproxy, int port) {
     var text =
-        SERVERS
-            .matcher(shipped("haproxy/haproxy.cfg"))
-            .replaceAll(it -> Matcher.quoteReplacement(servers(it)))
-            .replaceFirst("(?m)^# Replace the addresses with those of your members. ", "# ");
+        SERVERS.matcher(haproxy).replaceAll(it -> Matcher.quoteReplacement(servers(it, port)));
     return members.stream().anyMatch(Member::isIpv6) ? text.replace("bind *:", "bind :::") : text;
   }
 
-  private String servers(MatchResult section) {
+  private String servers(MatchResult section, int port) {
     return withPostgres()
         .map(it ->
-            section.group(1).replace("node1", it.name()).replace("10.0.0.1:5432", it.at(5432)))
+            section.group(1).replace("node1", it.name()).replace("10.0.0.1:" + port, it.at(port)))
         .collect(Collectors.joining());
   }
 

@@ -1,9 +1,7 @@
 package dev.matriarch.deploy.setup;
 
 import java.util.List;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /** What {@code init --pgbouncer} adds to a new cluster. The paths are those of Debian's package. */
 final class NewPgBouncer {
@@ -28,21 +26,12 @@ final class NewPgBouncer {
 
   /** The cluster's {@code haproxy.cfg} with the shipped section for PgBouncer. */
   static String haproxy(NewCluster cluster) {
-    var servers =
-        cluster
-            .withPostgres()
-            .map(it -> "    server %s %s check port 8008\n".formatted(it.name(), it.at(6432)))
-            .collect(Collectors.joining());
     var section =
-        NewCluster.shipped("haproxy/pgbouncer.cfg")
-            .replaceFirst(" Append this section .*", "")
-            .replaceFirst("( +server .*\n)+", Matcher.quoteReplacement(servers));
+        NewCluster.shipped("haproxy/pgbouncer.cfg").replaceFirst(" Append this section .*", "");
     return FIRST_MAXCONN
             .matcher(cluster.haproxy())
             .replaceFirst(it -> "" + (Integer.parseInt(it.group()) + 1000))
-        + (cluster.withPostgres().anyMatch(Member::isIpv6)
-            ? section.replace("bind *:", "bind :::")
-            : section);
+        + cluster.withMembers(section, 6432);
   }
 
   /**
@@ -51,6 +40,7 @@ final class NewPgBouncer {
    */
   static List<String> commands(String folder) {
     return List.of(
+        "apt-get install pgbouncer",
         "install -b -o postgres -m 600 %s/{%s,%s} /etc/pgbouncer"
             .formatted(folder, CONFIGURATION, USERS),
         "systemctl restart pgbouncer");

@@ -1,11 +1,11 @@
 #!/bin/bash
 # postgresql.sh VERSION prints the folder with the programs of PostgreSQL VERSION (13 to 19): the installed ones, or, where there are none,
 # those that it unpacks into a folder of the tests' own. Nothing is installed. Exit status: 2 if they cannot be had, and why.
-# 14 and 16 are in no release of Debian: micromamba takes them from conda-forge, as it does a given minor version, such as 16.4.
+# 14 and 16 are in no release of Debian: micromamba takes them from conda-forge, as it does a given minor version, such as 16.10.
 set -euo pipefail
 
 version=${1:-}
-[[ $version =~ ^1[3-9]([.][0-9]+)?$ ]] || { echo 'usage: postgresql.sh VERSION, 13 to 19, or a minor version such as 16.4' >&2; exit 2; }
+[[ $version =~ ^1[3-9]([.][0-9]+)?$ ]] || { echo 'usage: postgresql.sh VERSION, 13 to 19, or a minor version such as 16.10' >&2; exit 2; }
 # shellcheck source=deploy/lib/unpack.sh
 source "$(dirname -- "${BASH_SOURCE[0]}")/unpack.sh"
 

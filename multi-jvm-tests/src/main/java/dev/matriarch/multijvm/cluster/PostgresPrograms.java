@@ -35,7 +35,7 @@ public record PostgresPrograms(Path folder) {
     return of(Integer.toString(version));
   }
 
-  /** As {@link #of(int)}; also of a minor version, such as 16.4. */
+  /** As {@link #of(int)}; also of a minor version, such as 16.10. */
   public static PostgresPrograms of(String version) {
     var said = OsProcess.require(List.of(FETCH.toString(), version)).lines();
     return new PostgresPrograms(Path.of(said.reduce("", (_, last) -> last)));

@@ -27,7 +27,6 @@ import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.node.GuardianRules;
-import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.status.Rebuilding;
@@ -128,7 +127,7 @@ final class LocalServer {
   }
 
   void observe(long epoch, NodeState node) {
-    probe.tell(new Probe.Look(epoch, node.record().map(ClusterRecord::history).orElse(List.of())));
+    probe.tell(new Probe.Look(epoch, node.record()));
   }
 
   void leadershipChanged(NodeState node) {

@@ -5,11 +5,14 @@ import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.os.BlockingWork;
 import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.actors.postgres.os.Latest;
+import dev.matriarch.actors.replacement.DataAcceptance;
+import dev.matriarch.actors.replacement.ReplacementProposal;
 import dev.matriarch.protocol.election.state.ElectionEffect.Verdict;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
 import dev.matriarch.protocol.operator.RemovalPolicy;
+import dev.matriarch.protocol.operator.request.AcceptDataRequest;
 import dev.matriarch.protocol.operator.request.LeaveStoreRequest;
 import dev.matriarch.protocol.operator.request.OperatorRequest;
 import dev.matriarch.protocol.operator.request.RebuildRequest;
@@ -35,6 +38,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
@@ -107,6 +111,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
 
   private final Schedules schedules;
   private final ServerRequests server;
+  private final DataAcceptance acceptance;
 
   /** Switchovers that the supervisor has not answered yet. */
   private int switching;
@@ -124,6 +129,18 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
     var self = context.getSelf();
     here = work -> self.tell(new GoOn(work));
     server = new ServerRequests(with.host(), with.supervisor());
+    var scheduler = context.getSystem().scheduler();
+    acceptance =
+        new DataAcceptance(
+            with.host(),
+            new ReplacementProposal(
+                change ->
+                    AskPattern.<Election.Command, Verdict>ask(
+                        with.election(),
+                        it -> new Election.Change(change, it),
+                        patience(),
+                        scheduler),
+                with.view()::get));
     schedules = new Schedules(with, this::propose, here);
     timers.startTimerWithFixedDelay(new Tick(), TICK);
   }
@@ -149,6 +166,10 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
           view()
               .ifPresentOrElse(
                   it -> server.rebuild(request, it, replyTo::tell), () -> replyTo.tell(notYet()));
+      case Ask(AcceptDataRequest request, var replyTo) ->
+          view()
+              .ifPresentOrElse(
+                  it -> acceptance.take(request, it, replyTo::tell), () -> replyTo.tell(notYet()));
       case Ask(SourceRequest _, var replyTo) -> checkSource(replyTo::tell);
       case Ask(RemovalRequest(var member), var replyTo) -> remove(member, replyTo::tell);
       case Ask(LeaveStoreRequest(var begins), var replyTo) ->

@@ -41,6 +41,7 @@ import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.Rebuilding;
 import dev.matriarch.protocol.status.Rehearsal;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -184,6 +185,22 @@ class WireMessageTest {
     assertThat(read.warnings()).isEmpty();
     assertThat(read.settings().parameters()).containsEntry("max_connections", "50");
     assertThat(read.settings().pgHba()).containsExactly("local all all peer");
+  }
+
+  @Test
+  void aGenerationArrivesAndIsSentOnlyIfThereIsOne() {
+    var replace = new RecordChange.Replace(Long.MAX_VALUE, "8002", 17, 1, List.of(A, B));
+    var replaced = new VersionedRecord(VERSION, replace.apply(record(2)));
+    for (var sample :
+        List.of(
+            new ElectionMessage.Accept(replaced),
+            new ElectionMessage.Prepare(BALLOT, Optional.empty(), false, true, true))) {
+      assertThat(roundTrip(new Election.Deliver(sample))).isEqualTo(new Election.Deliver(sample));
+    }
+    for (var sample : electionMessages()) {
+      assertThat(new String(bytes(new Election.Deliver(sample)), StandardCharsets.ISO_8859_1))
+          .doesNotContain("generation", "replaces");
+    }
   }
 
   @Test

@@ -15,6 +15,7 @@ import dev.matriarch.protocol.postgres.WritePath.OnDiskFull;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.VoterSet;
@@ -43,6 +44,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -74,6 +76,7 @@ public final class Views {
   private Map<String, Object> config = Map.of("ttl", 5, "loop_wait", 1);
   private List<HistoryEntry> history = List.of();
   private boolean hasRecord = true;
+  private UnaryOperator<ClusterRecord> change = UnaryOperator.identity();
   private boolean pause;
   private boolean pendingRestart;
   private NodeId self = DB2;
@@ -252,6 +255,11 @@ public final class Views {
     return new FailoverLog(won.length, List.of(won));
   }
 
+  public Views after(RecordChange recordChange) {
+    change = recordChange::apply;
+    return this;
+  }
+
   public Views withoutRecord() {
     hasRecord = false;
     return this;
@@ -333,7 +341,7 @@ public final class Views {
         members,
         silent,
         List.of(DB1, DB2, DB3),
-        Optional.of(record()).filter(_ -> hasRecord),
+        Optional.of(change.apply(record())).filter(_ -> hasRecord),
         Optional.of(Instant.ofEpochSecond(1_772_360_402)),
         settings(pause, maintenance),
         NOW.plusSeconds(1),

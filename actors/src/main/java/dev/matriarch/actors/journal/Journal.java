@@ -10,6 +10,7 @@ import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Operation;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
 import java.util.HashSet;
@@ -61,6 +62,7 @@ public final class Journal {
   private Optional<String> warning = Optional.empty();
 
   private Optional<Decision> last = Optional.empty();
+  private Optional<ClusterRecord> record = Optional.empty();
   private boolean stopping;
   private Optional<Duration> leaderlessSince = Optional.empty();
   private Optional<Duration> toldAt = Optional.empty();
@@ -131,9 +133,23 @@ public final class Journal {
     if (hasLeader(node)) {
       said.clear();
     }
+    replacement(node).ifPresent(LOG::warn);
     longWait(node, now).ifPresent(Journal::write);
     members.news(view, now).forEach(Journal::write);
     news(node, view, now).forEach(LOG::warn);
+  }
+
+  private Optional<String> replacement(NodeState node) {
+    var before = record.map(ClusterRecord::generation);
+    record = node.record().or(() -> record);
+    return record
+        .flatMap(ClusterRecord::generation)
+        .filter(it -> before.isPresent() && !before.get().equals(Optional.of(it)))
+        .map(it ->
+            "%s, the new one is %s"
+                .formatted(
+                    it.origin(),
+                    record.flatMap(ClusterRecord::systemIdentifier).orElse("unknown")));
   }
 
   /** An operation has its own lines, and so has an election that lasts. */

@@ -44,7 +44,7 @@ record CloneFromBackup(
       """;
 
   Outcome run(BooleanSupplier mayFollow, Consumer<Guardian> watching) {
-    return host.withTools(tools -> {
+    return host.withToolsForClone(tools -> {
       var moved = new Remains(host.dataDir()).moveAside("replaced");
       var filled = moved instanceof Outcome.Failed ? moved : fill(tools);
       if (filled instanceof Outcome.Failed) {
@@ -65,7 +65,13 @@ record CloneFromBackup(
       var agent = host.agent();
       var user = tools.user().switchTo();
       filled =
-          new ReplicaScript(method, user, agent.scope(), host.settings(), host.resources().mark())
+          new ReplicaScript(
+                  method,
+                  user,
+                  agent.scope(),
+                  host.settings(),
+                  host.resources().mark(),
+                  host.resources().generation().get())
               .withoutLeader();
       if (!(filled instanceof Outcome.Failed(var reason))
           || Thread.currentThread().isInterrupted()) {

@@ -21,6 +21,7 @@ import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.status.Rebuilding;
@@ -278,6 +279,7 @@ public final class Operations {
   /** Called with each change of the leadership and each renewal of the lease. */
   public void heard(NodeState node) {
     orders.set(node.orders());
+    host.resources().generation().set(node.record().flatMap(ClusterRecord::generation));
     leader.set(node.upstream());
     if (node.lease() instanceof LeaseView.Mine(_, var until, _)) {
       deadlineMs.set(until.toMillis());

@@ -130,7 +130,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
       BooleanSupplier mayFollow,
       Consumer<Guardian> watching) {
     var leader = sources.getLast();
-    return host.withTools(tools -> {
+    return host.withToolsForClone(tools -> {
       var moved = new Remains(host.dataDir()).moveAside("replaced");
       if (moved instanceof Outcome.Failed) {
         return moved;
@@ -198,7 +198,8 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
                   tools.user().switchTo(),
                   host.agent().scope(),
                   host.settings(),
-                  host.resources().mark())
+                  host.resources().mark(),
+                  host.resources().generation().get())
               .from(from.postgres(), watch);
     };
   }

@@ -6,15 +6,21 @@ import dev.matriarch.actors.postgres.file.RebuildMark;
 import dev.matriarch.actors.postgres.file.SlotFiles;
 import dev.matriarch.actors.postgres.file.TimelineNumbers;
 import dev.matriarch.actors.postgres.guardian.GuardianHome;
+import dev.matriarch.actors.postgres.os.Latest;
 import dev.matriarch.actors.postgres.process.PostgresInstallation;
 import dev.matriarch.actors.postgres.sync.SyncSettingWriter;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.protocol.record.Generation;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
  * Where the guardian, the mark of a rebuild, the reserved timelines and the programs are, who sets
  * for whom commits wait, where the other members connect from, and which slot files are to change.
+ *
+ * @param generation of the newest record that is known here
+ * @param proposedGeneration the ID with which an operator is having the local data accepted
  */
 public record HostResources(
     GuardianHome guardian,
@@ -23,7 +29,9 @@ public record HostResources(
     PostgresInstallation tools,
     SyncSettingWriter synchrony,
     MemberAddresses members,
-    SlotFiles slotFiles) {
+    SlotFiles slotFiles,
+    Latest<Optional<Generation>> generation,
+    Latest<Optional<Long>> proposedGeneration) {
   /**
    * That of an agent.
    *
@@ -32,7 +40,8 @@ public record HostResources(
   public static HostResources of(Supplier<AgentSettings> source, Path guardianProgram) {
     var control = AgentDirectory.control(source.get().cluster().dataDir());
     var settings = source.get().postgresql().orElseThrow();
-    var tools = new PostgresInstallation(settings);
+    var generation = new Latest<>(Optional.<Generation>empty());
+    var tools = new PostgresInstallation(settings, () -> generation.get().map(Generation::major));
     return new HostResources(
         new GuardianHome(guardianProgram, control, settings.dataDir()),
         new RebuildMark(control),
@@ -40,6 +49,8 @@ public record HostResources(
         tools,
         new SyncSettingWriter(() -> source.get().postgresql().orElseThrow(), tools, control),
         new MemberAddresses(source.get().otherHosts().values()),
-        new SlotFiles(settings.dataDir()));
+        new SlotFiles(settings.dataDir()),
+        generation,
+        new Latest<>(Optional.empty()));
   }
 }

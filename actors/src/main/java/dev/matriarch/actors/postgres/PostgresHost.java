@@ -7,6 +7,7 @@ import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.data.LeftoverCleanup;
 import dev.matriarch.actors.postgres.fence.StandbyFence;
 import dev.matriarch.actors.postgres.file.ArchiveGapFile;
+import dev.matriarch.actors.postgres.file.GenerationFile;
 import dev.matriarch.actors.postgres.file.IncarnationFile;
 import dev.matriarch.actors.postgres.file.PromotionFile;
 import dev.matriarch.actors.postgres.file.RebuildMark;
@@ -39,6 +40,8 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The local PostgreSQL with its settings: each lifecycle operation as one blocking call. It decides
@@ -52,6 +55,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
   /** Work on the local disk may take as long as it likes; a disk that hangs is not helped so. */
   public static final Duration LOCAL_WORK = Duration.ofDays(7);
 
+  private static final Logger LOG = LoggerFactory.getLogger(PostgresHost.class);
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration SICK_STOP_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration IMMEDIATE_STOP_TIMEOUT = Duration.ofMillis(500);
@@ -102,6 +106,10 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
 
   public IncarnationFile incarnationFile() {
     return new IncarnationFile(dataDir(), agent().name());
+  }
+
+  public GenerationFile generationFile() {
+    return new GenerationFile(dataDir());
   }
 
   public ArchiveGapFile archiveGap() {
@@ -274,6 +282,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
     if (written instanceof Outcome.Failed) {
       return written;
     }
+    logPaths(tools);
     var start = starting(tools, dynamic, role);
     var started =
         role instanceof PgConf.ServerRole.Primary
@@ -291,6 +300,21 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
         };
       }
     };
+  }
+
+  /** After a major upgrade the member's file may still name the paths of the old version. */
+  private void logPaths(Tools tools) {
+    var binDir = tools.binaries().directory();
+    var configDir = ConfPlace.of(settings()).directory();
+    if (!settings().binDir().orElse(binDir).equals(binDir)
+        || !settings().configDir().equals(configDir)) {
+      LOG.info(
+          "the configured paths are for another version; PostgreSQL {} uses bin_dir {} and"
+              + " config_dir {}",
+          tools.binaries().version().major(),
+          binDir,
+          configDir);
+    }
   }
 
   private PgStart starting(Tools tools, DynamicSettings dynamic, PgConf.ServerRole role) {
@@ -437,7 +461,16 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
 
   /** Does {@code work}, or says what is missing. */
   public Outcome withTools(Work work) {
-    return switch (resources.tools().find()) {
+    return with(resources.tools().find(), work);
+  }
+
+  /** As {@link #withTools}, for work that replaces the data directory by the cluster's data. */
+  public Outcome withToolsForClone(Work work) {
+    return with(resources.tools().findForClone(), work);
+  }
+
+  private static Outcome with(PostgresInstallation.Search search, Work work) {
+    return switch (search) {
       case PostgresInstallation.Search.Found(var tools) -> work.with(tools);
       case PostgresInstallation.Search.Missing(var reason) -> new Outcome.Failed(reason);
     };

@@ -3,6 +3,7 @@ package dev.matriarch.actors.postgres;
 import dev.matriarch.actors.postgres.file.PidFile;
 import dev.matriarch.actors.postgres.file.RebuildMark;
 import dev.matriarch.actors.postgres.process.ControlData;
+import dev.matriarch.actors.postgres.process.ControlFile;
 import dev.matriarch.actors.postgres.process.RunningPostmaster;
 import dev.matriarch.actors.postgres.sql.StatusQuery;
 import dev.matriarch.config.settings.FoundingMethod;
@@ -11,12 +12,12 @@ import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.postgres.Observation.Seen;
 import dev.matriarch.protocol.postgres.Outcome;
-import dev.matriarch.protocol.record.HistoryEntry;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.Generation;
 import dev.matriarch.protocol.timeline.TimelineOwnership;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.Behavior;
@@ -40,15 +41,18 @@ public final class Probe {
    * Look now.
    *
    * @param epoch goes into the observation
-   * @param history of the newest record that is known here
+   * @param record the newest one that is known here
    */
-  public record Look(long epoch, List<HistoryEntry> history) implements Command {}
+  public record Look(long epoch, Optional<ClusterRecord> record) implements Command {}
 
   private record Looked(Observation observation) implements Command {}
 
   private final PostgresHost host;
   private final StatusQuery query;
   private boolean clearedUp;
+
+  /** The generation ID that was last read from the data directory. */
+  private Optional<Long> generation = Optional.empty();
 
   private Probe(PostgresHost host) {
     this.host = host;
@@ -116,8 +120,13 @@ public final class Probe {
         return new Observation(
             look.epoch(), noData(true), Optional.empty(), false, Optional.empty());
       }
+      // First, so that a new ID is never reported with the state of the directory before it.
+      var unreadable = readGeneration();
       running = RunningPostmaster.find(host.dataDir());
-      seen = seen(running, look.history());
+      seen = seen(running, look.record());
+      if (unreadable.isPresent()) {
+        seen = withoutGeneration(seen, running.isPresent(), unreadable.get());
+      }
     } catch (RuntimeException | Error e) {
       // What runs must not be taken for stopped because it could not be understood.
       var why = "could not determine the state of PostgreSQL: " + e;
@@ -132,16 +141,39 @@ public final class Probe {
         running.map(
             it -> new Observation.Postmaster(it.process().pid(), it.process().startTicks())),
         running.filter(it -> it.file().status() == PidFile.Status.STOPPING).isPresent(),
-        host.incarnationFile().read().report());
+        host.incarnationFile().read().report(),
+        generation.orElse(Generation.NONE));
+  }
+
+  /** Returns why the ID could not be read. */
+  private Optional<String> readGeneration() {
+    try {
+      generation = Optional.of(host.generationFile().read());
+      return Optional.empty();
+    } catch (IOException e) {
+      return Optional.of(
+          "could not read the generation of the data: %s. Correct its permissions, or move the data directory away to have it cloned."
+              .formatted(e));
+    }
+  }
+
+  /** Data of an unknown generation is neither elected nor moved aside. */
+  private Seen withoutGeneration(Seen seen, boolean runs, String why) {
+    if (seen instanceof Seen.Down) {
+      return new Seen.Unusable(why);
+    }
+    return runs && generation.isEmpty() && !(seen instanceof Seen.Killed)
+        ? new Seen.Silent(Optional.empty(), why, isPrimaryByFiles())
+        : seen;
   }
 
   /** What was killed and does not go away is not asked, for it would not answer. */
-  private Seen seen(Optional<RunningPostmaster> running, List<HistoryEntry> history) {
+  private Seen seen(Optional<RunningPostmaster> running, Optional<ClusterRecord> record) {
     if (RunningPostmaster.isHeld(host.dataDir())) {
       query.close();
       return new Seen.Killed();
     }
-    return running.isPresent() ? running(running.get()) : stopped(history);
+    return running.isPresent() ? running(running.get()) : stopped(record);
   }
 
   private Seen running(RunningPostmaster postmaster) {
@@ -199,11 +231,16 @@ public final class Probe {
         : Optional.empty();
   }
 
-  private Seen stopped(List<HistoryEntry> history) {
+  private Seen stopped(Optional<ClusterRecord> record) {
     query.close(); // else the first answer of the next server would be the end of this connection
     try {
       if (!NonEmpty.is(host.dataDir())) {
         return noData(false);
+      }
+      if (host.resources().mark().isOf(RebuildMark.Work.DISOWNED)
+          && host.control() instanceof ControlData.Reading.Read(var control)
+          && isAccepted(control, record)) {
+        host.resources().mark().clear();
       }
       if (host.resources().mark().isSet()) {
         return noData(true);
@@ -212,9 +249,35 @@ public final class Probe {
       return new Seen.Unusable("could not read %s: %s".formatted(host.dataDir(), e));
     }
     return switch (host.control()) {
-      case ControlData.Reading.Unreadable(var reason) -> new Seen.Unusable(reason);
-      case ControlData.Reading.Read(var control) -> down(control, shutdown(control), history);
+      case ControlData.Reading.Unreadable(var reason) ->
+          superseded(record).orElseGet(() -> new Seen.Unusable(reason));
+      case ControlData.Reading.Read(var control) -> down(control, shutdown(control), record);
     };
+  }
+
+  /** Data from before an upgrade is recognized although its binaries have been removed. */
+  private Optional<Seen> superseded(Optional<ClusterRecord> record) {
+    var id = generation.orElse(Generation.NONE);
+    return ControlFile.read(host.dataDir())
+        .filter(control ->
+            record.filter(it -> it.supersedes(control.systemIdentifier(), id)).isPresent())
+        .map(it -> new Seen.Down(it.systemIdentifier(), it.newest(), shutdown(it)));
+  }
+
+  /**
+   * Data that an operator has restored is often on a timeline that no leader was elected for. This
+   * holds from the proposal on: the pause ends with it, and the data must not be moved aside then.
+   */
+  private boolean isAccepted(ControlData control, Optional<ClusterRecord> record) {
+    var id = generation.orElse(Generation.NONE);
+    var isProposed =
+        record.filter(ClusterRecord::isPaused).isPresent()
+            && host.resources().proposedGeneration().get().equals(Optional.of(id));
+    return isProposed
+        || record
+            .flatMap(ClusterRecord::generation)
+            .filter(it -> it.beginsWith(id, control.newest().timeline()))
+            .isPresent();
   }
 
   private Seen noData(boolean remains) {
@@ -224,11 +287,12 @@ public final class Probe {
     return new Seen.NoData(remains, toRestore, !host.agent().scripts().withoutLeader().isEmpty());
   }
 
-  private Seen down(ControlData control, Shutdown shutdown, List<HistoryEntry> history) {
+  private Seen down(ControlData control, Shutdown shutdown, Optional<ClusterRecord> record) {
     var newest = control.newest();
     if (shutdown == Shutdown.STANDBY
+        || isAccepted(control, record)
         || TimelineOwnership.isGiven(
-            host.agent().name(), newest.timeline(), host.promotionFile().read(), history)) {
+            host.agent().name(), newest.timeline(), host.promotionFile().read(), record)) {
       return new Seen.Down(control.systemIdentifier(), newest, shutdown);
     }
     try {

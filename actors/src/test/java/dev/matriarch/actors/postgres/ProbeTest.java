@@ -13,12 +13,17 @@ import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.postgres.Observation.Seen;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.HistoryEntry;
+import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.sync.StandbyNames;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -108,9 +113,9 @@ class ProbeTest {
       assertThat(look())
           .isInstanceOfSatisfying(Seen.Silent.class, it -> assertThat(it.asPrimary()).isTrue());
       var first = ++epoch;
-      probe.tell(new Probe.Look(first, List.of()));
+      probe.tell(new Probe.Look(first, Optional.empty()));
       for (var i = 0; i < 50; i++) {
-        probe.tell(new Probe.Look(++epoch, List.of()));
+        probe.tell(new Probe.Look(++epoch, Optional.empty()));
       }
       assertThat(watcher.receiveMessage(TestHost.PATIENCE).epoch()).isEqualTo(first);
       assertThat(watcher.receiveMessage(TestHost.PATIENCE).epoch()).isEqualTo(epoch);
@@ -155,6 +160,16 @@ class ProbeTest {
     assertThat(look(own)).as("it stays so").isEqualTo(new Seen.NoData(true));
     assertThat(host.postgres.resources().mark().isOf(RebuildMark.Work.DISOWNED)).isTrue();
     assertThat(host.dataDir().resolve("PG_VERSION")).exists();
+
+    var accepted =
+        new RecordChange.Replace(7, "1", 15, 2, List.of(host.name())).apply(record(others));
+    assertThat(look(accepted)).as("other data was accepted").isEqualTo(new Seen.NoData(true));
+    host.postgres.generationFile().write(7);
+    assertThat(look(accepted)).isInstanceOf(Seen.Down.class);
+    assertThat(host.postgres.resources().mark().isSet()).isFalse();
+
+    Files.writeString(host.dataDir().resolve("matriarch.generation"), "");
+    assertThat(look(accepted)).as("an unknown generation").isInstanceOf(Seen.Unusable.class);
   }
 
   @Test
@@ -192,7 +207,26 @@ class ProbeTest {
   }
 
   private Seen look(List<HistoryEntry> history) {
-    probe.tell(new Probe.Look(++epoch, history));
+    return look(record(history));
+  }
+
+  private static ClusterRecord record(List<HistoryEntry> history) {
+    return new ClusterRecord(
+        2,
+        Optional.empty(),
+        Optional.empty(),
+        2,
+        VoterSet.ofUnheard(Set.of()),
+        Optional.empty(),
+        Optional.empty(),
+        history,
+        10_000,
+        Optional.empty(),
+        Map.of());
+  }
+
+  private Seen look(ClusterRecord record) {
+    probe.tell(new Probe.Look(++epoch, Optional.of(record)));
     var observation = watcher.receiveMessage(TestHost.PATIENCE);
     assertThat(observation.epoch()).isEqualTo(epoch);
     return observation.seen();

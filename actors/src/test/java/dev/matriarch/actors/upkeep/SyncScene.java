@@ -98,7 +98,9 @@ public final class SyncScene implements AutoCloseable {
             site.tools(),
             hand,
             site.members(),
-            site.slotFiles()));
+            site.slotFiles(),
+            site.generation(),
+            site.proposedGeneration()));
   }
 
   /** The primary waits for nobody, its standby streams, and an agent has noted that. */

@@ -3,6 +3,7 @@ package dev.matriarch.deploy.doctor;
 import static dev.matriarch.deploy.doctor.Check.DIRECTORIES;
 
 import dev.matriarch.actors.postgres.NonEmpty;
+import dev.matriarch.actors.postgres.data.MoveAside;
 import dev.matriarch.config.settings.AgentSettings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -53,6 +54,7 @@ record DirectoryChecks(AgentSettings settings, Account account) {
         .postgresql()
         .ifPresent(it -> {
           findings.add(data(it.dataDir()));
+          findings.addAll(movedAside(it.dataDir()));
           durable("postgresql.data_dir", it.dataDir()).ifPresent(findings::add);
           if (!it.pgpass().startsWith(settings.cluster().dataDir())) {
             findings.add(writable("the directory of postgresql.pgpass", parent(it.pgpass())));
@@ -120,6 +122,20 @@ record DirectoryChecks(AgentSettings settings, Account account) {
       return DIRECTORIES.unknown(
           "could not read postgresql.data_dir: " + e,
           "Run the command as root or as the agent's user.");
+    }
+  }
+
+  private static List<Finding> movedAside(Path dataDir) {
+    try {
+      return new MoveAside(dataDir)
+          .earlier().stream()
+              .map(it ->
+                  DIRECTORIES.note(
+                      "%s is an old data directory that was moved aside".formatted(it),
+                      "Delete it when you no longer need it."))
+              .toList();
+    } catch (IOException _) {
+      return List.of(); // the check of the data directory reports it
     }
   }
 

@@ -28,6 +28,7 @@ final class RestTarget implements Target {
           "/restart",
           "/reinitialize",
           "/remove",
+          "/accept-data",
           "/leave-store",
           "/config");
 
@@ -35,6 +36,10 @@ final class RestTarget implements Target {
   public List<String> samples() {
     var later = Instant.now().plus(Duration.ofDays(1));
     return List.of(
+        """
+        {"step": "accept", "directory": "data.new", "fingerprint": "7:17:1:0/1", "major": 17,
+         "id": "00000000000000a1", "others": ["b"], "ignore_unreachable": true}\
+        """,
         """
         {"leader": "a", "candidate": "b", "member": "c", "scheduled_at": "%s", "force": true}\
         """

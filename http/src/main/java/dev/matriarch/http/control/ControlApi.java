@@ -8,6 +8,7 @@ import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.http.exchange.Query;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.operator.request.AcceptDataRequest;
 import dev.matriarch.protocol.operator.request.LeaveStoreRequest;
 import dev.matriarch.protocol.operator.request.OperatorRequest;
 import dev.matriarch.protocol.operator.request.RebuildRequest;
@@ -41,6 +42,7 @@ public record ControlApi(AgentAccess sources) {
   private static final String RESTART = "/restart";
   private static final String RESTART_AGENT = "/restart-agent";
   private static final String REINITIALIZE = "/reinitialize";
+  private static final String ACCEPT_DATA = "/accept-data";
   private static final String REMOVE = "/remove";
   private static final String DOCTOR = "/doctor";
   private static final String RELOAD = "/reload";
@@ -51,6 +53,7 @@ public record ControlApi(AgentAccess sources) {
   /** Whether a call is one of these; all others change nothing. */
   public boolean takes(String method, String path) {
     return switch (path) {
+      case ACCEPT_DATA -> method.equals("POST");
       case SWITCHOVER, RESTART -> method.equals("POST") || method.equals("DELETE");
       case FAILOVER, REINITIALIZE, RELOAD, REMOVE, RESTART_AGENT, LEAVE_STORE ->
           method.equals("POST");
@@ -121,6 +124,19 @@ public record ControlApi(AgentAccess sources) {
           ask(
               new LeaveStoreRequest(!json.path("progress").asBoolean()),
               it -> Answer.text(status(it.result()), it.text()));
+      case ACCEPT_DATA ->
+          switch (AcceptDataBody.read(json)) {
+            case AcceptDataBody.Wrong(var why) -> now(Answer.text(400, why));
+            case AcceptDataBody.Read(var request) ->
+                ask(
+                    request,
+                    it ->
+                        request instanceof AcceptDataRequest.Check
+                                && it.result() == OperatorAnswer.Result.DONE
+                            ? new Answer(
+                                200, Optional.of(new Answer.Content(Answer.Form.JSON, it.text())))
+                            : Answer.text(status(it.result()), it.text()));
+          };
       case REMOVE ->
           member(json, "member")
               .map(it ->

@@ -75,7 +75,7 @@ final class ClusterJson {
   static List<List<Object>> history(ClusterRecord record) {
     var rows = new ArrayList<List<Object>>();
     var ended = 0;
-    for (var entry : record.history()) {
+    for (var entry : record.wholeHistory()) {
       // Rows may have been trimmed off: then the number before is the best guess.
       var parent = ended > 0 ? ended : entry.timeline() - 1;
       if (entry.reason().equals(HistoryEntry.PROMOTION)) {

@@ -148,11 +148,17 @@ final class HealthTable {
             .orElse(true);
   }
 
-  /** A standby of another cluster must not be read from in this one's name. */
+  /** A standby of another cluster, or with data that has been replaced, must not be read from. */
   private static boolean isForeign(NodeSnapshot picture) {
     var ours = picture.view().record().flatMap(record -> record.systemIdentifier());
     var its = picture.view().self().systemIdentifier();
-    return ours.isPresent() && its.isPresent() && !ours.equals(its);
+    var timeline = picture.view().self().timeline();
+    return (ours.isPresent() && its.isPresent() && !ours.equals(its))
+        || picture
+            .view()
+            .record()
+            .flatMap(it -> timeline.filter(on -> !it.isInGeneration(on)))
+            .isPresent();
   }
 
   private static boolean isLagging(Query query, NodeSnapshot picture) {

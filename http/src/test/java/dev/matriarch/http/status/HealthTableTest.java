@@ -6,6 +6,7 @@ import dev.matriarch.http.Views;
 import dev.matriarch.http.exchange.Query;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
+import dev.matriarch.protocol.record.RecordChange;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -293,6 +294,14 @@ class HealthTableTest {
   private static boolean live(Views views, long atSeconds) {
     var now = Duration.ofSeconds(atSeconds);
     return HealthTable.isLive(views.pictureAt(now), Duration.ZERO, now, Views.DYNAMIC.ttl());
+  }
+
+  @Test
+  void aStandbyWhoseDataWasReplacedByARestoreIsNoReplica() {
+    var restore = new RecordChange.Replace(5, "7412345678901234567", 15, 2, List.of(Views.DB3));
+    assertThat(
+            HealthTable.isHealthy("/replica", NO_QUERY, Views.replica().after(restore).picture()))
+        .isFalse();
   }
 
   @Test

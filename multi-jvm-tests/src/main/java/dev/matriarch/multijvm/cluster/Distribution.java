@@ -17,7 +17,7 @@ public final class Distribution {
   private static final Path PROGRAM = HOME.resolve("bin/matriarch");
 
   /** Where the AOT cache lies; the demo uses the same one. */
-  static final Path CACHE = DEPLOY.resolve("cache");
+  public static final Path CACHE = DEPLOY.resolve("cache");
 
   private static boolean prepared;
 

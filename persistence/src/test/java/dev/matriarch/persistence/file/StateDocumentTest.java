@@ -8,11 +8,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.matriarch.persistence.Samples;
+import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.record.VersionedRecord;
 import dev.matriarch.protocol.record.VoterState;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
@@ -36,6 +39,18 @@ final class StateDocumentTest {
   void whatWasOnceWrittenIsStillRead() throws IOException {
     assertThat(document.decode(Files.readAllBytes(GOLDEN)))
         .isEqualTo(new Stored(12, Samples.full()));
+  }
+
+  @Test
+  void aGenerationIsStoredOnlyIfThereIsOne() throws IOException {
+    var before = Samples.full();
+    var replace = new RecordChange.Replace(Long.MAX_VALUE, "8002", 17, 1, List.of(ALPHA));
+    var replaced = replace.apply(before.record().orElseThrow());
+    var stored =
+        new Stored(13, before.accepting(new VersionedRecord(before.version().next(), replaced)));
+
+    assertThat(document.decode(document.encode(stored))).isEqualTo(stored);
+    assertThat(document.encode(new Stored(12, before))).asString().doesNotContain("generation");
   }
 
   @Test

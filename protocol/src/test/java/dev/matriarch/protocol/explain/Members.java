@@ -41,7 +41,7 @@ import java.util.TreeMap;
  * The cluster {@code a b c} in term 7 on timeline 3, seen by {@code a} at {@link #NOW}; a's lease
  * ends two seconds later. The primary is at 1000.
  */
-final class Members {
+public final class Members {
   private DynamicSettings settings() {
     return new DynamicSettings(
         Duration.ofSeconds(5),
@@ -67,9 +67,9 @@ final class Members {
         Optional.empty());
   }
 
-  static final NodeId A = new NodeId("a");
-  static final NodeId B = new NodeId("b");
-  static final NodeId C = new NodeId("c");
+  public static final NodeId A = new NodeId("a");
+  public static final NodeId B = new NodeId("b");
+  public static final NodeId C = new NodeId("c");
   static final Duration NOW = Duration.ofSeconds(100);
   static final String SYSTEM = "7001";
   static final long END = 1000;
@@ -89,7 +89,7 @@ final class Members {
   Optional<StoreReport> store = Optional.empty();
 
   /** a leads, b and c stream and have everything. */
-  static Members healthy() {
+  public static Members healthy() {
     var members = new Members();
     members.hears(new One(A).primary());
     members.hears(new One(B));
@@ -143,7 +143,7 @@ final class Members {
     return this;
   }
 
-  NodeView view() {
+  public NodeView view() {
     var record =
         new ClusterRecord(
             7,
@@ -179,7 +179,7 @@ final class Members {
   }
 
   /** One member: a standby that streams and has everything, unless told otherwise. */
-  static final class One {
+  public static final class One {
     final NodeId node;
     boolean witness;
     PgState state = PgState.RUNNING;
@@ -195,17 +195,17 @@ final class Members {
     String version = "0.1.0";
     Optional<Rehearsal> rehearsal = Optional.of(Rehearsal.PASSED);
 
-    One(NodeId node) {
+    public One(NodeId node) {
       this.node = node;
     }
 
-    One primary() {
+    public One primary() {
       role = PgRole.PRIMARY;
       streams = false;
       return this;
     }
 
-    One witness() {
+    public One witness() {
       witness = true;
       rehearsal = Optional.empty();
       return empty();
@@ -244,7 +244,7 @@ final class Members {
       return this;
     }
 
-    One tags(Map<String, Object> values) {
+    public One tags(Map<String, Object> values) {
       tags = new Tags(values);
       return this;
     }
@@ -270,12 +270,17 @@ final class Members {
       return this;
     }
 
+    public One version(String itsVersion) {
+      version = itsVersion;
+      return this;
+    }
+
     One trouble(String text) {
       trouble = Optional.of(text);
       return this;
     }
 
-    MemberStatus status() {
+    public MemberStatus status() {
       var primary = role == PgRole.PRIMARY;
       var lsn = end.map(Lsn::new);
       return new MemberStatus(

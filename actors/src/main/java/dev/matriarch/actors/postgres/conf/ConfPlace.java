@@ -1,9 +1,11 @@
 package dev.matriarch.actors.postgres.conf;
 
 import dev.matriarch.actors.postgres.file.DurableFiles;
+import dev.matriarch.actors.postgres.file.GenerationFile;
 import dev.matriarch.actors.postgres.file.OwnedFile;
 import dev.matriarch.actors.postgres.file.ParameterText;
 import dev.matriarch.actors.postgres.file.PidFile;
+import dev.matriarch.actors.postgres.process.PgVersion;
 import dev.matriarch.config.settings.PostgresSettings;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +17,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -43,8 +46,46 @@ public record ConfPlace(Path dataDir, Path directory, Optional<Path> custom) {
 
   private static final Path DEBIAN = Path.of("/etc/postgresql");
 
+  private static final Pattern VERSIONED = Pattern.compile("(.*/etc/postgresql)/\\d+/([^/]+)");
+
   public static ConfPlace of(PostgresSettings settings) {
-    return new ConfPlace(settings.dataDir(), settings.configDir(), settings.customConf());
+    return new ConfPlace(settings.dataDir(), settings.configDir(), settings.customConf())
+        .forVersionOfData();
+  }
+
+  /** Debian's directory has the major version in its path, and follows the data in an upgrade. */
+  ConfPlace forVersionOfData() {
+    var parts = VERSIONED.matcher(directory.toString());
+    if (!isOutside() || !parts.matches() || !new GenerationFile(dataDir).exists()) {
+      return this;
+    }
+    return PgVersion.majorOf(dataDir)
+        .map(it ->
+            new ConfPlace(dataDir, Path.of(parts.group(1), it.toString(), parts.group(2)), custom))
+        .orElse(this);
+  }
+
+  /**
+   * Purging a Debian package deletes each data directory that a {@code postgresql.conf} of its
+   * version names. After an upgrade that would be the new data.
+   */
+  private void retireOtherVersions() throws IOException {
+    var parts = VERSIONED.matcher(directory.toString());
+    if (!parts.matches() || !new GenerationFile(dataDir).exists()) {
+      return;
+    }
+    try (var versions = Files.newDirectoryStream(Path.of(parts.group(1)))) {
+      for (var version : versions) {
+        var other = version.resolve(parts.group(2)).resolve(MAIN);
+        if (!other.equals(main())
+            && Files.isReadable(other)
+            && Files.readString(other, StandardCharsets.ISO_8859_1)
+                .contains(ParameterText.quote(dataDir.toString()))) {
+          Files.move(
+              other, other.resolveSibling(MAIN + ".replaced"), StandardCopyOption.REPLACE_EXISTING);
+        }
+      }
+    }
   }
 
   boolean isOutside() {
@@ -111,6 +152,7 @@ public record ConfPlace(Path dataDir, Path directory, Optional<Path> custom) {
   void settle() throws IOException {
     if (isOutside()) {
       create();
+      retireOtherVersions();
     }
     for (var name : List.of(BASE, HBA, IDENT)) {
       restore(name, Stream.of(name, name + COPY));

@@ -19,6 +19,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * Gives a data directory that cannot be used any more another name, so that a new one can be made
@@ -26,10 +28,28 @@ import java.util.Map;
  * get other names as well, and empty ones take their places.
  *
  * <p>PostgreSQL must not be running in it.
+ *
+ * @param shared tablespace directories that keep their names, because other data uses them too
  */
-public record MoveAside(Path dataDir) {
+public record MoveAside(Path dataDir, Set<Path> shared) {
   private static final DateTimeFormatter STAMP =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss", Locale.ROOT);
+
+  /** A regular expression for what is appended to the name of a directory. */
+  static final String SUFFIX = "\\.\\d{8}T\\d{6}\\.[a-z0-9_-]+";
+
+  public MoveAside(Path dataDir) {
+    this(dataDir, Set.of());
+  }
+
+  /** The directories that were moved aside from here, oldest first. */
+  public List<Path> earlier() throws IOException {
+    var real = Files.exists(dataDir) ? dataDir.toRealPath() : dataDir;
+    var name = Pattern.compile(Pattern.quote(real.toString()) + SUFFIX);
+    try (var siblings = Files.list(DurableFiles.parentOf(real))) {
+      return siblings.filter(it -> name.matcher(it.toString()).matches()).sorted().toList();
+    }
+  }
 
   /** Renames to {@code <data dir>.<stamp>.<reason>}; the result says where the data are now. */
   public Outcome run(String reason, LocalDateTime now) {
@@ -48,6 +68,7 @@ public record MoveAside(Path dataDir) {
       // A link stays, and leads to the new directory: that is on the disk the operator chose.
       real = dataDir.toRealPath();
       links = linksIn(real);
+      links.values().removeAll(shared);
       for (var target : links.values()) {
         rename(target, suffix, moved);
         recreate(target, beside(target, suffix));
@@ -94,16 +115,9 @@ public record MoveAside(Path dataDir) {
   }
 
   /** Links to directories outside, by their place in the data directory. */
-  private static Map<Path, Path> linksIn(Path real) throws IOException {
-    var places = new ArrayList<>(List.of(real.resolve("pg_wal")));
-    var tablespaces = real.resolve("pg_tblspc");
-    if (Files.isDirectory(tablespaces)) {
-      try (var entries = Files.list(tablespaces)) {
-        entries.sorted().forEach(places::add);
-      }
-    }
+  static Map<Path, Path> linksIn(Path real) throws IOException {
     var links = new LinkedHashMap<Path, Path>();
-    for (var place : places) {
+    for (var place : linkPlaces(real)) {
       if (Files.isSymbolicLink(place) && Files.isDirectory(place)) {
         var target = place.toRealPath();
         if (!target.startsWith(real)) {
@@ -112,6 +126,18 @@ public record MoveAside(Path dataDir) {
       }
     }
     return links;
+  }
+
+  /** Where a data directory may link to other directories. */
+  static List<Path> linkPlaces(Path real) throws IOException {
+    var places = new ArrayList<>(List.of(real.resolve("pg_wal")));
+    var tablespaces = real.resolve("pg_tblspc");
+    if (Files.isDirectory(tablespaces)) {
+      try (var entries = Files.list(tablespaces)) {
+        entries.sorted().forEach(places::add);
+      }
+    }
+    return places;
   }
 
   private static void relink(Path real, Path place, Map<Path, Path> links, String suffix)

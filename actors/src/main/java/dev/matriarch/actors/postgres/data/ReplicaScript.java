@@ -1,5 +1,6 @@
 package dev.matriarch.actors.postgres.data;
 
+import dev.matriarch.actors.postgres.file.GenerationFile;
 import dev.matriarch.actors.postgres.file.IncarnationFile;
 import dev.matriarch.actors.postgres.file.NewDataDir;
 import dev.matriarch.actors.postgres.file.NewDataDir.Preparation;
@@ -9,6 +10,7 @@ import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.config.settings.ReplicaMethod;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.record.Generation;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -26,13 +28,15 @@ import java.util.function.Function;
  * @param scope the cluster's name
  * @param mark set before the program begins; it stays until the caller has seen PostgreSQL
  *     consistent
+ * @param generation of the cluster; a backup of another one is of no use
  */
 public record ReplicaScript(
     ReplicaMethod.Script method,
     Optional<String> osUser,
     String scope,
     PostgresSettings settings,
-    RebuildMark mark) {
+    RebuildMark mark,
+    Optional<Generation> generation) {
 
   /** Runs it. If it fails or is ended early, what it has written is removed. */
   public Outcome from(Endpoint leader, SourceWatch watch) {
@@ -79,6 +83,12 @@ public record ReplicaScript(
       if (!Files.exists(settings.dataDir().resolve("PG_VERSION"))) {
         return new Outcome.Failed(
             "%s succeeded but left no data in %s".formatted(method.name(), settings.dataDir()));
+      }
+      if (generation.isPresent()
+          && generation.get().id() != new GenerationFile(settings.dataDir()).read()) {
+        return new Outcome.Failed(
+            "%s restored a backup from before the cluster's data was replaced; its output was removed. Take a new backup."
+                .formatted(method.name()));
       }
       IncarnationFile.remove(settings.dataDir());
       succeeded = true;

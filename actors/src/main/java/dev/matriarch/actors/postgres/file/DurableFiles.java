@@ -22,7 +22,7 @@ public final class DurableFiles {
   private DurableFiles() {}
 
   /** Puts a file with this text in place of an old one, as a whole; mode 0600. */
-  static void replace(Path file, String text) throws IOException {
+  public static void replace(Path file, String text) throws IOException {
     var temporary = OwnedFile.unfinished(file);
     Files.deleteIfExists(temporary);
     createPrivate(temporary, text);
@@ -99,7 +99,7 @@ public final class DurableFiles {
   }
 
   /** True if there is nothing at this place, or a directory without entries. */
-  static boolean isEmptyOrAbsent(Path directory) throws IOException {
+  public static boolean isEmptyOrAbsent(Path directory) throws IOException {
     if (Files.notExists(directory, LinkOption.NOFOLLOW_LINKS)) {
       return true;
     }

@@ -21,7 +21,8 @@ import java.util.List;
  * @param controlDir the agent's own directory
  */
 public record TimelineNumbers(Path dataDir, Path controlDir) {
-  private static final int NUMBERS_MAX = 1_000;
+  /** pg_upgrade leaves timeline 1, so one promotion may skip all of a cluster's timelines. */
+  private static final int NUMBERS_MAX = 100_000;
 
   /**
    * Prepares the next promotion to end on {@code wanted}.

@@ -21,7 +21,7 @@ import java.util.zip.CRC32C;
  *
  * <p>The checksum stands behind the last field, so one that fits proves the layout as well.
  */
-final class ControlFile {
+public final class ControlFile {
   /**
    * Where a version has what has moved since 13.
    *
@@ -59,7 +59,7 @@ final class ControlFile {
   }
 
   /** Empty: not there, of another version or machine, or being written; pg_controldata knows. */
-  static Optional<ControlData> read(Path dataDir) {
+  public static Optional<ControlData> read(Path dataDir) {
     byte[] content;
     try (var file = Files.newInputStream(dataDir.resolve("global/pg_control"))) {
       content = file.readNBytes(SIZE_MAX);

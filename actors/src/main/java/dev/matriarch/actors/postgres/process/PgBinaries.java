@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Where PostgreSQL's server programs are. */
@@ -28,8 +29,9 @@ public record PgBinaries(Path directory, PgVersion version) {
   }
 
   /**
-   * Looks in the configured directory and nowhere else, or else in PATH and in the directories of
-   * the usual packages, where the newest version wins.
+   * Looks in the configured directory, or else in PATH and in the directories of the usual
+   * packages, where the newest version wins. A configured directory of another major version, as
+   * after an upgrade, gives way to the same path with the needed number, and then to that search.
    *
    * @param major the major version that the data directory needs; empty for a new one
    */
@@ -44,9 +46,46 @@ public record PgBinaries(Path directory, PgVersion version) {
           "the data directory belongs to PostgreSQL %d, but the oldest supported version is %d. Upgrade it with pg_upgrade."
               .formatted(major.get(), ServerTraits.OLDEST));
     }
-    var searched = configured.map(List::of).orElseGet(() -> usualPlaces(root, path));
-    var found = new ArrayList<PgBinaries>();
     var rejected = new ArrayList<String>();
+    var searched = configured.map(List::of).orElseGet(() -> usualPlaces(root, path));
+    var found = newest(searched, major, configured.isPresent(), rejected);
+    if (found.isEmpty() && configured.isPresent() && major.isPresent()) {
+      var other = majorOf(configured.get()).filter(it -> !it.equals(major.get()));
+      if (other.isPresent()) {
+        var renumbered =
+            configured.get().toString().replaceAll(number(other.get()), major.get().toString());
+        found =
+            newest(List.of(Path.of(renumbered)), major, true, rejected)
+                .or(() -> newest(usualPlaces(root, path), major, false, rejected));
+      }
+    }
+    return found
+        .<Search>map(Search.Found::new)
+        .orElseGet(() ->
+            new Search.Missing(advice(configured, major, rejected.stream().distinct().toList())));
+  }
+
+  /** By the path if the binaries have been removed. */
+  private static Optional<Integer> majorOf(Path directory) {
+    return version(directory)
+        .map(PgVersion::major)
+        .or(() ->
+            Pattern.compile(number("[12]\\d"))
+                .matcher(directory.toString())
+                .results()
+                .map(it -> Integer.valueOf(it.group()))
+                .reduce((_, last) -> last));
+  }
+
+  /** A regular expression for these digits as a whole number, but not as a minor version. */
+  private static String number(Object digits) {
+    return "(?<![\\d.])" + digits + "(?!\\d)";
+  }
+
+  /** Adds the directories that do not fit to {@code rejected}; empty ones only if {@code named}. */
+  private static Optional<PgBinaries> newest(
+      List<Path> searched, Optional<Integer> major, boolean named, List<String> rejected) {
+    var found = new ArrayList<PgBinaries>();
     for (var directory : searched) {
       var missing =
           NEEDED.stream()
@@ -61,17 +100,14 @@ public record PgBinaries(Path directory, PgVersion version) {
         found.add(new PgBinaries(directory, version.get()));
       } else if (version.isPresent()) {
         rejected.add(directory + " has version " + version.get());
-      } else if (configured.isPresent() || missing.size() < NEEDED.size()) {
+      } else if (named || missing.size() < NEEDED.size()) {
         rejected.add(
             missing.isEmpty()
                 ? directory + "/postgres could not be run"
                 : directory + " does not contain " + String.join(", ", missing));
       }
     }
-    return found.stream()
-        .max(Comparator.comparing(PgBinaries::version))
-        .<Search>map(Search.Found::new)
-        .orElseGet(() -> new Search.Missing(advice(configured, major, rejected)));
+    return found.stream().max(Comparator.comparing(PgBinaries::version));
   }
 
   /** The path of one program. */

@@ -5,6 +5,7 @@ import dev.matriarch.config.settings.PostgresSettings;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 
 /**
  * The programs and the user that fit the data directory. Finding them runs programs, which would be
@@ -24,15 +25,35 @@ public final class PostgresInstallation {
   }
 
   private final PostgresSettings settings;
+  private final Supplier<Optional<Integer>> clusterMajor;
   private final Map<Optional<Integer>, Tools> found = new ConcurrentHashMap<>();
   private final AcceptedParameters accepted = new AcceptedParameters();
 
   public PostgresInstallation(PostgresSettings settings) {
+    this(settings, Optional::empty);
+  }
+
+  /**
+   * For a running agent.
+   *
+   * @param clusterMajor the version of the cluster's data, if the record has it
+   */
+  public PostgresInstallation(PostgresSettings settings, Supplier<Optional<Integer>> clusterMajor) {
     this.settings = settings;
+    this.clusterMajor = clusterMajor;
   }
 
   public Search find() {
-    var major = PgVersion.majorOf(settings.dataDir());
+    return find(PgVersion.majorOf(settings.dataDir()).or(clusterMajor));
+  }
+
+  /** For a clone. The data that it replaces may be of the version before an upgrade. */
+  public Search findForClone() {
+    return find(clusterMajor.get().or(() -> PgVersion.majorOf(settings.dataDir())));
+  }
+
+  /** For data of this major version; empty: of any. */
+  public Search find(Optional<Integer> major) {
     var known = found.get(major);
     if (known != null) {
       return new Search.Found(known);

@@ -3,6 +3,7 @@ package dev.matriarch.actors.postgres.conf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.postgres.conf.PgConf.ServerRole;
+import dev.matriarch.actors.postgres.file.GenerationFile;
 import dev.matriarch.actors.postgres.process.PgVersion;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -59,6 +60,29 @@ class ConfPlaceTest {
         .endsWith("include '%s/postgresql.conf'\n".formatted(etc));
     assertThat(data.resolve("pg_hba.conf")).doesNotExist();
     assertThat(data.resolve("pg_hba.conf.replaced")).doesNotExist();
+  }
+
+  @Test
+  void debiansDirectoryFollowsTheVersionOfAcceptedData() throws IOException {
+    var old = folder.resolve("etc/postgresql/15/main");
+    var configured = new ConfPlace(data, old, Optional.empty());
+    write(new PgConf(configured, VERSION));
+    Files.writeString(data.resolve("PG_VERSION"), "17\n");
+    assertThat(configured.forVersionOfData()).isEqualTo(configured);
+
+    new GenerationFile(data).write(7);
+    write(new PgConf(configured.forVersionOfData(), VERSION));
+
+    var next = folder.resolve("etc/postgresql/17/main");
+    assertThat(next.resolve("postgresql.base.conf")).hasContent("work_mem = 5MB");
+    assertThat(data.resolve("postgresql.conf")).content().contains(next.toString());
+    assertThat(old.resolve("postgresql.conf")).doesNotExist();
+
+    Files.writeString(data.resolve("PG_VERSION"), "15\n");
+    write(new PgConf(configured.forVersionOfData(), VERSION));
+
+    assertThat(old.resolve("postgresql.conf")).exists();
+    assertThat(next.resolve("postgresql.conf")).doesNotExist();
   }
 
   @Test

@@ -8,6 +8,7 @@ import dev.matriarch.config.SettingsResult;
 import dev.matriarch.config.settings.ReplicaMethod;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.record.Generation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,6 +22,8 @@ class ReplicaScriptTest {
   private static final Endpoint LEADER = new Endpoint("127.0.0.1", 1);
 
   @TempDir private Path folder = Path.of("");
+
+  private Optional<Generation> generation = Optional.empty();
 
   /**
    * @param text of a shell script, in which {@code DATA} is the data directory
@@ -56,7 +59,8 @@ class ReplicaScriptTest {
             Optional.empty(),
             agent.scope(),
             agent.postgresql().orElseThrow(),
-            new RebuildMark(folder))
+            new RebuildMark(folder),
+            generation)
         .from(LEADER, new SourceWatch("replica", LEADER, _ -> Optional.empty(), _ -> {}));
   }
 
@@ -82,6 +86,18 @@ class ReplicaScriptTest {
     assertThat(make("echo $# >DATA/PG_VERSION", ", no_params: true"))
         .isInstanceOf(Outcome.Done.class);
     assertThat(folder.resolve("data/PG_VERSION")).hasContent("1");
+  }
+
+  @Test
+  void aBackupOfAnotherGenerationIsRemovedForTheNextMethod() throws IOException {
+    generation = Optional.of(new Generation(0xa1, 17, List.of(), 3, List.of(), List.of()));
+    var restore = "touch DATA/PG_VERSION; ";
+    for (var id : List.of("", "echo 00000000000000b2 >DATA/matriarch.generation")) {
+      assertThat(make(restore + id, "").toString()).contains("Failed", "Take a new backup");
+      assertThat(folder.resolve("data")).doesNotExist();
+    }
+    assertThat(make(restore + "echo 00000000000000a1 >DATA/matriarch.generation", ""))
+        .isInstanceOf(Outcome.Done.class);
   }
 
   @Test

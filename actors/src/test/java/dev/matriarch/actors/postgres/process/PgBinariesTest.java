@@ -78,6 +78,23 @@ class PgBinariesTest {
   }
 
   @Test
+  void aConfiguredDirectoryOfAnotherVersionGivesWayToThatOfTheData() throws IOException {
+    var usual = install("usr/lib/postgresql/17/bin", "17.6");
+    var old = install("opt/pg-15/bin", "15.12");
+    assertThat(found(find(Optional.of(old), Optional.of(17))).directory()).isEqualTo(usual);
+
+    var renumbered = install("opt/pg-17/bin", "17.5");
+    assertThat(found(find(Optional.of(old), Optional.of(17))).directory()).isEqualTo(renumbered);
+    Files.delete(old.resolve("postgres"));
+    assertThat(found(find(Optional.of(old), Optional.of(17))).directory()).isEqualTo(renumbered);
+
+    Files.delete(renumbered.resolve("pg_rewind"));
+    assertThat(missing(find(Optional.of(renumbered), Optional.of(17))))
+        .as("an incomplete one of the right version")
+        .contains("does not contain pg_rewind");
+  }
+
+  @Test
   void nothingInstalledSaysWhatToInstall() {
     assertThat(missing(find(Optional.empty(), Optional.empty())))
         .contains("Install the package postgresql ", "postgresql.bin_dir");

@@ -11,6 +11,7 @@ public sealed interface OperatorRequest
         RestartRequest,
         RestartSchedule,
         RebuildRequest,
+        AcceptDataRequest,
         RemovalRequest,
         SourceRequest,
         LeaveStoreRequest {}

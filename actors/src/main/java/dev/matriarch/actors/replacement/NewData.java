@@ -1,0 +1,122 @@
+package dev.matriarch.actors.replacement;
+
+import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.actors.postgres.data.DirectorySwap;
+import dev.matriarch.actors.postgres.file.GenerationFile;
+import dev.matriarch.actors.postgres.file.IncarnationFile;
+import dev.matriarch.actors.postgres.file.RebuildMark;
+import dev.matriarch.actors.postgres.os.OsUser;
+import dev.matriarch.actors.postgres.process.ControlData;
+import dev.matriarch.actors.postgres.process.PgVersion;
+import dev.matriarch.actors.postgres.process.PostgresInstallation;
+import dev.matriarch.actors.postgres.process.RunningPostmaster;
+import dev.matriarch.protocol.operator.AcceptDataPolicy;
+import dev.matriarch.protocol.operator.OfferedData;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Data on this host that is to replace the cluster's. All calls block.
+ *
+ * @param swap empty if the data is in the data directory
+ */
+public record NewData(PostgresHost host, Optional<DirectorySwap> swap) {
+
+  /**
+   * What was found.
+   *
+   * @param data empty if it cannot be read; a problem then says why
+   */
+  public record Inspection(Optional<OfferedData> data, List<String> problems) {}
+
+  /** The data in {@code directory}, or in the data directory if there is none or it was moved. */
+  public static NewData in(PostgresHost host, Optional<String> directory) throws IOException {
+    var control = host.resources().guardian().controlDir();
+    var swap = directory.map(it -> new DirectorySwap(host.dataDir(), control, it));
+    return new NewData(host, swap.isPresent() && swap.get().isDone() ? Optional.empty() : swap);
+  }
+
+  /** Changes nothing. */
+  public Inspection inspect() throws IOException {
+    var self = host.agent().name();
+    var problems = new ArrayList<String>();
+    Consumer<String> report = it -> problems.add("%s: %s".formatted(self, it));
+    running(host.dataDir()).ifPresent(report);
+    var directory = host.dataDir();
+    var mark = host.resources().mark();
+    if (swap.isPresent()) {
+      var problem = swap.get().problem(OsUser.of(host.dataDir()).name());
+      if (problem.isPresent()) {
+        report.accept(problem.get());
+        return new Inspection(Optional.empty(), problems);
+      }
+      directory = swap.get().source().orElseThrow();
+      running(directory).ifPresent(report);
+    } else if (mark.isSet() && !mark.isOf(RebuildMark.Work.DISOWNED)) {
+      report.accept("the data directory is incomplete: " + mark.describe());
+    }
+    var data = read(directory, report);
+    if (running(directory).isEmpty()) {
+      data.flatMap(it -> AcceptDataPolicy.problem(self, it)).ifPresent(problems::add);
+    }
+    return new Inspection(data, problems);
+  }
+
+  private static Optional<String> running(Path directory) {
+    return RunningPostmaster.in(directory)
+        .map(_ -> "PostgreSQL is running in %s. Stop it with pg_ctl.".formatted(directory));
+  }
+
+  private Optional<OfferedData> read(Path directory, Consumer<String> report) throws IOException {
+    var major = PgVersion.majorOf(directory);
+    if (major.isEmpty()) {
+      report.accept("%s is not a data directory".formatted(directory));
+      return Optional.empty();
+    }
+    var reading =
+        switch (host.resources().tools().find(major)) {
+          case PostgresInstallation.Search.Found(var tools) ->
+              ControlData.read(tools.binaries(), tools.user(), directory);
+          case PostgresInstallation.Search.Missing(var reason) ->
+              new ControlData.Reading.Unreadable(reason);
+        };
+    return switch (reading) {
+      case ControlData.Reading.Unreadable(var reason) -> {
+        report.accept(reason);
+        yield Optional.empty();
+      }
+      case ControlData.Reading.Read(var control) -> {
+        var isShutDown =
+            (control.state() == ControlData.State.SHUT_DOWN
+                    || control.state() == ControlData.State.SHUT_DOWN_IN_RECOVERY)
+                && Files.notExists(directory.resolve("backup_label"));
+        var position =
+            control
+                .minimumRecoveryEnd()
+                .filter(it -> it.compareTo(control.checkpoint()) > 0)
+                .orElse(control.checkpoint());
+        var id = new GenerationFile(directory).read();
+        yield Optional.of(
+            new OfferedData(control.systemIdentifier(), major.get(), position, isShutDown, id));
+      }
+    };
+  }
+
+  /** Puts data without problems into place, and gives it the ID of its generation. */
+  public void prepare(long id) throws IOException {
+    if (swap.isPresent()) {
+      // An older copy must not pass for the synchronous copy that it once was.
+      IncarnationFile.remove(swap.get().source().orElseThrow());
+      swap.get().run();
+      host.resources().mark().clear();
+    }
+    IncarnationFile.remove(host.dataDir());
+    host.resources().proposedGeneration().set(Optional.of(id));
+    host.generationFile().write(id);
+  }
+}

@@ -1,0 +1,133 @@
+package dev.matriarch.multijvm.upgrade;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.NodeFile;
+import dev.matriarch.multijvm.cluster.PostgresPrograms;
+import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.os.Launch;
+import dev.matriarch.multijvm.os.OsProcess;
+import dev.matriarch.multijvm.os.UncheckedFiles;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** Older data replaces the cluster's, although other members have more WAL. */
+class AcceptDataTest {
+  private static final String ROWS = "SELECT string_agg(n::text, ',' ORDER BY n) FROM t";
+
+  @Test
+  void anEarlierCopyReplacesTheDataAlsoOnAMemberThatReturnsLater() {
+    try (var cluster = TestCluster.inQuorumMode("accept-data", 3)) {
+      cluster.startAll();
+      var leader = cluster.awaitWhole();
+      var holder = cluster.others(leader).getFirst();
+      var absent = cluster.others(leader).getLast();
+      leader.execute("CREATE TABLE t AS SELECT 1 AS n");
+      var timeline = cluster.timeline();
+      restore(leader, holder.folder().resolve("restored"));
+      leader.execute("INSERT INTO t VALUES (2)");
+      awaitRows(cluster, "1,2");
+      absent.crash();
+      cluster.await(
+          absent + " to be unreachable",
+          TestCluster.PATIENCE,
+          () -> holder.rest().get("/cluster").body().contains("not heard"));
+
+      assertThatThrownBy(() ->
+              holder.operate("accept-data", holder.name(), "--directory", "../restored", "--force"))
+          .hasMessageContainingAll(
+              "nothing was changed",
+              "the cluster is not paused",
+              "running as primary on " + leader,
+              absent + " is unreachable",
+              "PostgreSQL is running in " + holder.dataDir(),
+              "must be beside the data directory");
+
+      assertThat(leader.rest().patch("/config", "{\"pause\": true}", TestCluster.PATIENCE).ok())
+          .isTrue();
+      for (var node : List.of(leader, holder)) {
+        cluster.await(
+            "the pause on " + node,
+            TestCluster.PATIENCE,
+            () -> node.rest().self().filter(it -> it.path("pause").asBoolean()).isPresent());
+        postgres("pg_ctl", "stop", "-D", node.dataDir().toString());
+      }
+      cluster.await(
+          "the stop to be reported",
+          TestCluster.PATIENCE,
+          () ->
+              !holder
+                  .rest()
+                  .post("/accept-data", "{\"step\": \"check\"}", TestCluster.PATIENCE)
+                  .body()
+                  .contains("running as primary"));
+      String[] accept = {
+        holder.name(), "--directory", "restored", "--ignore-unreachable", "--force"
+      };
+      assertThat(holder.operate("accept-data", accept)).contains("will be lost", "Success");
+      assertThat(holder.operate("accept-data", accept)).contains("has already been accepted");
+      holder.execute("INSERT INTO t VALUES (3)");
+      absent.start();
+
+      assertThat(cluster.awaitWhole()).isEqualTo(holder);
+      awaitRows(cluster, "1,3");
+      assertThat(cluster.timeline()).isGreaterThan(timeline + 1);
+      for (var node : cluster.nodes()) {
+        assertThat(UncheckedFiles.list(node.folder()))
+            .filteredOn(it -> it.toString().endsWith(".replaced"))
+            .hasSize(1);
+      }
+      assertThat(leader.log())
+          .anyMatch(it -> it.contains("the data was replaced by that of " + holder));
+    }
+  }
+
+  /** As a restore by hand, it ends on a timeline for which no leader was elected. */
+  private static void restore(JvmNode source, Path directory) {
+    var port = source.place().postgres().replaceFirst(".*:", "");
+    var copy = directory.toString();
+    postgres(
+        "pg_basebackup",
+        "-D",
+        copy,
+        "--checkpoint=fast",
+        "--no-sync",
+        "-d",
+        "host=127.0.0.1 port=%s user=replicator password=%s"
+            .formatted(port, NodeFile.REPLICATION_PASSWORD));
+    UncheckedFiles.write(directory.resolve("standby.signal"), "");
+    OsProcess.require(List.of("chown", "postgres", copy + "/standby.signal"));
+    postgres(
+        "pg_ctl",
+        "start",
+        "-D",
+        copy,
+        "-l",
+        copy + ".log",
+        "-o",
+        "-h '' -k " + directory.getParent());
+    postgres("pg_ctl", "promote", "-D", copy);
+    postgres("pg_ctl", "stop", "-D", copy);
+  }
+
+  private static void postgres(String program, String... arguments) {
+    var words =
+        new ArrayList<>(
+            List.of("setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups"));
+    words.add(PostgresPrograms.usual().path(program));
+    words.addAll(List.of(arguments));
+    new Launch(words).from(Path.of("/")).require();
+  }
+
+  private static void awaitRows(TestCluster cluster, String rows) {
+    cluster.await(
+        "the rows " + rows + " on all members",
+        TestCluster.PATIENCE,
+        () -> cluster.nodes().stream().allMatch(it -> it.tryQuery(ROWS).equals(Optional.of(rows))));
+  }
+}

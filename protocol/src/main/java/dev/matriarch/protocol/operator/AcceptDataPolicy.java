@@ -1,0 +1,132 @@
+package dev.matriarch.protocol.operator;
+
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.StandbyCluster;
+import dev.matriarch.protocol.postgres.PgRole;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.NodeView;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SequencedMap;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/** Whether a member's data may replace the cluster's. Problems are sentences for the operator. */
+public final class AcceptDataPolicy {
+  private static final Pattern IGNORES_GENERATIONS = Pattern.compile("0\\.[12]\\..*");
+
+  private AcceptDataPolicy() {}
+
+  /**
+   * Whether an earlier request has stored the change already. It must then be finished with the
+   * same ID. In every other case a new ID is needed, because other members' data may have this one.
+   */
+  public static boolean isAccepted(NodeId self, ClusterRecord record, OfferedData data) {
+    return !record.isPaused()
+        && record
+            .generation()
+            .filter(it -> it.id() == data.generation() && it.holders().contains(self))
+            .isPresent();
+  }
+
+  /** The problems that the member with the data sees in the cluster and in its own role. */
+  public static List<String> problems(NodeView view, boolean ignoresUnreachable) {
+    var known = view.record().filter(it -> it.systemIdentifier().isPresent());
+    if (known.isEmpty()) {
+      return List.of("the cluster has not been initialized");
+    }
+    var record = known.get();
+    if (!record.isElected()) {
+      return List.of(RecordChange.Replace.NOT_WITH_ETCD + ". Use Patroni's procedure.");
+    }
+    var problems = new ArrayList<String>();
+    if (StandbyCluster.isIn(record.config())) {
+      problems.add("the data of a standby cluster cannot be replaced");
+    }
+    if (!record.isPaused()) {
+      problems.add("the cluster is not paused. Run `matriarch pause --wait` first.");
+    }
+    problems.addAll(ofHolder(view.self()));
+    var reachable = view.everybody().stream().filter(it -> view.heard(it).isPresent()).toList();
+    if (!record.isMajority(Set.copyOf(reachable))) {
+      problems.add("a majority of the members is unreachable. Start their agents.");
+    }
+    for (var member : view.everybody()) {
+      view.heard(member)
+          .map(it -> ofReachable(it, member.equals(view.self().node())))
+          .orElseGet(() -> ofUnreachable(member, record, ignoresUnreachable))
+          .forEach(problems::add);
+    }
+    return problems;
+  }
+
+  private static List<String> ofHolder(MemberStatus self) {
+    if (self.postgres().isEmpty()) {
+      return List.of("%s is a witness, and has no data".formatted(self.node()));
+    }
+    var problems = new ArrayList<String>();
+    if (!self.tags().mayLead()) {
+      problems.add(
+          "%s cannot become the leader: %s"
+              .formatted(
+                  self.node(), self.tags().imposedBecause().orElse("it has the tag nofailover")));
+    }
+    if (self.rebuilding().isPresent()) {
+      problems.add(
+          "%s is being reinitialized or rewound. Wait until that has ended."
+              .formatted(self.node()));
+    }
+    return problems;
+  }
+
+  /** The holder checks its own server directly; its status may still show pg_upgrade's. */
+  private static List<String> ofReachable(MemberStatus member, boolean isHolder) {
+    var problems = new ArrayList<String>();
+    if (IGNORES_GENERATIONS.matcher(member.version()).matches()) {
+      problems.add(
+          "the agent of %s has version %s, which would keep using the old data. Upgrade it first."
+              .formatted(member.node(), member.version()));
+    }
+    if (!isHolder && member.role() == PgRole.PRIMARY) {
+      problems.add(
+          "PostgreSQL is running as primary on %s. Stop it with pg_ctl.".formatted(member.node()));
+    }
+    return problems;
+  }
+
+  private static List<String> ofUnreachable(NodeId member, ClusterRecord record, boolean ignored) {
+    if (record.elected().equals(Optional.of(member))) {
+      return List.of(
+          "%s was the last leader and is unreachable, so it may still be running as primary. Start its agent."
+              .formatted(member));
+    }
+    return ignored
+        ? List.of()
+        : List.of(
+            "%s is unreachable, so the version of its agent is unknown. Start the agent, or use --ignore-unreachable if it is newer than 0.2."
+                .formatted(member));
+  }
+
+  /** The problem of the stopped data itself. */
+  public static Optional<String> problem(NodeId self, OfferedData data) {
+    return data.isShutDown()
+        ? Optional.empty()
+        : Optional.of(
+            "the data of %s was not shut down cleanly. Start PostgreSQL on it, let the recovery finish, and stop it with pg_ctl."
+                .formatted(self));
+  }
+
+  /** One problem for each holder whose data differs from that of the first. */
+  public static List<String> differences(SequencedMap<NodeId, String> fingerprints) {
+    var first = fingerprints.firstEntry();
+    return fingerprints.entrySet().stream()
+        .filter(it -> !it.getValue().equals(first.getValue()))
+        .map(it ->
+            "the data of %s (%s) differs from that of %s (%s). Leave %1$s out; it is then cloned."
+                .formatted(it.getKey(), it.getValue(), first.getKey(), first.getValue()))
+        .toList();
+  }
+}

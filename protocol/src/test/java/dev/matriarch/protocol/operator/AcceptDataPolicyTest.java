@@ -1,0 +1,147 @@
+package dev.matriarch.protocol.operator;
+
+import static dev.matriarch.protocol.explain.Members.A;
+import static dev.matriarch.protocol.explain.Members.B;
+import static dev.matriarch.protocol.explain.Members.C;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.protocol.explain.Members;
+import dev.matriarch.protocol.explain.Members.One;
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.VoterSet;
+import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.NodeView;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The member b offers its data; a was the last leader. */
+class AcceptDataPolicyTest {
+  private static final NodeView HEALTHY = Members.healthy().view();
+  private static final OfferedData DATA =
+      new OfferedData("8002", 17, new Position(1, new Lsn(64)), true, 5);
+
+  private final TreeMap<NodeId, MemberStatus> heard = new TreeMap<>();
+  private ClusterRecord record =
+      HEALTHY.record().orElseThrow().withConfig(Map.of("pause", true), 5_000);
+
+  @BeforeEach
+  void allAreReachable() {
+    List.of(A, B, C).forEach(it -> hears(member(it)));
+  }
+
+  @Test
+  void aPausedClusterWithoutAPrimaryHasNoProblem() {
+    assertThat(problems(false)).isEmpty();
+    assertThat(AcceptDataPolicy.problem(B, DATA)).isEmpty();
+  }
+
+  @Test
+  void allProblemsAreNamedAtOnce() {
+    record = record.withConfig(Map.of("standby_cluster", Map.of("host", "source")), 5_000);
+    hears(member(A).primary());
+    hears(member(B).tags(Map.of("nofailover", true)));
+    hears(member(C).version("0.2.0"));
+
+    assertThat(problems(true))
+        .satisfiesExactly(
+            it -> assertThat(it).contains("standby cluster"),
+            it -> assertThat(it).contains("not paused"),
+            it -> assertThat(it).contains("b cannot become the leader", "nofailover"),
+            it -> assertThat(it).contains("running as primary on a"),
+            it -> assertThat(it).contains("agent of c has version 0.2.0"));
+  }
+
+  @Test
+  void aWitnessAndAClusterWithEtcdAreRefused() {
+    hears(member(B).witness());
+    assertThat(problems(false)).singleElement().asString().contains("b is a witness");
+
+    record = record.withVoters(VoterSet.ofUnheard(Set.of()), Optional.empty());
+    assertThat(problems(false)).singleElement().asString().contains("etcd");
+  }
+
+  @Test
+  void anUnreachableMemberCanBeIgnoredButNotTheLastLeaderOrAMajority() {
+    heard.remove(C);
+    assertThat(problems(false)).singleElement().asString().contains("--ignore-unreachable");
+    assertThat(problems(true)).isEmpty();
+
+    heard.remove(A);
+    assertThat(problems(true))
+        .satisfiesExactly(
+            it -> assertThat(it).contains("majority"),
+            it -> assertThat(it).contains("a was the last leader"));
+  }
+
+  @Test
+  void dataThatWasNotShutDownOrDiffersIsRefused() {
+    var crashed = new OfferedData("8002", 17, new Position(1, new Lsn(65)), false, 5);
+    assertThat(AcceptDataPolicy.problem(B, crashed).orElseThrow())
+        .contains("not shut down cleanly");
+
+    var holders =
+        new TreeMap<>(
+            Map.of(A, DATA.fingerprint(), B, DATA.fingerprint(), C, crashed.fingerprint()));
+    assertThat(AcceptDataPolicy.differences(holders))
+        .singleElement()
+        .asString()
+        .contains("Leave c out");
+  }
+
+  @Test
+  void anIdIsReusedOnlyToFinishItsOwnReplacement() {
+    var replaced = DATA.replacement(5, List.of(B)).apply(record);
+
+    assertThat(AcceptDataPolicy.isAccepted(B, replaced, DATA)).isTrue();
+    assertThat(AcceptDataPolicy.isAccepted(B, record, DATA)).as("not stored").isFalse();
+    assertThat(AcceptDataPolicy.isAccepted(C, replaced, DATA)).as("a clone").isFalse();
+    assertThat(AcceptDataPolicy.isAccepted(B, replaced.withConfig(record.config(), 5_000), DATA))
+        .as("a backup of this generation, restored in a later pause")
+        .isFalse();
+    assertThat(
+            AcceptDataPolicy.isAccepted(B, DATA.replacement(6, List.of(B)).apply(replaced), DATA))
+        .as("an earlier generation")
+        .isFalse();
+  }
+
+  private static One member(NodeId node) {
+    return new One(node).version("0.3.0");
+  }
+
+  private void hears(One member) {
+    heard.put(member.status().node(), member.status());
+  }
+
+  private List<String> problems(boolean ignoresUnreachable) {
+    var view =
+        new NodeView(
+            "main",
+            Objects.requireNonNull(heard.get(B)),
+            HEALTHY.detail(),
+            false,
+            Duration.ZERO,
+            Optional.empty(),
+            Optional.empty(),
+            heard,
+            new TreeMap<>(),
+            HEALTHY.configured(),
+            Optional.of(record),
+            Optional.empty(),
+            HEALTHY.settings(),
+            Duration.ZERO,
+            "",
+            HEALTHY.writePath(),
+            HEALTHY.failovers());
+    return AcceptDataPolicy.problems(view, ignoresUnreachable);
+  }
+}

@@ -140,11 +140,11 @@ public final class Journal {
   }
 
   private Optional<String> replacement(NodeState node) {
-    var before = record.map(ClusterRecord::generation);
+    var before = record;
     record = node.record().or(() -> record);
     return record
         .flatMap(ClusterRecord::generation)
-        .filter(it -> before.isPresent() && !before.get().equals(Optional.of(it)))
+        .filter(it -> before.isPresent() && !before.get().generation().equals(Optional.of(it)))
         .map(it ->
             "%s, the new one is %s"
                 .formatted(

@@ -5,6 +5,7 @@ import dev.matriarch.actors.postgres.Upstream;
 import dev.matriarch.actors.postgres.fence.FetchWal;
 import dev.matriarch.actors.postgres.fence.StandbyFence;
 import dev.matriarch.actors.postgres.guardian.Guardian;
+import dev.matriarch.actors.postgres.process.PgBinaries;
 import dev.matriarch.actors.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
@@ -31,6 +32,10 @@ final class FenceWork {
   private final Consumer<Guardian> watching;
   private final ReentrantLock inUse = new ReentrantLock();
   private Optional<StandbyFence> fence = Optional.empty();
+
+  /** That the fence starts PostgreSQL with; a major upgrade changes them. */
+  private Optional<PgBinaries> binaries = Optional.empty();
+
   private Optional<DynamicSettings> settings = Optional.empty();
 
   FenceWork(PostgresHost host, Consumer<Guardian> watching) {
@@ -124,12 +129,15 @@ final class FenceWork {
 
   private Made of(DynamicSettings dynamic) {
     settings = Optional.of(dynamic);
-    if (fence.isPresent()) {
-      return new Made.Ready(fence.get());
-    }
     return switch (host.resources().tools().find()) {
-      case PostgresInstallation.Search.Missing(var reason) -> new Made.Missing(reason);
+      case PostgresInstallation.Search.Missing(var reason) ->
+          fence.<Made>map(Made.Ready::new).orElse(new Made.Missing(reason));
+      case PostgresInstallation.Search.Found(var tools)
+          when binaries.equals(Optional.of(tools.binaries())) ->
+          new Made.Ready(fence.orElseThrow());
       case PostgresInstallation.Search.Found(var tools) -> {
+        fence.ifPresent(StandbyFence::close);
+        binaries = Optional.of(tools.binaries());
         var made =
             new StandbyFence(
                 host.fencePlace(tools),

@@ -103,7 +103,8 @@ public final class DataAcceptance {
         return OperatorAnswer.notPossible(refusal.get());
       }
       if (!view.everybody().containsAll(others.orElse(List.of()))) {
-        return new OperatorAnswer(Result.WRONG, "\"others\" must name members of the cluster");
+        return new OperatorAnswer(
+            Result.WRONG, "the field others must name members of the cluster");
       }
       var data = check.data().orElseThrow();
       var id =

@@ -15,7 +15,7 @@ sealed interface AcceptDataBody {
   static AcceptDataBody read(JsonNode json) {
     var directory = json.path("directory");
     if (!directory.isMissingNode() && !directory.isTextual()) {
-      return new Wrong("\"directory\" must be a string");
+      return new Wrong("the field directory must be a string");
     }
     var offer =
         new AcceptDataRequest.Offer(
@@ -26,26 +26,26 @@ sealed interface AcceptDataBody {
       case "binaries" ->
           json.path("major").isInt() && json.path("major").asInt() > 0
               ? new Read(new AcceptDataRequest.CheckBinaries(json.path("major").asInt()))
-              : new Wrong("\"major\" must be a major version, such as 17");
+              : new Wrong("the field major must be a major version, such as 17");
       case "prepare" -> change(json, offer, false);
       case "accept" -> change(json, offer, true);
       case "progress" -> new Read(new AcceptDataRequest.Progress());
-      default -> new Wrong("\"step\" must be check, binaries, prepare, accept or progress");
+      default -> new Wrong("the field step must be check, binaries, prepare, accept or progress");
     };
   }
 
   private static AcceptDataBody change(
       JsonNode json, AcceptDataRequest.Offer offer, boolean accepts) {
     if (!json.path("fingerprint").isTextual()) {
-      return new Wrong("\"fingerprint\" must be the one that the step check has returned");
+      return new Wrong("the field fingerprint must be the one that the step check has returned");
     }
     var id = json.optional("id").map(JsonNode::asText);
     var others = json.path("others").valueStream().map(JsonNode::asText).toList();
     if (id.map(it -> !it.matches("(?!0{16})[0-9a-f]{16}")).orElse(!others.isEmpty())) {
-      return new Wrong("\"id\" must be the one that the step prepare has returned");
+      return new Wrong("the field id must be the one that the step prepare has returned");
     }
     if (others.stream().anyMatch(String::isBlank)) {
-      return new Wrong("\"others\" must be a list of member names");
+      return new Wrong("the field others must be a list of member names");
     }
     var prepare =
         new AcceptDataRequest.Prepare(

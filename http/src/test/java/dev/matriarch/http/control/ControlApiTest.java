@@ -70,14 +70,13 @@ class ControlApiTest {
         "/switchover | {'leader': 'db1', 'scheduled_at': '2016-01-01T00:00'} | 400 |"
             + " '2016-01-01T00:00' has no time zone",
         "/switchover | {'leader': 'db1', 'scheduled_at': 'x'} | 422 | 'x' is not a valid time",
-        "/accept-data | {} | 400 | must be check",
-        "/accept-data | {'step': 'accept'} | 400 | the step check",
-        "/accept-data | {'step': 'check', 'directory': 1} | 400 | must be a string",
-        "/accept-data | {'step': 'binaries'} | 400 | must be a major version",
-        "/accept-data | {'step': 'accept', 'fingerprint': 'f', 'id': '0000000000000000'} | 400 |"
-            + " the step prepare",
-        "/accept-data | {'step': 'accept', 'fingerprint': 'f', 'others': ['db2']} | 400 | the step"
-            + " prepare",
+        "/accept-data | {} | 400 | the field step",
+        "/accept-data | {'step': 'accept'} | 400 | the field fingerprint",
+        "/accept-data | {'step': 'check', 'directory': 1} | 400 | the field directory",
+        "/accept-data | {'step': 'binaries'} | 400 | the field major",
+        "/accept-data | {'step': 'accept', 'fingerprint': 'f', 'id': '0'} | 400 | the field id",
+        "/accept-data | {'step': 'accept', 'fingerprint': 'f', 'others': ['b']} | 400 | the field"
+            + " id",
         "/restart    | {'schedule': 'x'}                   | 422 | 'x' is not a valid time",
         "/restart    | {'schedule': '2016-01-01T00:00'}    | 400 | '2016-01-01T00:00' has no time",
         "/switchover | {'leader': 'db1', 'candidate': 'db1'} | 400 | Switchover target and source"

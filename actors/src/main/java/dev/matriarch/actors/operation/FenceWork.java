@@ -141,7 +141,10 @@ final class FenceWork {
         var made =
             new StandbyFence(
                 host.fencePlace(tools),
-                () -> host.fencedStart(tools, settings.orElseThrow()),
+                () -> {
+                  host.logPaths(tools);
+                  return host.fencedStart(tools, settings.orElseThrow());
+                },
                 watching);
         fence = Optional.of(made);
         yield new Made.Ready(made);

@@ -303,7 +303,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
   }
 
   /** After a major upgrade the member's file may still name the paths of the old version. */
-  private void logPaths(Tools tools) {
+  public void logPaths(Tools tools) {
     var binDir = tools.binaries().directory();
     var configDir = ConfPlace.of(settings()).directory();
     if (!settings().binDir().orElse(binDir).equals(binDir)

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Older data replaces the cluster's, although other members have more WAL. */
@@ -48,24 +49,7 @@ class AcceptDataTest {
               "PostgreSQL is running in " + holder.dataDir(),
               "must be beside the data directory");
 
-      assertThat(leader.rest().patch("/config", "{\"pause\": true}", TestCluster.PATIENCE).ok())
-          .isTrue();
-      for (var node : List.of(leader, holder)) {
-        cluster.await(
-            "the pause on " + node,
-            TestCluster.PATIENCE,
-            () -> node.rest().self().filter(it -> it.path("pause").asBoolean()).isPresent());
-        postgres("pg_ctl", "stop", "-D", node.dataDir().toString());
-      }
-      cluster.await(
-          "the stop to be reported",
-          TestCluster.PATIENCE,
-          () ->
-              !holder
-                  .rest()
-                  .post("/accept-data", "{\"step\": \"check\"}", TestCluster.PATIENCE)
-                  .body()
-                  .contains("running as primary"));
+      pauseAndStop(cluster, leader, holder);
       String[] accept = {
         holder.name(), "--directory", "restored", "--ignore-unreachable", "--force"
       };
@@ -85,6 +69,59 @@ class AcceptDataTest {
       assertThat(leader.log())
           .anyMatch(it -> it.contains("the data was replaced by that of " + holder));
     }
+  }
+
+  @Tag("long")
+  @Test
+  void aFurtherMemberWithIdenticalDataIsNotCloned() {
+    try (var cluster = TestCluster.onLoopback("accept-data-twice", 3)) {
+      cluster.startAll();
+      var leader = cluster.awaitWhole();
+      var second = cluster.others(leader).getFirst();
+      leader.execute("CREATE TABLE t AS SELECT 1 AS n");
+      var restored = cluster.others(leader).getLast().folder().resolve("restored");
+      restore(leader, restored);
+      leader.execute("INSERT INTO t VALUES (2)");
+      pauseAndStop(cluster, leader, second);
+      String[] accept = {leader.name(), second.name(), "--force"};
+
+      replace(leader, restored);
+      assertThatThrownBy(() -> leader.operate("accept-data", accept))
+          .hasMessageContaining("Leave " + second + " out");
+      replace(second, restored);
+      var mark = second.logMark();
+      assertThat(leader.operate("accept-data", accept)).contains("Success");
+
+      cluster.awaitWhole().execute("INSERT INTO t VALUES (3)");
+      awaitRows(cluster, "1,3");
+      assertThat(second.logSince(mark)).noneMatch(it -> it.contains("creating a replica"));
+    }
+  }
+
+  private static void replace(JvmNode node, Path data) {
+    UncheckedFiles.delete(node.dataDir());
+    OsProcess.require(List.of("cp", "-a", data.toString(), node.dataDir().toString()));
+  }
+
+  private static void pauseAndStop(TestCluster cluster, JvmNode leader, JvmNode holder) {
+    assertThat(leader.rest().patch("/config", "{\"pause\": true}", TestCluster.PATIENCE).ok())
+        .isTrue();
+    for (var node : List.of(leader, holder)) {
+      cluster.await(
+          "the pause on " + node,
+          TestCluster.PATIENCE,
+          () -> node.rest().self().filter(it -> it.path("pause").asBoolean()).isPresent());
+      postgres("pg_ctl", "stop", "-D", node.dataDir().toString());
+    }
+    cluster.await(
+        "the stop to be reported",
+        TestCluster.PATIENCE,
+        () ->
+            !holder
+                .rest()
+                .post("/accept-data", "{\"step\": \"check\"}", TestCluster.PATIENCE)
+                .body()
+                .contains("running as primary"));
   }
 
   /** As a restore by hand, it ends on a timeline for which no leader was elected. */

@@ -1,6 +1,5 @@
 package dev.matriarch.actors.postgres.data;
 
-import dev.matriarch.actors.postgres.NonEmpty;
 import dev.matriarch.actors.postgres.file.DurableFiles;
 import dev.matriarch.actors.postgres.process.PgVersion;
 import dev.matriarch.protocol.postgres.Outcome;
@@ -117,7 +116,7 @@ public record DirectorySwap(Path dataDir, Path controlDir, String name) {
     var source = source().orElseThrow();
     var place = place();
     DurableFiles.replace(note(), identity(source, source));
-    if (NonEmpty.is(dataDir)) {
+    if (!DurableFiles.isEmptyOrAbsent(place)) {
       var now = LocalDateTime.now(ZoneId.systemDefault());
       switch (new MoveAside(dataDir, shared(source)).run("replaced", now)) {
         case Outcome.Done(var where) -> LOG.warn("keeping the old data directory: {}", where);
@@ -159,7 +158,7 @@ public record DirectorySwap(Path dataDir, Path controlDir, String name) {
     var original = original(link);
     return original.isPresent()
         && Files.notExists(link)
-        && NonEmpty.is(original.get())
+        && !DurableFiles.isEmptyOrAbsent(original.get())
         && !MoveAside.linksIn(place()).containsValue(original.get());
   }
 

@@ -12,6 +12,7 @@ public sealed interface OperatorRequest
         RestartRequest,
         RestartSchedule,
         RebuildRequest,
+        AcceptDataRequest,
         RemovalRequest,
         SourceRequest,
         LeaveStoreRequest {}

@@ -21,6 +21,7 @@ import java.util.function.Supplier;
  *
  * @param generation of the newest record that is known here
  * @param proposedGeneration the ID with which an operator is having the local data accepted
+ * @param startsDespitePause the agent would start any data that is put into the data directory
  */
 public record HostResources(
     GuardianHome guardian,
@@ -31,7 +32,8 @@ public record HostResources(
     MemberAddresses members,
     SlotFiles slotFiles,
     Latest<Optional<Generation>> generation,
-    Latest<Optional<Long>> proposedGeneration) {
+    Latest<Optional<Long>> proposedGeneration,
+    Latest<Boolean> startsDespitePause) {
   /**
    * That of an agent.
    *
@@ -51,6 +53,7 @@ public record HostResources(
         new MemberAddresses(source.get().otherHosts().values()),
         new SlotFiles(settings.dataDir()),
         generation,
-        new Latest<>(Optional.empty()));
+        new Latest<>(Optional.empty()),
+        new Latest<>(false));
   }
 }

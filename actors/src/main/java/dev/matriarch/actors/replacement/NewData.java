@@ -47,6 +47,11 @@ public record NewData(PostgresHost host, Optional<DirectorySwap> swap) {
     var problems = new ArrayList<String>();
     Consumer<String> report = it -> problems.add("%s: %s".formatted(self, it));
     running(host.dataDir()).ifPresent(report);
+    if (host.resources().startsDespitePause().get()) {
+      report.accept(
+          "the agent is trying to start PostgreSQL after a restart request. Restart the agent,"
+              + " which ends these attempts.");
+    }
     var directory = host.dataDir();
     var mark = host.resources().mark();
     if (swap.isPresent()) {

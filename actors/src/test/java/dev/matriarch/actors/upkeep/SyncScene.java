@@ -10,6 +10,7 @@ import dev.matriarch.actors.postgres.Upstream;
 import dev.matriarch.actors.postgres.data.BaseBackup;
 import dev.matriarch.actors.postgres.data.SourceWatch;
 import dev.matriarch.actors.postgres.os.HostClock;
+import dev.matriarch.actors.postgres.os.Latest;
 import dev.matriarch.actors.postgres.sync.SyncSettingRollout;
 import dev.matriarch.actors.postgres.sync.SyncSettingWriter;
 import dev.matriarch.protocol.model.Lsn;
@@ -100,7 +101,8 @@ public final class SyncScene implements AutoCloseable {
             site.members(),
             site.slotFiles(),
             site.generation(),
-            site.proposedGeneration()));
+            site.proposedGeneration(),
+            new Latest<>(false)));
   }
 
   /** The primary waits for nobody, its standby streams, and an agent has noted that. */

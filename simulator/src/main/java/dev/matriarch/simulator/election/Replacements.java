@@ -193,11 +193,17 @@ public final class Replacements {
   }
 
   private boolean isReady(ElectionHost host) {
-    return host.agent.isUp()
-        && world.pauses.isKnownTo(host)
+    if (!host.agent.isUp()) {
+      return false;
+    }
+    var node = host.agent.supervisor().node();
+    return world.pauses.isKnownTo(host)
         && !host.postgres.runs()
         && host.agent.state.local().primaryOn().isEmpty()
-        && host.agent.supervisor().node().leavesDataAlone(host.now());
+        && node.isPaused()
+        && node.work().isIdle()
+        && node.instance(host.now()).isDown()
+        && !node.startsDespitePause(host.now());
   }
 
   private void accept(Attempt current) {

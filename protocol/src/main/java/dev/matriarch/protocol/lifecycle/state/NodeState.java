@@ -262,12 +262,12 @@ public record NodeState(
         .isPresent();
   }
 
-  /** Whether PostgreSQL is down, and the agent will not start it while the pause lasts. */
-  public boolean leavesDataAlone(Duration now) {
+  /** Whether the agent is going to start the stopped PostgreSQL, even if the cluster is paused. */
+  public boolean startsDespitePause(Duration now) {
     var instance = instance(now);
-    var wouldStart =
-        instance instanceof Instance.Stopped && (work.stoppedByAgent() || restart.isPresent());
-    return isPaused() && work.isIdle() && instance.isDown() && !wouldStart;
+    return instance instanceof Instance.Stopped
+        && !isForeign(instance)
+        && (work.stoppedByAgent() || restart.isPresent());
   }
 
   /** Whether clients of a new primary wait for its first standby. Background work waits too. */

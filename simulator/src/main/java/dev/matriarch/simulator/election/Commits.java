@@ -108,7 +108,10 @@ final class Commits {
    */
   void elected(ElectionHost host, ClusterRecord record) {
     terms.merge(record.timeline(), record.term(), Math::max);
-    if (record.sync().isEmpty() || !world.referee.promisesCommits()) {
+    // An operator may have replaced its data since it proposed the record.
+    if (record.sync().isEmpty()
+        || !world.referee.promisesCommits()
+        || world.replacements.protects(host)) {
       return;
     }
     var wal =

@@ -64,7 +64,8 @@ public final class Replacements {
   }
 
   private void want() {
-    if (world.hostile) {
+    if (world.hostile
+        && world.referee.newestChosen().flatMap(ClusterRecord::systemIdentifier).isPresent()) {
       isWanted = true;
       carelessUntilUs = dice.hits(0.4) ? world.time.nowUs() + CARELESS_US : 0;
       step();
@@ -101,9 +102,7 @@ public final class Replacements {
       finish(attempt.orElseThrow(), chosen.orElseThrow());
       return;
     }
-    if (chosen.flatMap(ClusterRecord::systemIdentifier).isPresent()) {
-      attempt.ifPresentOrElse(this::accept, this::provide);
-    }
+    attempt.ifPresentOrElse(this::accept, this::provide);
     world.time.after(EVERY_US, this::step);
   }
 
@@ -229,7 +228,7 @@ public final class Replacements {
 
   /** Only the generation of the chosen record acknowledges commits. */
   void written(ElectionHost primary) {
-    if (!isUsed || primary.isStubborn()) {
+    if (!isUsed) {
       return;
     }
     var postgres = primary.postgres;

@@ -124,6 +124,10 @@ final class StoreRecovery {
     if (leader.isEmpty()) {
       return Optional.of("no leader");
     }
+    if (leader.get().agent instanceof StoreAgent agent
+        && agent.supervisor().node().switchover().isPresent()) {
+      return Optional.of("a switchover is in progress");
+    }
     var postgres = leader.get().postgres;
     if (postgres.phase != Postgres.Phase.PRIMARY || postgres.stopping) {
       return Optional.of("the leader's PostgreSQL is " + postgres.phase);

@@ -184,7 +184,7 @@ class PromoteTest {
   void usedOrOlderNumbersAreRefused() throws Exception {
     assertThat(b.promote(1, 1)).isInstanceOf(Promote.Result.NotPromoted.class);
     assertThat(b.promote(2, 1)).isInstanceOf(Promote.Result.NotPromoted.class);
-    assertThat(b.promote(1, 100_000)).isInstanceOf(Promote.Result.NotPromoted.class);
+    assertThat(b.promote(1, 1_000_000)).isInstanceOf(Promote.Result.NotPromoted.class);
     Files.writeString(b.dataDir().resolve("pg_wal/00000003.history"), "1\t0/1\tr\n");
     assertThat(b.promote(1, 3))
         .isInstanceOfSatisfying(

@@ -350,8 +350,21 @@ final class Referee {
 
   boolean canSpareVote(ElectionHost host) {
     var others =
-        world.hosts().stream().filter(it -> it != host).map(it -> it.disk.voter()).toList();
+        world.hosts().stream()
+            .filter(it -> it != host && !runsAnotherCluster(it))
+            .map(it -> it.disk.voter())
+            .toList();
     return adoptable().values().stream().allMatch(it -> it.isQuorum(others));
+  }
+
+  /** Another cluster's primary is never stopped, and its member does not vote while it runs. */
+  private boolean runsAnotherCluster(ElectionHost host) {
+    return host.postgres.foreign
+        && host.postgres.runs()
+        && !host.postgres
+            .wal
+            .map(Wal::systemIdentifier)
+            .equals(newestChosen().flatMap(ClusterRecord::systemIdentifier));
   }
 
   /**

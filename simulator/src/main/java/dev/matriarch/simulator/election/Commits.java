@@ -108,10 +108,7 @@ final class Commits {
    */
   void elected(ElectionHost host, ClusterRecord record) {
     terms.merge(record.timeline(), record.term(), Math::max);
-    // An operator may have replaced its data since it proposed the record.
-    if (record.sync().isEmpty()
-        || !world.referee.promisesCommits()
-        || world.replacements.protects(host)) {
+    if (record.sync().isEmpty() || !world.referee.promisesCommits()) {
       return;
     }
     var wal =

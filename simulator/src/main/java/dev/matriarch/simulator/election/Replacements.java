@@ -189,6 +189,7 @@ public final class Replacements {
     var change = new RecordChange.Replace(id, data.systemIdentifier(), 0, data.timeline(), holders);
     attempt = Optional.of(new Attempt(change, data, isUpgrade));
     providedAtUs = world.time.nowUs();
+    world.commits.forget(); // the operator has given them up
   }
 
   private boolean isReady(ElectionHost host) {

@@ -110,6 +110,7 @@ final class Sites {
               .postgres
               .replication
               .confirming(end)
+              .filter(it -> world.members().contains(it.node())) // not "<name> starting"
               .anyMatch(it -> isApart(world.host(it.node()), primary)),
           () -> primary.id + " acknowledges a commit that is on one site only");
     }

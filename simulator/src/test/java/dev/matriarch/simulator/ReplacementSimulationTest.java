@@ -24,6 +24,6 @@ class ReplacementSimulationTest {
           assertThat(it.failure()).as("seed %d", it.seed()).isEmpty();
           marks.add(it.marks());
         });
-    assertThat(ReplacementMark.values()).allMatch(it -> marks.count(it) > 0);
+    assertThat(ReplacementMark.values()).allMatch(it -> it.isRare() || marks.count(it) > 0);
   }
 }

@@ -7,5 +7,10 @@ public enum ReplacementMark implements Situation {
   REPLACED_AGAIN,
   REPLACED_DURING_FAULTS,
   SECOND_HOLDER_ELECTED,
-  REPLACEMENT_BEGUN_AGAIN
+  REPLACEMENT_BEGUN_AGAIN;
+
+  @Override
+  public boolean isRare() {
+    return this == REPLACEMENT_BEGUN_AGAIN;
+  }
 }

@@ -163,9 +163,9 @@ record SettingsWork(
   private List<String> refused(
       PostgresHost host, Map<String, Object> current, SettingsChange.Proposed proposed) {
     var before = DynamicSettingsReader.read(current).settings();
-    var all = new ArrayList<>(host.refused(proposed.settings()));
+    var all = new ArrayList<>(new StartCheck(host).refused(proposed.settings()));
     all.addAll(misplaced(host, SettingsReview.foreignKeys(current, proposed.config())));
-    all.addAll(host.lockouts(before, proposed.settings()));
+    all.addAll(new StartCheck(host).lockouts(before, proposed.settings()));
     proposed
         .settings()
         .standbyCluster()

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.actors.postgres.PgFixture;
+import dev.matriarch.actors.postgres.StartCheck;
 import dev.matriarch.actors.postgres.TestInstance;
 import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.os.HostClock;
@@ -99,15 +100,18 @@ class AccessTest {
     }
 
     var onlyTls = "hostssl app app all scram-sha-256";
-    assertThat(host.postgres.lockouts(host.dynamic(), dynamic(Map.of(), onlyTls)))
+    assertThat(new StartCheck(host.postgres).lockouts(host.dynamic(), dynamic(Map.of(), onlyTls)))
         .anyMatch(it -> it.startsWith("postgresql.pg_hba: ") && it.contains("ssl to on"));
-    assertThat(host.postgres.lockouts(dynamic(Map.of(), onlyTls), dynamic(Map.of(), onlyTls)))
+    assertThat(
+            new StartCheck(host.postgres)
+                .lockouts(dynamic(Map.of(), onlyTls), dynamic(Map.of(), onlyTls)))
         .as("what was wrong before")
         .isEmpty();
 
     makeServerCertificate();
     var tls = Map.<String, Object>of("ssl", "on");
-    assertThat(host.postgres.lockouts(host.dynamic(), dynamic(tls, onlyTls))).isEmpty();
+    assertThat(new StartCheck(host.postgres).lockouts(host.dynamic(), dynamic(tls, onlyTls)))
+        .isEmpty();
     configure(tls, onlyTls);
     assertAllLoginsWork();
     assertThat(asAgent("SELECT string_agg(DISTINCT type, ' ') FROM pg_hba_file_rules"))

@@ -2,6 +2,7 @@ package dev.matriarch.actors.operation;
 
 import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.Upstream;
+import dev.matriarch.actors.postgres.UpstreamConnection;
 import dev.matriarch.actors.postgres.fence.FetchWal;
 import dev.matriarch.actors.postgres.fence.StandbyFence;
 import dev.matriarch.actors.postgres.guardian.Guardian;
@@ -84,7 +85,11 @@ final class FenceWork {
         case Made.Missing(var reason) -> failed(Operation.FETCH, reason);
         case Made.Ready(var ready) ->
             switch (new FetchWal(ready, StandbyFence.Limits.DEFAULT)
-                .run(host.plainConninfo(from), upTo, allowed, FETCH_STANDSTILL)) {
+                .run(
+                    new UpstreamConnection(host).plainConninfo(from),
+                    upTo,
+                    allowed,
+                    FETCH_STANDSTILL)) {
               case FetchWal.Result.Fetched(var fenced) -> result(Operation.FETCH, fenced);
               case FetchWal.Result.NotFetched(var why, var fenced) ->
                   new OperationResult(Operation.FETCH, new Outcome.Failed(why), learned(fenced));

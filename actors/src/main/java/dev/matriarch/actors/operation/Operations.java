@@ -1,6 +1,7 @@
 package dev.matriarch.actors.operation;
 
 import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.actors.postgres.StartCheck;
 import dev.matriarch.actors.postgres.Upstream;
 import dev.matriarch.actors.postgres.data.Promote;
 import dev.matriarch.actors.postgres.data.Rewind;
@@ -250,7 +251,9 @@ public final class Operations {
   private void tryParameters(DynamicSettings dynamic) {
     if (!tried.equals(Optional.of(dynamic))) {
       tried = Optional.of(dynamic);
-      Thread.ofVirtual().name("parameters").start(() -> host.tryParameters(dynamic));
+      Thread.ofVirtual()
+          .name("parameters")
+          .start(() -> new StartCheck(host).tryParameters(dynamic));
     }
   }
 

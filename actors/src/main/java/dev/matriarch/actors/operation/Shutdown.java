@@ -4,6 +4,8 @@ import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.Script;
 import dev.matriarch.actors.postgres.os.NodeInbox;
 import dev.matriarch.actors.postgres.process.ControlData;
+import dev.matriarch.actors.postgres.process.DrainingStop;
+import dev.matriarch.actors.postgres.process.PgStop;
 import dev.matriarch.actors.postgres.process.RunningPostmaster;
 import dev.matriarch.config.settings.ScriptSettings;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
@@ -14,12 +16,15 @@ import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The blocking work of each {@link StopMode}. */
 record Shutdown(PostgresHost host, NodeInbox inbox) {
+  private static final Duration SICK_STOP_TIMEOUT = Duration.ofSeconds(1);
   private static final Logger LOG = LoggerFactory.getLogger(Shutdown.class);
 
   /** How long standbys may take to receive the last WAL, which holds no acknowledged commit. */
@@ -41,12 +46,11 @@ record Shutdown(PostgresHost host, NodeInbox inbox) {
         switch (mode) {
           case IMMEDIATE -> host.stop(true);
           case FAST -> host.stop(false);
-          case FAILING -> host.stopSick();
-          case DRAINING -> host.stopDraining(drain, dispensableSenders, true, _ -> {});
+          case FAILING -> stopSick();
+          case DRAINING -> stopDraining(drain, dispensableSenders, true, _ -> {});
           case HAND_OVER_ONCE_WRITTEN ->
-              host.stopDraining(drain, dispensableSenders, false, this::report);
-          case HAND_OVER_ONCE_SENT ->
-              host.stopDraining(drain, dispensableSenders, true, this::report);
+              stopDraining(drain, dispensableSenders, false, this::report);
+          case HAND_OVER_ONCE_SENT -> stopDraining(drain, dispensableSenders, true, this::report);
         };
     var held = outcome instanceof Outcome.Done && RunningPostmaster.isHeld(host.dataDir());
     if (mode == StopMode.FAST && outcome instanceof Outcome.Done && !held) {
@@ -77,5 +81,30 @@ record Shutdown(PostgresHost host, NodeInbox inbox) {
     } catch (IOException e) {
       LOG.warn("could not update the copies of the logical replication slots: {}", e.toString());
     }
+  }
+
+  /** Of a server that does not commit: in order, if that goes quickly. */
+  private Outcome stopSick() {
+    var fast = new PgStop(host.dataDir(), PgStop.Mode.FAST, SICK_STOP_TIMEOUT).run();
+    return fast instanceof Outcome.Done ? fast : host.stop(true);
+  }
+
+  /**
+   * A fast stop that does not wait for ever for standbys and logical subscribers.
+   *
+   * @param drain how long they may take, before the shutdown checkpoint and after it
+   * @param dispensable also {@code sent} and {@code written}: see {@link DrainingStop}
+   */
+  private Outcome stopDraining(
+      Duration drain, Set<Integer> dispensable, boolean sent, Consumer<ControlData> written) {
+    var timeout = host.settings().pgCtlTimeout();
+    return new DrainingStop(host.dataDir(), drain, timeout, this::state, dispensable, sent, written)
+        .run();
+  }
+
+  private Optional<ControlData.State> state() {
+    return host.control() instanceof ControlData.Reading.Read(var control)
+        ? Optional.of(control.state())
+        : Optional.empty();
   }
 }

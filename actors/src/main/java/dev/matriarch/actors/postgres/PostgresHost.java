@@ -1,7 +1,6 @@
 package dev.matriarch.actors.postgres;
 
 import dev.matriarch.actors.postgres.conf.ConfPlace;
-import dev.matriarch.actors.postgres.conf.Conninfo;
 import dev.matriarch.actors.postgres.conf.PgConf;
 import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.data.LeftoverCleanup;
@@ -13,7 +12,6 @@ import dev.matriarch.actors.postgres.file.PromotionFile;
 import dev.matriarch.actors.postgres.file.RebuildMark;
 import dev.matriarch.actors.postgres.guardian.Guardian;
 import dev.matriarch.actors.postgres.process.ControlData;
-import dev.matriarch.actors.postgres.process.DrainingStop;
 import dev.matriarch.actors.postgres.process.PgReload;
 import dev.matriarch.actors.postgres.process.PgStart;
 import dev.matriarch.actors.postgres.process.PgStop;
@@ -22,10 +20,8 @@ import dev.matriarch.actors.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.actors.postgres.process.RunningPostmaster;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
-import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
-import dev.matriarch.protocol.slot.SlotNames;
 import dev.matriarch.protocol.sync.IncarnationName;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.timeline.RestoreLimit;
@@ -34,9 +30,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -57,7 +51,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
 
   private static final Logger LOG = LoggerFactory.getLogger(PostgresHost.class);
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(5);
-  private static final Duration SICK_STOP_TIMEOUT = Duration.ofSeconds(1);
+
   private static final Duration IMMEDIATE_STOP_TIMEOUT = Duration.ofMillis(500);
 
   /** All settings in force. */
@@ -158,30 +152,6 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
     });
   }
 
-  /** Learns which parameters PostgreSQL refuses, and whether it is fit for the settings. */
-  public void tryParameters(DynamicSettings dynamic) {
-    if (resources.tools().find() instanceof PostgresInstallation.Search.Found(var tools)) {
-      files().tryOut(tools, dynamic);
-    }
-  }
-
-  /** What PostgreSQL would refuse of these settings, a sentence each. */
-  public List<String> refused(DynamicSettings dynamic) {
-    return resources.tools().find() instanceof PostgresInstallation.Search.Found(var tools)
-        ? files().refused(tools, dynamic)
-        : List.of();
-  }
-
-  /** How a change of the settings would lock agents out, a sentence each. */
-  public List<String> lockouts(DynamicSettings before, DynamicSettings after) {
-    if (!(resources.tools().find() instanceof PostgresInstallation.Search.Found(var tools))) {
-      return List.of();
-    }
-    // What was wrong before does not block a change of something else.
-    var known = files().lockouts(tools, before);
-    return files().lockouts(tools, after).stream().filter(it -> !known.contains(it)).toList();
-  }
-
   /** See {@link PgStart#rehearse}. */
   public Outcome rehearseStart(DynamicSettings dynamic) {
     return withTools(tools -> {
@@ -192,8 +162,13 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
 
   public Outcome startStandby(
       DynamicSettings dynamic, Optional<Upstream> upstream, Consumer<Guardian> watching) {
-    return withTools(
-        tools -> standby(tools, dynamic, upstream, applicationName(dynamic), watching));
+    return withTools(tools ->
+        standby(
+            tools,
+            dynamic,
+            upstream,
+            new UpstreamConnection(this).applicationName(dynamic),
+            watching));
   }
 
   /** Starts as standby that streams under {@code applicationName}. */
@@ -206,7 +181,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
     if (resources.numbers().clear() instanceof Outcome.Failed failed) {
       return failed;
     }
-    var role = role(dynamic, upstream, applicationName);
+    var role = new UpstreamConnection(this).role(dynamic, upstream, applicationName);
     return start(tools, dynamic, role, false, () -> 0, watching);
   }
 
@@ -217,54 +192,6 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
     return resources.numbers().clear() instanceof Outcome.Failed failed
         ? failed
         : start(tools, dynamic, role, false, () -> 0, watching);
-  }
-
-  private PgConf.ServerRole role(
-      DynamicSettings dynamic, Optional<Upstream> upstream, String applicationName) {
-    return upstream
-        .<PgConf.ServerRole>map(it ->
-            new PgConf.ServerRole.StandbyOf(
-                Optional.of(conninfo(it, applicationName)).filter(_ -> it.streams()),
-                slot(dynamic, it).filter(_ -> it.streams()),
-                it.limit()))
-        .orElseGet(PgConf.ServerRole.Fenced::new);
-  }
-
-  /** The slot through which this member streams from {@code upstream}. */
-  private Optional<String> slot(DynamicSettings dynamic, Upstream upstream) {
-    return upstream
-        .source()
-        .map(StandbyCluster::slot)
-        .orElseGet(() -> Optional.of(SlotNames.of(agent().name())).filter(_ -> dynamic.useSlots()));
-  }
-
-  /** For a stream that confirms nothing that counts. */
-  public Conninfo plainConninfo(Upstream upstream) {
-    return conninfo(upstream, agent().name().value());
-  }
-
-  private Conninfo conninfo(Upstream upstream, String applicationName) {
-    var name =
-        upstream.source().isPresent()
-            ? StandbyCluster.applicationName(agent().name(), agent().scope())
-            : applicationName;
-    var conninfo =
-        Conninfo.of(
-            upstream.postgres(),
-            settings().replication(),
-            name,
-            settings().pgpass(),
-            Conninfo.STREAM);
-    return upstream.source().map(it -> conninfo.toPrimaryAmong(it.hosts())).orElse(conninfo);
-  }
-
-  /** In synchronous mode what is confirmed counts for these data, not for this node. */
-  private String applicationName(DynamicSettings dynamic) {
-    var number =
-        incarnationFile().read() instanceof IncarnationFile.Reading.Found(var found)
-            ? Optional.of(found)
-            : Optional.<Long>empty();
-    return IncarnationName.ofStandby(agent().name(), dynamic.synchronous().mode(), number);
   }
 
   Outcome start(
@@ -336,34 +263,9 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
     };
   }
 
-  /** Of a server that does not commit: in order, if that goes quickly. */
-  public Outcome stopSick() {
-    var fast = new PgStop(dataDir(), PgStop.Mode.FAST, SICK_STOP_TIMEOUT).run();
-    return fast instanceof Outcome.Done ? fast : stop(true);
-  }
-
-  /**
-   * A fast stop that does not wait for ever for standbys and logical subscribers.
-   *
-   * @param drain how long they may take, before the shutdown checkpoint and after it
-   * @param dispensable also {@code sent} and {@code written}: see {@link DrainingStop}
-   */
-  public Outcome stopDraining(
-      Duration drain, Set<Integer> dispensable, boolean sent, Consumer<ControlData> written) {
-    var timeout = settings().pgCtlTimeout();
-    return new DrainingStop(dataDir(), drain, timeout, this::state, dispensable, sent, written)
-        .run();
-  }
-
-  private Optional<ControlData.State> state() {
-    return control() instanceof ControlData.Reading.Read(var control)
-        ? Optional.of(control.state())
-        : Optional.empty();
-  }
-
   /** See {@link dev.matriarch.actors.operation.FirstWalFile} for a timeline that just begins. */
   public Outcome follow(DynamicSettings dynamic, Upstream upstream, boolean begins) {
-    return follow(dynamic, upstream, applicationName(dynamic), begins);
+    return follow(dynamic, upstream, new UpstreamConnection(this).applicationName(dynamic), begins);
   }
 
   public Outcome followUnconfirming(DynamicSettings dynamic, Upstream upstream) {
@@ -372,7 +274,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
 
   private Outcome follow(DynamicSettings dynamic, Upstream upstream, String name, boolean begins) {
     return withTools(tools -> {
-      var role = role(dynamic, Optional.of(upstream), name);
+      var role = new UpstreamConnection(this).role(dynamic, Optional.of(upstream), name);
       var written =
           begins
               ? files().writeToBegin(tools, dynamic, role)

@@ -264,22 +264,6 @@ public final class Probe {
         .map(it -> new Seen.Down(it.systemIdentifier(), it.newest(), shutdown(it)));
   }
 
-  /**
-   * Data that an operator has restored is often on a timeline that no leader was elected for. This
-   * holds from the proposal on: the pause ends with it, and the data must not be moved aside then.
-   */
-  private boolean isAccepted(ControlData control, Optional<ClusterRecord> record) {
-    var id = generation.orElse(Generation.NONE);
-    var isProposed =
-        record.filter(ClusterRecord::isPaused).isPresent()
-            && host.resources().proposedGeneration().get().equals(Optional.of(id));
-    return isProposed
-        || record
-            .flatMap(ClusterRecord::generation)
-            .filter(it -> it.beginsWith(id, control.newest().timeline()))
-            .isPresent();
-  }
-
   private Seen noData(boolean remains) {
     var toRestore =
         host.agent().bootstrap().method() instanceof FoundingMethod.Command
@@ -318,5 +302,13 @@ public final class Probe {
     return control.state() == ControlData.State.SHUT_DOWN && !copied
         ? Shutdown.PRIMARY_CLEAN
         : Shutdown.STANDBY;
+  }
+
+  private boolean isAccepted(ControlData control, Optional<ClusterRecord> record) {
+    return TimelineOwnership.isAccepted(
+        generation.orElse(Generation.NONE),
+        control.newest().timeline(),
+        host.resources().proposedGeneration().get(),
+        record);
   }
 }

@@ -3,14 +3,19 @@ package dev.matriarch.actors.postgres;
 import dev.matriarch.actors.postgres.conf.ConfPlace;
 import dev.matriarch.actors.postgres.conf.HbaCheck;
 import dev.matriarch.actors.postgres.conf.PgConf;
+import dev.matriarch.actors.postgres.process.PostgresInstallation;
 import dev.matriarch.actors.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.actors.postgres.process.StartTrial;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Finds out, while the local PostgreSQL keeps running, whether it would fail to start. */
+/**
+ * Finds out, while the local PostgreSQL keeps running, whether it would fail to start, or refuse
+ * settings.
+ */
 public record StartCheck(PostgresHost host) {
 
   private static final String SESSION_LIBRARIES = "session_preload_libraries";
@@ -68,5 +73,30 @@ public record StartCheck(PostgresHost host) {
     return HbaCheck.byServer(host.local())
         .flatMap(it -> it.stream().findFirst())
         .map(it -> it.in("pg_hba.conf"));
+  }
+
+  /** Learns which parameters PostgreSQL refuses, and whether it is fit for the settings. */
+  public void tryParameters(DynamicSettings dynamic) {
+    if (host.resources().tools().find() instanceof PostgresInstallation.Search.Found(var tools)) {
+      host.files().tryOut(tools, dynamic);
+    }
+  }
+
+  /** What PostgreSQL would refuse of these settings, a sentence each. */
+  public List<String> refused(DynamicSettings dynamic) {
+    return host.resources().tools().find() instanceof PostgresInstallation.Search.Found(var tools)
+        ? host.files().refused(tools, dynamic)
+        : List.of();
+  }
+
+  /** How a change of the settings would lock agents out, a sentence each. */
+  public List<String> lockouts(DynamicSettings before, DynamicSettings after) {
+    if (!(host.resources().tools().find()
+        instanceof PostgresInstallation.Search.Found(var tools))) {
+      return List.of();
+    }
+    // What was wrong before does not block a change of something else.
+    var known = host.files().lockouts(tools, before);
+    return host.files().lockouts(tools, after).stream().filter(it -> !known.contains(it)).toList();
   }
 }

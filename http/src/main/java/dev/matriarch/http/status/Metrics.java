@@ -18,7 +18,6 @@ import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.PoolerReport;
 import dev.matriarch.protocol.status.Rehearsal;
 import dev.matriarch.protocol.store.state.StoreFacts;
-import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -31,23 +30,14 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/**
- * The metrics page, in Prometheus' text format, made from a picture at each call.
- *
- * <p>The lines are written by hand, as Patroni writes them: {@code scope} before {@code name}, and
- * numbers without exponent, because scripts cut them with {@code grep} and {@code awk}. A library
- * would also add {@code _total} to the names of Patroni's counters.
- */
+/** The agent's metrics, made from a snapshot at each call. */
 final class Metrics {
-  private final Map<String, String> labels = new LinkedHashMap<>();
   private final Optional<NodeSnapshot> picture;
-  private final StringBuilder page = new StringBuilder();
-
+  private final PrometheusText text;
   private final Optional<StoreFacts> store;
 
   private Metrics(Identity identity, Optional<NodeSnapshot> picture, Optional<StoreFacts> store) {
-    labels.put("scope", identity.scope());
-    labels.put("name", identity.name().value());
+    text = new PrometheusText(identity);
     this.picture = picture;
     this.store = store;
   }
@@ -66,8 +56,8 @@ final class Metrics {
       Optional<StoreFacts> store,
       Map<String, Instant> certificates) {
     var metrics = new Metrics(identity, picture, store);
-    metrics.head("patroni_version", "Agent version, with two digits per component", "gauge");
-    metrics.sample("patroni_version", metrics.labels, digits(identity.version()));
+    metrics.text.head("patroni_version", "Agent version, with two digits per component", "gauge");
+    metrics.text.sample("patroni_version", Map.of(), digits(identity.version()));
     metrics.addInstance();
     metrics.addPositions();
     metrics.addCluster();
@@ -78,7 +68,7 @@ final class Metrics {
     picture.map(NodeSnapshot::view).ifPresent(metrics::addSlots);
     picture.map(NodeSnapshot::view).ifPresent(metrics::addBackups);
     metrics.addCertificates(certificates);
-    return metrics.page.toString();
+    return metrics.text.page();
   }
 
   /** {@code 4.1.4} is 040104. */
@@ -126,7 +116,7 @@ final class Metrics {
         "patroni_postgres_timeline",
         "PostgreSQL timeline, 0 if unknown",
         it -> it.view().self().timeline().map(Integer::doubleValue));
-    gauge(
+    text.gauge(
         "patroni_postgres_state",
         "PostgreSQL state as a number, -1 if unknown",
         picture.flatMap(NodeSnapshot::state).map(Metrics::stateNumber).orElse(-1.0));
@@ -163,7 +153,7 @@ final class Metrics {
   }
 
   private void addCluster() {
-    gauge(
+    text.gauge(
         "patroni_cluster_unlocked",
         "1 if the cluster has no leader",
         picture.map(NodeSnapshot::unlocked).orElse(true) ? 1 : 0);
@@ -215,7 +205,7 @@ final class Metrics {
         .filter(it -> it.settings().standbyCluster().isEmpty())
         .flatMap(it -> it.self().poolers())
         .ifPresent(it ->
-            gauge(
+            text.gauge(
                 "matriarch_pgbouncer_routing",
                 "1 if all PgBouncer processes of this member route to the last known primary",
                 it.stream().allMatch(PoolerReport::routes) ? 1 : 0));
@@ -226,11 +216,11 @@ final class Metrics {
         "matriarch_term",
         "Election term of the newest cluster record on this member",
         it -> it.view().record().map(record -> (double) record.term()));
-    gauge(
+    text.gauge(
         "matriarch_lease_remaining_seconds",
         "Remaining time of this member's leader lease, 0 if it holds none",
         seconds(picture.map(NodeSnapshot::leaseLeft).orElse(Duration.ZERO)));
-    gauge(
+    text.gauge(
         "matriarch_commits_failing_seconds",
         "How long commits have been failing on this primary, 0 if they succeed",
         seconds(picture.map(it -> it.view().writePath().failingFor()).orElse(Duration.ZERO)));
@@ -248,18 +238,18 @@ final class Metrics {
   private void addForecast() {
     var loss = picture.flatMap(NodeSnapshot::leaderLoss);
     var successor = loss.flatMap(LeaderLoss::successor);
-    gauge(
+    text.gauge(
         "matriarch_successor",
         "1 if a standby would be promoted if the leader failed now",
         successor.isPresent() ? 1 : 0);
     successor.ifPresent(it -> {
-      head(
+      text.head(
           "matriarch_successor_info",
           "The member that would be promoted if the leader failed now",
           "gauge");
-      sample("matriarch_successor_info", with(Map.of("successor", it.value())), "1");
+      text.sample("matriarch_successor_info", Map.of("successor", it.value()), "1");
     });
-    gauge(
+    text.gauge(
         "matriarch_wal_at_risk_bytes",
         "Known amount of WAL that would be lost if the leader failed now, 0 in synchronous mode",
         loss.map(LeaderLoss::atRiskBytes).filter(it -> it < Long.MAX_VALUE).orElse(0L));
@@ -272,38 +262,39 @@ final class Metrics {
   /** Of the last fail-over that this node won; a phase that it did not have is not there. */
   private void addFailovers() {
     var log = picture.map(it -> it.view().failovers()).orElse(FailoverLog.EMPTY);
-    head(
+    text.head(
         "matriarch_failovers_total",
         "Failovers and switchovers to this member since its agent started",
         "counter");
-    sample("matriarch_failovers_total", labels, Long.toString(log.count()));
+    text.sample("matriarch_failovers_total", Map.of(), Long.toString(log.count()));
     value(
         "matriarch_heartbeat_gap_max_seconds",
         "Longest gap between the leader's heartbeats in the last 5 to 10 minutes",
         it -> Optional.of(seconds(log.heartbeats().gaps().longest(it.now()))));
-    head(
+    text.head(
         "matriarch_suspicions_cleared_total",
         "Number of times the leader was suspected to have failed but no failover followed",
         "counter");
-    sample("matriarch_suspicions_cleared_total", labels, Long.toString(log.heartbeats().cleared()));
+    text.sample(
+        "matriarch_suspicions_cleared_total", Map.of(), Long.toString(log.heartbeats().cleared()));
     if (log.last().isEmpty()) {
       return;
     }
     var last = log.last().getLast();
-    head(
+    text.head(
         "matriarch_failover_info",
         "Kind, members and cause of the last failover or switchover to this member",
         "gauge");
-    sample("matriarch_failover_info", kindOf(last), "1");
-    head(
+    text.sample("matriarch_failover_info", kindOf(last), "1");
+    text.head(
         "matriarch_failover_phase_ms",
         "Duration of each phase of the last failover or switchover to this member",
         "gauge");
     last.phases()
         .forEach((phase, took) ->
-            sample(
+            text.sample(
                 "matriarch_failover_phase_ms",
-                with(Map.of("phase", phase.text())),
+                Map.of("phase", phase.text()),
                 Long.toString(took.toMillis())));
   }
 
@@ -312,17 +303,17 @@ final class Metrics {
     var retained = "matriarch_slot_retained_bytes";
     var own = view.detail().slots().stream().filter(it -> !it.temporary()).toList();
     if (!own.isEmpty()) {
-      head(retained, "WAL that a replication slot retains on this member", "gauge");
+      text.head(retained, "WAL that a replication slot retains on this member", "gauge");
     }
     own.forEach(it ->
-        sample(
+        text.sample(
             retained,
-            with(Map.of("slot", it.name())),
+            Map.of("slot", it.name()),
             Long.toString(SlotOverview.retainedBytes(it, view.self()))));
     var state = "matriarch_slot_state";
     var judged = view.holdsLease() ? SlotOverview.of(view).slots() : List.<SlotSummary>of();
     if (!judged.isEmpty()) {
-      head(
+      text.head(
           state,
           "Whether a replication slot would survive a failover; only on the leader",
           "gauge");
@@ -331,7 +322,7 @@ final class Metrics {
       var more =
           new TreeMap<>(
               Map.of("slot", slot.name(), "state", slot.state().text(), "type", slot.type()));
-      sample(state, with(more), "1");
+      text.sample(state, more, "1");
     }
   }
 
@@ -342,11 +333,11 @@ final class Metrics {
       return;
     }
     var now = Instant.now().getEpochSecond();
-    gauge(
+    text.gauge(
         "matriarch_archive_failing_seconds",
         "How long the archiver has been unable to archive a WAL file, 0 if it works",
         report.get().archiver().map(it -> Math.max(0, now - it.since())).orElse(0L));
-    gauge(
+    text.gauge(
         "matriarch_backup_max_age_seconds",
         "The age at which the last good backup is overdue",
         seconds(settings.get().maxAge()));
@@ -354,15 +345,15 @@ final class Metrics {
         .get()
         .repository()
         .ifPresent(it -> {
-          gauge(
+          text.gauge(
               "matriarch_backup_last_success_timestamp_seconds",
               "End of the last good backup in epoch seconds, 0 if none is known",
               it.last().map(BackupReport.Backup::finishedAt).orElse(0L));
-          gauge(
+          text.gauge(
               "matriarch_archive_hole",
               "1 if the WAL archive lacks a file that a recovery from the last good backup needs",
               it.hole().isPresent() ? 1 : 0);
-          gauge(
+          text.gauge(
               "matriarch_backup_repository_error",
               "1 if the backup repository cannot be read, or its stanza does not match the data",
               it.error().isPresent() ? 1 : 0);
@@ -372,14 +363,14 @@ final class Metrics {
   private void addCertificates(Map<String, Instant> certificates) {
     var name = "matriarch_certificate_expiry_timestamp_seconds";
     if (!certificates.isEmpty()) {
-      head(
+      text.head(
           name,
           "Earliest expiry time of the certificates in a loaded file, in epoch seconds",
           "gauge");
     }
     new TreeMap<>(certificates)
         .forEach((key, at) ->
-            sample(name, with(Map.of("file", key)), Long.toString(at.getEpochSecond())));
+            text.sample(name, Map.of("file", key), Long.toString(at.getEpochSecond())));
   }
 
   private Map<String, String> kindOf(Failover it) {
@@ -388,13 +379,7 @@ final class Metrics {
     kind.put("from", it.from().map(NodeId::value).orElse(""));
     kind.put("to", it.to().value());
     kind.put("cause", it.causeInBrief());
-    return with(kind);
-  }
-
-  private Map<String, String> with(Map<String, String> more) {
-    var all = new LinkedHashMap<>(labels);
-    all.putAll(more);
-    return all;
+    return kind;
   }
 
   private static long heard(NodeSnapshot picture) {
@@ -440,42 +425,15 @@ final class Metrics {
                         || (role.isStandby() && hasRole(it, PgRole.STANDBY_LEADER))))
             .flatMap(it -> of.apply(it.view().self()))
             .map(Lsn::bytes);
-    head(name, help, "counter");
-    sample(name, labels, Long.toUnsignedString(bytes.orElse(0L)));
+    text.head(name, help, "counter");
+    text.sample(name, Map.of(), Long.toUnsignedString(bytes.orElse(0L)));
   }
 
   private void flag(String name, String help, Predicate<NodeSnapshot> condition) {
-    gauge(name, help, picture.filter(condition).isPresent() ? 1 : 0);
+    text.gauge(name, help, picture.filter(condition).isPresent() ? 1 : 0);
   }
 
   private void value(String name, String help, Function<NodeSnapshot, Optional<Double>> of) {
-    gauge(name, help, picture.flatMap(of).orElse(0.0));
-  }
-
-  private void gauge(String name, String help, double value) {
-    head(name, help, "gauge");
-    sample(name, labels, number(value));
-  }
-
-  private void head(String name, String help, String type) {
-    page.append("# HELP %s %s\n# TYPE %s %s\n".formatted(name, help, name, type));
-  }
-
-  private void sample(String name, Map<String, String> with, String value) {
-    var all =
-        with.entrySet().stream()
-            .map(it -> "%s=\"%s\"".formatted(it.getKey(), escaped(it.getValue())))
-            .collect(Collectors.joining(","));
-    page.append("%s{%s} %s\n".formatted(name, all, value));
-  }
-
-  /** Prometheus' documentation, "Text-based format". */
-  private static String escaped(String label) {
-    return label.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
-  }
-
-  /** {@code 5} and {@code 0.25}, never {@code 5.0} or {@code 6.7E7}. */
-  private static String number(double value) {
-    return BigDecimal.valueOf(value).stripTrailingZeros().toPlainString();
+    text.gauge(name, help, picture.flatMap(of).orElse(0.0));
   }
 }

@@ -37,11 +37,6 @@ public record Generation(
         formerHistory.stream().skip(excess).map(it -> it.withCourse(Optional.empty())).toList();
   }
 
-  /** Whether a directory with this ID, on this timeline, is as the operator has provided it. */
-  public boolean beginsWith(long dataId, int timeline) {
-    return id == dataId && timeline <= lastTimeline;
-  }
-
   /** The reason that the history gives for the first leader. */
   public String origin() {
     return "the data was replaced by that of %s (PostgreSQL %d); the former system identifier was %s"

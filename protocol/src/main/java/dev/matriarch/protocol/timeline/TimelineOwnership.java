@@ -50,4 +50,23 @@ public final class TimelineOwnership {
             isGiven(
                 self, timeline, promotedTo, known.map(ClusterRecord::history).orElse(List.of())));
   }
+
+  /**
+   * Whether an operator has provided this data, which is often on a timeline that no leader was
+   * elected for. This holds from the proposal on: the pause ends with it, and the data must not be
+   * moved aside then.
+   *
+   * @param id the generation ID in the directory
+   * @param proposed the ID that this agent is proposing
+   */
+  public static boolean isAccepted(
+      long id, int timeline, Optional<Long> proposed, Optional<ClusterRecord> known) {
+    var isProposed =
+        known.filter(ClusterRecord::isPaused).isPresent() && proposed.equals(Optional.of(id));
+    return isProposed
+        || known
+            .flatMap(ClusterRecord::generation)
+            .filter(it -> it.id() == id && timeline <= it.lastTimeline())
+            .isPresent();
+  }
 }

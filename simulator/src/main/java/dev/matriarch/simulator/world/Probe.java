@@ -114,10 +114,8 @@ final class Probe {
   private boolean isDisowned() {
     var record = supervisor.node().record();
     postgres.disowned &=
-        record
-            .flatMap(ClusterRecord::generation)
-            .filter(it -> it.beginsWith(postgres.generation, postgres.timeline()))
-            .isEmpty();
+        !TimelineOwnership.isAccepted(
+            postgres.generation, postgres.timeline(), Optional.empty(), record);
     postgres.disowned |=
         world.mutation != Mutation.HAND_PROMOTED_DATA_COUNT
             && postgres

@@ -26,6 +26,7 @@ import java.util.function.Consumer;
  * @param swap empty if the data is in the data directory
  */
 public record NewData(PostgresHost host, Optional<DirectorySwap> swap) {
+  private static final String UPGRADE_OUTPUT = "pg_upgrade_output.d";
 
   /**
    * What was found.
@@ -64,6 +65,13 @@ public record NewData(PostgresHost host, Optional<DirectorySwap> swap) {
       running(directory).ifPresent(report);
     } else if (mark.isSet() && !mark.isOf(RebuildMark.Work.DISOWNED)) {
       report.accept("the data directory is incomplete: " + mark.describe());
+    }
+    // The control file of a failed upgrade looks like that of a complete one.
+    if (Files.exists(directory.resolve(UPGRADE_OUTPUT))) {
+      report.accept(
+          ("%s contains %s, which pg_upgrade leaves when it fails. Repeat initdb and pg_upgrade. If"
+                  + " the last run did print \"Upgrade Complete\", remove %2$s.")
+              .formatted(directory, UPGRADE_OUTPUT));
     }
     var data = read(directory, report);
     if (running(directory).isEmpty()) {

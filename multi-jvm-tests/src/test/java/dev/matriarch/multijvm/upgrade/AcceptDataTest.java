@@ -10,6 +10,8 @@ import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.Launch;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.UncheckedFiles;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +24,7 @@ class AcceptDataTest {
   private static final String ROWS = "SELECT string_agg(n::text, ',' ORDER BY n) FROM t";
 
   @Test
-  void anEarlierCopyReplacesTheDataAlsoOnAMemberThatReturnsLater() {
+  void anEarlierCopyReplacesTheDataAlsoOnAMemberThatReturnsLater() throws IOException {
     try (var cluster = TestCluster.inQuorumMode("accept-data", 3)) {
       cluster.startAll();
       var leader = cluster.awaitWhole();
@@ -53,6 +55,11 @@ class AcceptDataTest {
       String[] accept = {
         holder.name(), "--directory", "restored", "--ignore-unreachable", "--force"
       };
+      var failedUpgrade = holder.folder().resolve("restored/pg_upgrade_output.d");
+      Files.createDirectory(failedUpgrade);
+      assertThatThrownBy(() -> holder.operate("accept-data", accept))
+          .hasMessageContaining("which pg_upgrade leaves when it fails");
+      Files.delete(failedUpgrade);
       assertThat(holder.operate("accept-data", accept)).contains("will be lost", "Success");
       assertThat(holder.operate("accept-data", accept)).contains("has already been accepted");
       holder.execute("INSERT INTO t VALUES (3)");

@@ -265,11 +265,14 @@ class FailoverTest {
     }
   }
 
-  /** From when all answer. */
+  /**
+   * Limits the time from when all agents respond. Their start is not measured: it takes up to 25 s
+   * of CPU time, and agents that are ready, also those of other tests, have priority over it.
+   */
   private static void awaitJoined() {
     CLUSTER.await(
         "the REST API of all",
-        Duration.ofSeconds(30),
+        TestCluster.PATIENCE,
         () -> CLUSTER.nodes().stream().allMatch(it -> it.rest().self().isPresent()));
     var took =
         CLUSTER.await("one Pekko cluster", ONE_CLUSTER, () -> CLUSTER.isJoined(CLUSTER.nodes()));

@@ -7,6 +7,8 @@ import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.actors.postgres.os.Latest;
 import dev.matriarch.actors.replacement.DataAcceptance;
 import dev.matriarch.actors.replacement.ReplacementProposal;
+import dev.matriarch.actors.restore.ClusterControl;
+import dev.matriarch.actors.restore.Restores;
 import dev.matriarch.protocol.election.state.ElectionEffect.Verdict;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
@@ -20,6 +22,7 @@ import dev.matriarch.protocol.operator.request.RebuildRequest;
 import dev.matriarch.protocol.operator.request.RemovalRequest;
 import dev.matriarch.protocol.operator.request.RestartRequest;
 import dev.matriarch.protocol.operator.request.RestartSchedule;
+import dev.matriarch.protocol.operator.request.RestoreRequest;
 import dev.matriarch.protocol.operator.request.ScheduledRestart;
 import dev.matriarch.protocol.operator.request.SettingsRequest;
 import dev.matriarch.protocol.operator.request.SourceRequest;
@@ -37,6 +40,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
@@ -51,6 +55,7 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 public final class Operator extends AbstractBehavior<Operator.Command> {
 
   private static final Duration TICK = Duration.ofSeconds(1);
+  private static final Duration OWN_REQUEST_TIMEOUT = Duration.ofMinutes(10);
 
   /** What this actor reacts to; the private commands are its notes to itself. */
   public sealed interface Command {}
@@ -114,6 +119,9 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   private final ServerRequests server;
   private final DataAcceptance acceptance;
 
+  /** Absent on a witness. */
+  private final Optional<Restores> restores;
+
   /** Switchovers that the supervisor has not answered yet. */
   private int switching;
 
@@ -142,6 +150,13 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
                         patience(),
                         scheduler),
                 with.view()::get));
+    var control =
+        new ClusterControl(
+            request ->
+                AskPattern.<Command, OperatorAnswer>ask(
+                    self, it -> new Ask(request, it), OWN_REQUEST_TIMEOUT, scheduler),
+            with.view()::get);
+    restores = with.host().map(it -> new Restores(it, control));
     schedules = new Schedules(with, this::propose, here);
     timers.startTimerWithFixedDelay(new Tick(), TICK);
   }
@@ -153,7 +168,15 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
 
   @Override
   public Receive<Command> createReceive() {
-    return newReceiveBuilder().onAnyMessage(this::on).build();
+    return newReceiveBuilder()
+        .onAnyMessage(this::on)
+        .onSignal(
+            PostStop.class,
+            _ -> {
+              restores.ifPresent(Restores::close);
+              return this;
+            })
+        .build();
   }
 
   private Behavior<Command> on(Command command) {
@@ -173,6 +196,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
           view()
               .ifPresentOrElse(
                   it -> acceptance.take(request, it, replyTo::tell), () -> replyTo.tell(notYet()));
+      case Ask(RestoreRequest request, var replyTo) -> restore(request, replyTo::tell);
       case Ask(SourceRequest _, var replyTo) -> checkSource(replyTo::tell);
       case Ask(RemovalRequest(var member), var replyTo) -> remove(member, replyTo::tell);
       case Ask(LeaveStoreRequest(var begins), var replyTo) ->
@@ -189,14 +213,27 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
       case Answered(var id, var answer) -> answered(id, answer);
       case Unanswered(var id, var answer) -> answered(id, answer);
 
-      case Tick() ->
-          view()
-              .ifPresent(it ->
-                  schedules.beginWhatIsDue(
-                      it, (due, reply) -> carryOut(due, false, reply), this::restart));
+      case Tick() -> view().ifPresent(this::tick);
       case GoOn(var work) -> work.run();
     }
     return this;
+  }
+
+  private void tick(NodeView view) {
+    schedules.beginWhatIsDue(view, (due, reply) -> carryOut(due, false, reply), this::restart);
+    if (view.record().isPresent()) {
+      restores.ifPresent(Restores::resume);
+    }
+  }
+
+  private void restore(RestoreRequest request, Consumer<OperatorAnswer> reply) {
+    if (restores.isEmpty()) {
+      reply.accept(OperatorAnswer.notPossible("this member is a witness, and has no data"));
+    } else if (view().flatMap(NodeView::record).isEmpty()) {
+      reply.accept(notYet());
+    } else {
+      restores.get().take(request, reply);
+    }
   }
 
   private void answered(long id, OperatorAnswer answer) {

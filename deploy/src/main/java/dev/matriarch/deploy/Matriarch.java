@@ -20,6 +20,7 @@ import dev.matriarch.deploy.cli.client.CliFailure;
 import dev.matriarch.deploy.cli.client.Connection;
 import dev.matriarch.deploy.cli.client.Dialect;
 import dev.matriarch.deploy.cli.data.AcceptDataCommand;
+import dev.matriarch.deploy.cli.data.RestoreCommand;
 import dev.matriarch.deploy.cli.pause.MaintenanceCommand;
 import dev.matriarch.deploy.cli.pause.PauseCommand;
 import dev.matriarch.deploy.cli.pause.ResumeCommand;
@@ -79,6 +80,7 @@ public final class Matriarch implements Callable<Integer> {
           ApplyTlsCommand.class,
           ReinitCommand.class,
           RemoveCommand.class,
+          RestoreCommand.class,
           AcceptDataCommand.class,
           LeaveStoreCommand.class,
           DemoteClusterCommand.class,

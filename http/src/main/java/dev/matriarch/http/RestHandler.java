@@ -178,7 +178,9 @@ final class RestHandler {
                   who(caller),
                   caller.address().getHostAddress(),
                   OrderNote.reason(path, query, body));
-          LOG.info("{}", note.text());
+          if (!orders.isPoll(path, body)) {
+            LOG.info("{}", note.text());
+          }
           return orders.answer(method, path, query, body);
         })
         .thenCompose(answer -> answer);

@@ -6,10 +6,13 @@ import dev.matriarch.actors.postgres.os.OsUser;
 import dev.matriarch.actors.postgres.os.PgCommand;
 import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.IntConsumer;
 import java.util.regex.Pattern;
@@ -22,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * agent's environment, as they are for {@code archive_command}. Each call blocks until the program
  * exits, and an interrupt kills the program.
  */
-record PgBackRest(PostgresHost host, String stanza) {
+public record PgBackRest(PostgresHost host, String stanza) {
   private static final Logger LOG = LoggerFactory.getLogger(PgBackRest.class);
   private static final Duration READ_TIMEOUT = Duration.ofMinutes(3);
   private static final int MESSAGE_LENGTH_MAX = 1500;
@@ -31,8 +34,10 @@ record PgBackRest(PostgresHost host, String stanza) {
   private static final Pattern WAL_FILE =
       Pattern.compile("^(?:[0-9A-F]{24}(?=-)|[0-9A-F]{8}\\.history$)", Pattern.MULTILINE);
 
+  private static final Pattern TABLESPACE = Pattern.compile("(?m)^ +.* \\((\\d+)\\) => (/.*)$");
+
   /** A command failed; the message is for the operator. */
-  static final class Failure extends RuntimeException {
+  public static final class Failure extends RuntimeException {
     private static final long serialVersionUID = 1;
 
     Failure(String message) {
@@ -41,7 +46,7 @@ record PgBackRest(PostgresHost host, String stanza) {
   }
 
   /** The output goes through a file, because it can be too large for the agent's heap. */
-  Stanza info() throws IOException {
+  public Stanza info() throws IOException {
     try (var output = SecretFile.of(host.agentDir(), "", OsUser.of(host.dataDir()).switchTo())) {
       var _ = read(shell("\"$@\" >\"$0\"", output), "info", "--output=json");
       return StanzaJson.read(stanza, output.path());
@@ -49,11 +54,56 @@ record PgBackRest(PostgresHost host, String stanza) {
   }
 
   /** The names of the WAL files in one directory of the archive. */
-  Set<String> archived(Stanza.Database database, String directory) {
+  public Set<String> archived(Stanza.Database database, String directory) {
     var path = "archive/%s/%s/%s".formatted(stanza, database.archiveId(), directory);
     var listing =
         read(List.of(), "repo-ls", "--repo=" + database.repository(), path.replaceFirst("/$", ""));
     return WAL_FILE.matcher(listing).results().map(it -> it.group()).collect(Collectors.toSet());
+  }
+
+  /** Reads a timeline history file of the archive. */
+  public TimelineHistory history(Stanza.Database database, String file) {
+    var path = "archive/%s/%s/%s".formatted(stanza, database.archiveId(), file);
+    return TimelineHistory.parse(
+        read(List.of(), "repo-get", "--repo=" + database.repository(), path));
+  }
+
+  /** The directories of a backup's tablespaces, by OID. Older versions list them only as text. */
+  public Map<String, String> tablespaces(Stanza.Backup backup) {
+    var repository = "--repo=" + backup.database().repository();
+    return TABLESPACE
+        .matcher(read(List.of(), "info", repository, "--set=" + backup.summary().label()))
+        .results()
+        .collect(Collectors.toMap(it -> it.group(1), it -> it.group(2)));
+  }
+
+  /**
+   * Copies a backup into empty directories, without recovery settings. Whatever pgBackRest's
+   * configuration says, it writes to no directory that has content.
+   *
+   * @param tablespaces the directory for each OID
+   */
+  public void restore(
+      int repository,
+      String label,
+      Path target,
+      Map<String, Path> tablespaces,
+      IntConsumer progress)
+      throws IOException {
+    var options =
+        new ArrayList<>(
+            List.of(
+                "--repo=" + repository,
+                "--set=" + label,
+                "--pg1-path=" + target,
+                "--type=none",
+                "--no-delta",
+                "--reset-db-include",
+                "--reset-link-all",
+                "--reset-link-map",
+                "--reset-recovery-option"));
+    tablespaces.forEach((oid, it) -> options.add("--tablespace-map=%s=%s".formatted(oid, it)));
+    write("restore", options, progress);
   }
 
   private String read(List<String> prefix, String command, String... options) {
@@ -61,7 +111,7 @@ record PgBackRest(PostgresHost host, String stanza) {
   }
 
   /**
-   * Runs a command that connects to PostgreSQL and writes to the repository.
+   * Runs a command that copies data, and may connect to PostgreSQL.
    *
    * @param progress gets the percentage of the data that is copied
    */

@@ -112,11 +112,12 @@ final class StanzaJson {
             backup.path("type").asText(),
             backup.at("/timestamp/start").asLong(),
             backup.at("/timestamp/stop").asLong());
+    var bytes = backup.at("/info/size").asLong();
     var hasErrors = backup.path("error").asBoolean();
     return Optional.of(
         new Entry(
             backup.at("/database/repo-key").asInt(),
             backup.at("/database/id").asInt(),
-            it -> new Stanza.Backup(summary, it, first, last, hasErrors)));
+            it -> new Stanza.Backup(summary, it, first, last, hasErrors, bytes)));
   }
 }

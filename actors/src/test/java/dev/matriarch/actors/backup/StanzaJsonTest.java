@@ -43,7 +43,7 @@ class StanzaJsonTest {
     assertThat(stanza.backups())
         .containsExactly(
             new Stanza.Backup(
-                new BackupReport.Backup("2F", "diff", 1, 2), second, SEGMENT, SEGMENT, true));
+                new BackupReport.Backup("2F", "diff", 1, 2), second, SEGMENT, SEGMENT, true, 0));
     assertThat(stanza.errors()).containsExactly("repo3: [PathOpenError] denied");
   }
 

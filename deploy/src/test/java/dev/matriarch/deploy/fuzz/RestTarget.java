@@ -29,6 +29,7 @@ final class RestTarget implements Target {
           "/reinitialize",
           "/remove",
           "/accept-data",
+          "/restore",
           "/leave-store",
           "/config");
 

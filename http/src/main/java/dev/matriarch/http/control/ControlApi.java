@@ -14,6 +14,7 @@ import dev.matriarch.protocol.operator.request.OperatorRequest;
 import dev.matriarch.protocol.operator.request.RebuildRequest;
 import dev.matriarch.protocol.operator.request.RemovalRequest;
 import dev.matriarch.protocol.operator.request.RestartSchedule;
+import dev.matriarch.protocol.operator.request.RestoreRequest;
 import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
 import dev.matriarch.protocol.operator.request.ScheduledTime;
 import dev.matriarch.protocol.operator.request.SettingsRequest;
@@ -45,6 +46,7 @@ public record ControlApi(AgentAccess sources) {
   private static final String REINITIALIZE = "/reinitialize";
   private static final String BACKUP = "/backup";
   private static final String ACCEPT_DATA = "/accept-data";
+  private static final String RESTORE = "/restore";
   private static final String REMOVE = "/remove";
   private static final String DOCTOR = "/doctor";
   private static final String RELOAD = "/reload";
@@ -55,7 +57,7 @@ public record ControlApi(AgentAccess sources) {
   /** Whether a call is one of these; all others change nothing. */
   public boolean takes(String method, String path) {
     return switch (path) {
-      case ACCEPT_DATA -> method.equals("POST");
+      case ACCEPT_DATA, RESTORE -> method.equals("POST");
       case SWITCHOVER, RESTART -> method.equals("POST") || method.equals("DELETE");
       case FAILOVER, REINITIALIZE, RELOAD, REMOVE, RESTART_AGENT, LEAVE_STORE ->
           method.equals("POST");
@@ -66,6 +68,15 @@ public record ControlApi(AgentAccess sources) {
       case CONFIG -> method.equals("PATCH") || method.equals("PUT");
       default -> false;
     };
+  }
+
+  /**
+   * Whether a call only asks for progress. A terminal repeats it for hours, so it is not logged.
+   */
+  public boolean isPoll(String path, String body) {
+    return path.equals(RESTORE)
+        && RequestJson.read(body) instanceof RequestJson.Read(var json)
+        && RestoreBody.read(json) instanceof RestoreBody.Read(RestoreRequest.Status _);
   }
 
   /**
@@ -131,15 +142,14 @@ public record ControlApi(AgentAccess sources) {
       case ACCEPT_DATA ->
           switch (AcceptDataBody.read(json)) {
             case AcceptDataBody.Wrong(var why) -> now(Answer.text(400, why));
+            case AcceptDataBody.Read(AcceptDataRequest.Check check) -> ask(check, ControlApi::json);
             case AcceptDataBody.Read(var request) ->
-                ask(
-                    request,
-                    it ->
-                        request instanceof AcceptDataRequest.Check
-                                && it.result() == OperatorAnswer.Result.DONE
-                            ? new Answer(
-                                200, Optional.of(new Answer.Content(Answer.Form.JSON, it.text())))
-                            : Answer.text(status(it.result()), it.text()));
+                ask(request, it -> Answer.text(status(it.result()), it.text()));
+          };
+      case RESTORE ->
+          switch (RestoreBody.read(json)) {
+            case RestoreBody.Wrong(var why) -> now(Answer.text(400, why));
+            case RestoreBody.Read(var request) -> ask(request, ControlApi::json);
           };
       case REMOVE ->
           member(json, "member")
@@ -181,11 +191,14 @@ public record ControlApi(AgentAccess sources) {
       return now(Answer.text(400, "the request body contains no settings to change"));
     }
     return ask(
-        new SettingsRequest(replaces, json.toString(), query.first("expected")),
-        it ->
-            it.result() == OperatorAnswer.Result.DONE
-                ? new Answer(200, Optional.of(new Answer.Content(Answer.Form.JSON, it.text())))
-                : Answer.text(status(it.result()), it.text()));
+        new SettingsRequest(replaces, json.toString(), query.first("expected")), ControlApi::json);
+  }
+
+  /** For a request whose answer is JSON if it succeeds. */
+  private static Answer json(OperatorAnswer answer) {
+    return answer.result() == OperatorAnswer.Result.DONE
+        ? new Answer(200, Optional.of(new Answer.Content(Answer.Form.JSON, answer.text())))
+        : Answer.text(status(answer.result()), answer.text());
   }
 
   private CompletionStage<Answer> ask(

@@ -70,6 +70,12 @@ class ControlApiTest {
         "/switchover | {'leader': 'db1', 'scheduled_at': '2016-01-01T00:00'} | 400 |"
             + " '2016-01-01T00:00' has no time zone",
         "/switchover | {'leader': 'db1', 'scheduled_at': 'x'} | 422 | 'x' is not a valid time",
+        "/restore | {} | 400 | the field step",
+        "/restore | {'step': 'begin'} | 400 | the field to",
+        "/restore | {'step': 'begin', 'to': '2027-03-14 02:00'} | 400 | the field to",
+        "/restore | {'step': 'begin', 'to': 'latest', 'confirm': 'no'} | 400 | the field confirm",
+        "/restore | {'step': 'confirm'} | 400 | the field directory",
+        "/restore | {'step': 'finish', 'directories': 'a'} | 400 | the field directories",
         "/accept-data | {} | 400 | the field step",
         "/accept-data | {'step': 'accept'} | 400 | the field fingerprint",
         "/accept-data | {'step': 'check', 'directory': 1} | 400 | the field directory",

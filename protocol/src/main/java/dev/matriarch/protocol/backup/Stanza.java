@@ -33,11 +33,13 @@ public record Stanza(
    * @param firstSegment name of the first WAL segment that makes it consistent
    * @param lastSegment name of the last one
    * @param hasErrors pgBackRest found invalid page checksums
+   * @param bytes the size of the restored data
    */
   public record Backup(
       BackupReport.Backup summary,
       Database database,
       String firstSegment,
       String lastSegment,
-      boolean hasErrors) {}
+      boolean hasErrors,
+      long bytes) {}
 }

@@ -34,36 +34,64 @@ public final class AcceptDataPolicy {
 
   /** The problems that the member with the data sees in the cluster and in its own role. */
   public static List<String> problems(NodeView view, boolean ignoresUnreachable) {
-    var known = view.record().filter(it -> it.systemIdentifier().isPresent());
-    if (known.isEmpty()) {
-      return List.of("the cluster has not been initialized");
+    var problems = new ArrayList<>(beforePause(view, ignoresUnreachable));
+    if (ofRecord(view).isPresent()) {
+      return problems;
     }
-    var record = known.get();
-    if (!record.isElected()) {
-      return List.of(RecordChange.Replace.NOT_WITH_ETCD + ". Use Patroni's procedure.");
+    if (!view.record().orElseThrow().isPaused()) {
+      problems.addFirst("the cluster is not paused. Run `matriarch pause --wait` first.");
     }
-    var problems = new ArrayList<String>();
-    if (StandbyCluster.isIn(record.config())) {
-      problems.add("the data of a standby cluster cannot be replaced");
+    // The holder checks its own server directly; its status may still show pg_upgrade's.
+    view.everybody().stream()
+        .filter(it -> !it.equals(view.self().node()))
+        .filter(it -> view.heard(it).filter(heard -> heard.role() == PgRole.PRIMARY).isPresent())
+        .map("PostgreSQL is running as primary on %s. Stop it with pg_ctl."::formatted)
+        .forEach(problems::add);
+    return problems;
+  }
+
+  /** The problems that pausing the cluster and stopping its primary would leave. */
+  public static List<String> beforePause(NodeView view, boolean ignoresUnreachable) {
+    var problems = new ArrayList<>(ofHolder(view));
+    if (ofRecord(view).isPresent()) {
+      return problems;
     }
-    if (!record.isPaused()) {
-      problems.add("the cluster is not paused. Run `matriarch pause --wait` first.");
-    }
-    problems.addAll(ofHolder(view.self()));
+    var record = view.record().orElseThrow();
     var reachable = view.everybody().stream().filter(it -> view.heard(it).isPresent()).toList();
     if (!record.isMajority(Set.copyOf(reachable))) {
       problems.add("a majority of the members is unreachable. Start their agents.");
     }
     for (var member : view.everybody()) {
       view.heard(member)
-          .map(it -> ofReachable(it, member.equals(view.self().node())))
+          .map(AcceptDataPolicy::ofReachable)
           .orElseGet(() -> ofUnreachable(member, record, ignoresUnreachable))
           .forEach(problems::add);
     }
     return problems;
   }
 
-  private static List<String> ofHolder(MemberStatus self) {
+  /** The problems that do not depend on the other members. */
+  public static List<String> ofHolder(NodeView view) {
+    if (ofRecord(view).isPresent()) {
+      return List.of(ofRecord(view).get());
+    }
+    var problems = new ArrayList<>(ofRole(view.self()));
+    if (StandbyCluster.isIn(view.record().orElseThrow().config())) {
+      problems.add("the data of a standby cluster cannot be replaced");
+    }
+    return problems;
+  }
+
+  private static Optional<String> ofRecord(NodeView view) {
+    var record = view.record().filter(it -> it.systemIdentifier().isPresent());
+    if (record.isEmpty()) {
+      return Optional.of("the cluster has not been initialized");
+    }
+    return Optional.of(RecordChange.Replace.NOT_WITH_ETCD + ". Use Patroni's procedure.")
+        .filter(_ -> !record.get().isElected());
+  }
+
+  private static List<String> ofRole(MemberStatus self) {
     if (self.postgres().isEmpty()) {
       return List.of("%s is a witness, and has no data".formatted(self.node()));
     }
@@ -82,19 +110,12 @@ public final class AcceptDataPolicy {
     return problems;
   }
 
-  /** The holder checks its own server directly; its status may still show pg_upgrade's. */
-  private static List<String> ofReachable(MemberStatus member, boolean isHolder) {
-    var problems = new ArrayList<String>();
-    if (IGNORES_GENERATIONS.matcher(member.version()).matches()) {
-      problems.add(
-          "the agent of %s has version %s, which would keep using the old data. Upgrade it first."
-              .formatted(member.node(), member.version()));
-    }
-    if (!isHolder && member.role() == PgRole.PRIMARY) {
-      problems.add(
-          "PostgreSQL is running as primary on %s. Stop it with pg_ctl.".formatted(member.node()));
-    }
-    return problems;
+  private static List<String> ofReachable(MemberStatus member) {
+    return IGNORES_GENERATIONS.matcher(member.version()).matches()
+        ? List.of(
+            "the agent of %s has version %s, which would keep using the old data. Upgrade it first."
+                .formatted(member.node(), member.version()))
+        : List.of();
   }
 
   private static List<String> ofUnreachable(NodeId member, ClusterRecord record, boolean ignored) {

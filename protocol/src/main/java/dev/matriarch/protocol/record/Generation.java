@@ -39,7 +39,8 @@ public record Generation(
 
   /** The reason that the history gives for the first leader. */
   public String origin() {
-    return "the data was replaced by that of %s (PostgreSQL %d); the former system identifier was %s"
-        .formatted(holders.getFirst(), major, formerIdentifiers.getLast());
+    return "%s %s (PostgreSQL %d); the former system identifier was %s"
+        .formatted(
+            HistoryEntry.REPLACEMENT, holders.getFirst(), major, formerIdentifiers.getLast());
   }
 }

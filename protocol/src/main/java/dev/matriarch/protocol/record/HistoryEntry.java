@@ -35,6 +35,9 @@ public record HistoryEntry(
 
   public static final String PROMOTION = "the standby cluster was promoted";
 
+  /** How the reason of a generation's first election begins. */
+  static final String REPLACEMENT = "the data was replaced by that of";
+
   /** With an unknown parent. */
   public HistoryEntry(
       long term, int timeline, Lsn fork, NodeId leader, Optional<String> at, String reason) {
@@ -56,6 +59,10 @@ public record HistoryEntry(
   @JsonIgnore
   public boolean isBootstrap() {
     return reason.equals(BOOTSTRAP);
+  }
+
+  public boolean beginsGeneration() {
+    return reason.startsWith(REPLACEMENT);
   }
 
   public HistoryEntry withFork(Lsn newFork, String newAt) {

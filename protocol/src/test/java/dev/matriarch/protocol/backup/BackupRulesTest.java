@@ -61,9 +61,9 @@ class BackupRulesTest {
     assertThat(
             lastGood(
                 FIRST,
-                new Stanza.Backup(FIRST.summary(), OURS, at, at, true),
-                new Stanza.Backup(FIRST.summary(), otherCluster, at, at, false),
-                new Stanza.Backup(FIRST.summary(), otherMajor, at, at, false)))
+                new Stanza.Backup(FIRST.summary(), OURS, at, at, true, 0),
+                new Stanza.Backup(FIRST.summary(), otherCluster, at, at, false, 0),
+                new Stanza.Backup(FIRST.summary(), otherMajor, at, at, false, 0)))
         .contains(FIRST);
   }
 
@@ -146,7 +146,8 @@ class BackupRulesTest {
         OURS,
         segment(timeline, first),
         segment(timeline, last),
-        false);
+        false,
+        0);
   }
 
   private static String segment(int timeline, int number) {

@@ -53,7 +53,7 @@ class AcceptDataPolicyTest {
     hears(member(C).version("0.2.0"));
 
     assertThat(problems(true))
-        .satisfiesExactly(
+        .satisfiesExactlyInAnyOrder(
             it -> assertThat(it).contains("standby cluster"),
             it -> assertThat(it).contains("not paused"),
             it -> assertThat(it).contains("b cannot become the leader", "nofailover"),

@@ -28,6 +28,19 @@ final class LocalSocket {
    */
   static Optional<Connection> open(Path dataDir, String database, Properties properties)
       throws SQLException {
+    try {
+      return connect(dataDir, database, properties);
+    } catch (SQLException e) {
+      if (isTurnedAway(e)) {
+        return Optional.empty();
+      }
+      throw e;
+    }
+  }
+
+  /** As {@link #open}, but a refusal is thrown. */
+  static Optional<Connection> connect(Path dataDir, String database, Properties properties)
+      throws SQLException {
     var socket = PidFile.read(dataDir).flatMap(it -> path(it, dataDir)).filter(Files::exists);
     if (socket.isEmpty()) {
       return Optional.empty();
@@ -36,19 +49,8 @@ final class LocalSocket {
     PGProperty.SOCKET_FACTORY.set(local, UnixSocketFactory.class.getName());
     PGProperty.SOCKET_FACTORY_ARG.set(local, socket.get().toString());
     PGProperty.SSL_MODE.set(local, "disable");
-    try {
-      return Optional.ofNullable(
-          new Driver()
-              .connect(
-                  "jdbc:postgresql://localhost/"
-                      + URLEncoder.encode(database, StandardCharsets.UTF_8),
-                  local));
-    } catch (SQLException e) {
-      if (isTurnedAway(e)) {
-        return Optional.empty();
-      }
-      throw e;
-    }
+    var url = "jdbc:postgresql://localhost/" + URLEncoder.encode(database, StandardCharsets.UTF_8);
+    return Optional.ofNullable(new Driver().connect(url, local));
   }
 
   private static Optional<Path> path(PidFile file, Path dataDir) {

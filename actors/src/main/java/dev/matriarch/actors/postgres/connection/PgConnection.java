@@ -177,6 +177,15 @@ public record PgConnection(
     return connection;
   }
 
+  /** As {@link #open}, to another server on this host, and only by its Unix socket. */
+  public Connection openBySocket(Path dataDir, Duration answerTimeout) throws SQLException {
+    var properties = properties(SHORT_JOB, answerTimeout);
+    PGProperty.OPTIONS.set(
+        properties, SessionSettings.options(sessionSettings(PgVersion.majorOf(dataDir))));
+    return LocalSocket.connect(dataDir, database, properties)
+        .orElseThrow(() -> new SQLException("no server has a socket in " + dataDir, "08001"));
+  }
+
   /** A server refuses a login that sets a parameter of a later version. */
   private SortedMap<String, String> sessionSettings(Optional<Integer> major) {
     var settings = SessionSettings.forQueries(new ServerTraits(major.orElse(ServerTraits.OLDEST)));

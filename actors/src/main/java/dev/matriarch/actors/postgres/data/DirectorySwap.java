@@ -176,8 +176,12 @@ public record DirectorySwap(Path dataDir, Path controlDir, String name) {
     return targets;
   }
 
-  /** Where the data is. A symbolic link stays, also while its target is missing. */
   private Path place() throws IOException {
+    return place(dataDir);
+  }
+
+  /** Where the data is. A symbolic link stays, also while its target is missing. */
+  public static Path place(Path dataDir) throws IOException {
     if (Files.exists(dataDir)) {
       return dataDir.toRealPath();
     }

@@ -42,6 +42,30 @@ public record MoveAside(Path dataDir, Set<Path> shared) {
     this(dataDir, Set.of());
   }
 
+  /** What is appended to the names of the directories. */
+  public static String suffix(String reason, LocalDateTime now) {
+    return ".%s.%s".formatted(now.format(STAMP), reason);
+  }
+
+  /**
+   * Deletes a data directory whose name has a {@link #suffix}, and the linked directories that have
+   * the same one. Any other may be in use.
+   */
+  public static void delete(Path directory) throws IOException {
+    var suffix = Pattern.compile(SUFFIX + "$").matcher(directory.toString());
+    if (!suffix.find() || Files.isSymbolicLink(directory)) {
+      throw new IOException(directory + " is not a directory that was moved aside");
+    }
+    var all = new ArrayList<>(linksIn(directory).values());
+    all.add(directory);
+    for (var each : all) {
+      if (each.toString().endsWith(suffix.group())) {
+        DurableFiles.deleteContent(each);
+        DurableFiles.delete(each);
+      }
+    }
+  }
+
   /** The directories that were moved aside from here, oldest first. */
   public List<Path> earlier() throws IOException {
     var real = Files.exists(dataDir) ? dataDir.toRealPath() : dataDir;
@@ -60,7 +84,7 @@ public record MoveAside(Path dataDir, Set<Path> shared) {
     if (running.isPresent()) {
       return new Outcome.Failed("could not move the data directory aside: " + running.get());
     }
-    var suffix = ".%s.%s".formatted(now.format(STAMP), reason);
+    var suffix = suffix(reason, now);
     var moved = new ArrayDeque<Path>();
     Path real;
     Map<Path, Path> links;
@@ -115,7 +139,7 @@ public record MoveAside(Path dataDir, Set<Path> shared) {
   }
 
   /** Links to directories outside, by their place in the data directory. */
-  static Map<Path, Path> linksIn(Path real) throws IOException {
+  public static Map<Path, Path> linksIn(Path real) throws IOException {
     var links = new LinkedHashMap<Path, Path>();
     for (var place : linkPlaces(real)) {
       if (Files.isSymbolicLink(place) && Files.isDirectory(place)) {

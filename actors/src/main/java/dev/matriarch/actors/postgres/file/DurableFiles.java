@@ -60,7 +60,7 @@ public final class DurableFiles {
   }
 
   /** Removes a file if it is there. */
-  static void delete(Path file) throws IOException {
+  public static void delete(Path file) throws IOException {
     if (Files.deleteIfExists(file)) {
       syncDirectory(parentOf(file));
     }

@@ -45,6 +45,10 @@ public record GenerationFile(Path dataDir) {
     var _ = OwnedFile.replace(file(), text.getBytes(StandardCharsets.US_ASCII), dataDir);
   }
 
+  public void delete() throws IOException {
+    DurableFiles.delete(file());
+  }
+
   private Path file() {
     return dataDir.resolve(NAME);
   }

@@ -65,7 +65,7 @@ public final class OwnedFile {
   }
 
   /** As {@link #replace}, readable for nobody but the owner, and written also if equal. */
-  static void replacePrivate(Path file, byte[] text, Path dataDir) throws IOException {
+  public static void replacePrivate(Path file, byte[] text, Path dataDir) throws IOException {
     var like = Files.getFileAttributeView(dataDir, PosixFileAttributeView.class).readAttributes();
     write(
         file,

@@ -44,11 +44,24 @@ public final class Roles {
    *     functions belong to one database
    */
   public static Outcome ensure(Connection connection, PostgresSettings settings) {
+    return ensure(connection, settings, false);
+  }
+
+  /** As {@link #ensure}, for restored data, in which the superuser may have an older password. */
+  public static Outcome ensureWithSuperuser(Connection connection, PostgresSettings settings) {
+    return ensure(connection, settings, true);
+  }
+
+  private static Outcome ensure(
+      Connection connection, PostgresSettings settings, boolean includesSuperuser) {
     try {
       connection.setAutoCommit(false);
       try {
         for (var set : SESSION) {
           execute(connection, set);
+        }
+        if (includesSuperuser) {
+          ensureRole(connection, settings.superuser(), "LOGIN", "rolcanlogin");
         }
         ensureReplication(connection, settings);
         ensureRewind(connection, settings);

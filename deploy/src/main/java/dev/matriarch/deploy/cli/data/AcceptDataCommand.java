@@ -89,7 +89,7 @@ public final class AcceptDataCommand extends ChangeCommand {
     return 0;
   }
 
-  private static Member member(ClusterReport cluster, String name) {
+  static Member member(ClusterReport cluster, String name) {
     return cluster
         .member(name)
         .orElseThrow(() -> new CliFailure("%s is not a member of the cluster".formatted(name)));

@@ -13,6 +13,7 @@ public sealed interface OperatorRequest
         RestartSchedule,
         RebuildRequest,
         AcceptDataRequest,
+        RestoreRequest,
         RemovalRequest,
         SourceRequest,
         LeaveStoreRequest {}

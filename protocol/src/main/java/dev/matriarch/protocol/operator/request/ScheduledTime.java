@@ -9,6 +9,7 @@ import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
 import java.time.format.ResolverStyle;
 import java.time.temporal.ChronoField;
+import java.time.temporal.TemporalAccessor;
 import java.util.Locale;
 import java.util.Optional;
 
@@ -63,21 +64,26 @@ public sealed interface ScheduledTime {
       return new Now();
     }
     try {
-      var plain = written.replaceFirst("(?i) ?(UTC|GMT)$", "Z");
-      return switch (WRITTEN.parseBest(plain, OffsetDateTime::from, LocalDateTime::from)) {
-        case OffsetDateTime at -> judge(at, now);
-        default ->
-            new Wrong(
-                true,
-                "'%s' has no time zone. Add an offset, as in %s+02:00, or Z for UTC."
-                    .formatted(written, written));
-      };
+      return read(written) instanceof OffsetDateTime at
+          ? judge(at, now)
+          : new Wrong(true, withoutZone(written));
     } catch (DateTimeException e) {
       return new Wrong(
           false,
           "'%s' is not a valid time. Use a format like 2027-03-14T02:00+01:00, or now."
               .formatted(written));
     }
+  }
+
+  /** An {@link OffsetDateTime}, or a {@link LocalDateTime} if the zone is missing. */
+  static TemporalAccessor read(String written) {
+    var plain = written.replaceFirst("(?i) ?(UTC|GMT)$", "Z");
+    return WRITTEN.parseBest(plain, OffsetDateTime::from, LocalDateTime::from);
+  }
+
+  static String withoutZone(String written) {
+    return "'%1$s' has no time zone. Add an offset, as in %1$s+02:00, or Z for UTC."
+        .formatted(written);
   }
 
   /** The moment of a time as {@link Later} has it; empty: it is another text. */

@@ -1,0 +1,251 @@
+package dev.matriarch.actors.restore;
+
+import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.actors.postgres.conf.AskedSetting;
+import dev.matriarch.actors.postgres.conf.ConfPlace;
+import dev.matriarch.actors.postgres.conf.PgConf;
+import dev.matriarch.actors.postgres.conf.StandbyLimits;
+import dev.matriarch.actors.postgres.connection.PgConnection;
+import dev.matriarch.actors.postgres.file.OwnedFile;
+import dev.matriarch.actors.postgres.file.ParameterText;
+import dev.matriarch.actors.postgres.file.PidFile;
+import dev.matriarch.actors.postgres.os.PgCommand;
+import dev.matriarch.actors.postgres.os.ProcessId;
+import dev.matriarch.actors.postgres.process.ControlData;
+import dev.matriarch.actors.postgres.process.ControlFile;
+import dev.matriarch.actors.postgres.process.PgStart;
+import dev.matriarch.actors.postgres.process.PgStop;
+import dev.matriarch.actors.postgres.process.PostgresInstallation;
+import dev.matriarch.actors.postgres.process.RunningPostmaster;
+import dev.matriarch.actors.postgres.process.ServerProcesses;
+import dev.matriarch.actors.postgres.sql.Roles;
+import dev.matriarch.config.dynamic.EffectiveParameters;
+import dev.matriarch.protocol.operator.request.RestoreTarget;
+import dev.matriarch.protocol.restore.RestorePlan;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+
+/**
+ * The PostgreSQL in the directory of a restore. It has no network, archives nothing, and keeps
+ * running while the agent restarts. All calls block.
+ *
+ * <p>The recovery ends at the target instead of pausing there: a paused standby would still hold
+ * the lock of the DROP TABLE that the operator wants to undo.
+ */
+final class PrivateServer {
+  static final int PORT = 5432;
+
+  private static final String HBA = "matriarch.restore.hba";
+  private static final String LOG = "matriarch.restore.log";
+  private static final Duration POLL_EVERY = Duration.ofMillis(100);
+  private static final Pattern SEGMENT = Pattern.compile("[0-9A-F]{24}");
+
+  /** The member's settings that its WAL, its tables or its control file can depend on. */
+  private static final List<String> INHERITED =
+      List.of(
+          "dynamic_library_path",
+          "max_active_replication_origins",
+          "max_connections",
+          "max_locks_per_transaction",
+          "max_prepared_transactions",
+          "max_replication_slots",
+          "max_wal_senders",
+          "max_worker_processes",
+          "shared_preload_libraries",
+          "track_commit_timestamp",
+          "wal_level",
+          "wal_log_hints");
+
+  private final PostgresHost host;
+  private final RestorePlan plan;
+  private final Path directory;
+
+  PrivateServer(PostgresHost host, RestorePlan plan) throws IOException {
+    this.host = host;
+    this.plan = plan;
+    directory = new RestoreDirectory(host, plan).path();
+  }
+
+  /**
+   * Recovers to the target, sets the configured passwords, and restarts as a standby of no server,
+   * which is read-only. The WAL that it has written is archived later, by the first primary.
+   *
+   * @param progress gets the WAL segment that is being replayed
+   * @return the time of the last commit, unless none was replayed
+   */
+  Optional<String> recover(DynamicSettings dynamic, Consumer<String> progress)
+      throws IOException, SQLException, InterruptedException {
+    var signal = directory.resolve(PgStart.STANDBY_SIGNAL);
+    if (Files.notExists(signal)) {
+      start(recovery(dynamic), progress);
+      try (var connection =
+          host.local().openBySocket(directory, PgConnection.LONG_STATEMENT_TIMEOUT)) {
+        RestoreFailure.unless(Roles.ensureWithSuperuser(connection, host.settings()));
+      }
+      stop();
+      requireTimeline();
+      write(PgStart.STANDBY_SIGNAL, "");
+    }
+    var settings = inherited(dynamic);
+    settings.put("recovery_target_timeline", "current");
+    start(
+        ControlFile.read(directory).map(it -> StandbyLimits.raised(settings, it)).orElse(settings),
+        _ -> {});
+    return lastCommit();
+  }
+
+  void stop() {
+    RestoreFailure.unless(new PgStop(directory, PgStop.Mode.FAST, PostgresHost.LOCAL_WORK).run());
+  }
+
+  /** For the stopped server. */
+  void requireTimeline() {
+    var tools = tools();
+    var timeline =
+        switch (ControlData.read(tools.binaries(), tools.user(), directory)) {
+          case ControlData.Reading.Read(var control) -> control.newest().timeline();
+          case ControlData.Reading.Unreadable(var reason) -> throw new RestoreFailure(reason);
+        };
+    if (timeline != plan.newTimeline()) {
+      throw new RestoreFailure(
+          "the restored data is on timeline %d instead of %d. It was promoted manually, or another cluster archives into the stanza."
+              .formatted(timeline, plan.newTimeline()));
+    }
+  }
+
+  /** Removes the files that only this server uses. */
+  void cleanUp() throws IOException {
+    for (var name : List.of(HBA, LOG)) {
+      Files.deleteIfExists(directory.resolve(name));
+    }
+  }
+
+  private SortedMap<String, String> recovery(DynamicSettings dynamic) {
+    var settings = inherited(dynamic);
+    settings.put("hot_standby", "off");
+    settings.put("recovery_target_action", "promote");
+    settings.put("recovery_target_timeline", Integer.toString(plan.timeline()));
+    if (!plan.target().equals(RestoreTarget.LATEST)) {
+      settings.put("recovery_target_time", plan.target());
+    }
+    // Status 1 means that the file is missing. Any other failure must not pass for the end.
+    settings.put(
+        PgConf.RESTORE_COMMAND,
+        ("pgbackrest --stanza=%s --pg1-path=\"$PWD\" --no-archive-async --log-level-console=warn"
+                + " archive-get %%f \"%%p\" || exit $(($? == 1 ? 1 : 126))")
+            .formatted(plan.stanza()));
+    return settings;
+  }
+
+  private SortedMap<String, String> inherited(DynamicSettings dynamic) {
+    var tools = tools();
+    var managed = EffectiveParameters.of(dynamic, host.settings(), host.agent().scope());
+    var conf = new PgConf(ConfPlace.of(host.settings()), tools.binaries().version());
+    var settings = new TreeMap<String, String>();
+    for (var name : INHERITED) {
+      new AskedSetting(tools.binaries(), tools.user(), conf, name)
+          .with(managed)
+          .filter(it -> !it.isEmpty())
+          .ifPresent(it -> settings.put(name, it));
+    }
+    settings.put("archive_mode", "on");
+    settings.put("cluster_name", "restore");
+    settings.put("hba_file", directory.resolve(HBA).toString());
+    settings.put("ident_file", "/dev/null");
+    settings.put("listen_addresses", "");
+    settings.put("max_logical_replication_workers", "0");
+    settings.put("port", Integer.toString(PORT));
+    settings.put("unix_socket_directories", ".");
+    settings.put("unix_socket_permissions", "0700");
+    return settings;
+  }
+
+  /** Returns when the server accepts connections; it may be running already. */
+  private void start(SortedMap<String, String> settings, Consumer<String> progress)
+      throws IOException, InterruptedException {
+    if (RunningPostmaster.find(directory).isEmpty()) {
+      stop(); // ends what is left of a killed server
+      Files.deleteIfExists(directory.resolve(PidFile.NAME));
+      write("postgresql.conf", ParameterText.of(settings));
+      write(HBA, "local all all trust\n");
+      var tools = tools();
+      var argv =
+          List.of(
+              tools.binaries().program("pg_ctl"),
+              "start",
+              "--pgdata=" + directory,
+              "--log=" + directory.resolve(LOG),
+              "--timeout=" + PostgresHost.LOCAL_WORK.toSeconds());
+      var command = new PgCommand(tools.user().switchTo(), argv, tools.user().environment());
+      var started = command.runToSuccess(PostgresHost.LOCAL_WORK);
+      if (Files.notExists(directory.resolve(LOG))) {
+        RestoreFailure.unless(started);
+      }
+    }
+    while (true) {
+      var server = RunningPostmaster.find(directory);
+      if (server.isEmpty()) {
+        throw exited();
+      }
+      if (server.get().file().status() == PidFile.Status.READY) {
+        return;
+      }
+      ServerProcesses.startup(server.get().process())
+          .flatMap(ProcessId::commandLine)
+          .flatMap(it -> SEGMENT.matcher(it).results().findFirst())
+          .ifPresent(it -> progress.accept(it.group()));
+      Thread.sleep(POLL_EVERY);
+    }
+  }
+
+  private RestoreFailure exited() throws IOException {
+    var cause = lastInLog("(?:FATAL|PANIC): +((?!the database system is).*)").orElse("no error");
+    if (cause.startsWith("recovery ended before")) {
+      return new RestoreFailure(
+          "the WAL archive ends, or has a hole, before the target. %s Choose an earlier time, or latest."
+              .formatted(
+                  lastCommit()
+                      .map("Its last commit was at %s."::formatted)
+                      .orElse("It has no commit after the backup.")));
+    }
+    return new RestoreFailure(
+        "PostgreSQL has exited: %s. See %s.".formatted(cause, directory.resolve(LOG)));
+  }
+
+  private Optional<String> lastCommit() throws IOException {
+    return lastInLog("last completed transaction was at log time (.*)");
+  }
+
+  private Optional<String> lastInLog(String expression) throws IOException {
+    var pattern = Pattern.compile(expression);
+    try (var lines = Files.lines(directory.resolve(LOG), StandardCharsets.ISO_8859_1)) {
+      return lines
+          .flatMap(it -> pattern.matcher(it).results())
+          .map(it -> it.group(1))
+          .reduce((_, last) -> last);
+    }
+  }
+
+  private PostgresInstallation.Tools tools() {
+    return switch (host.resources().tools().find(Optional.of(plan.major()))) {
+      case PostgresInstallation.Search.Found(var tools) -> tools;
+      case PostgresInstallation.Search.Missing(var reason) -> throw new RestoreFailure(reason);
+    };
+  }
+
+  private void write(String name, String text) throws IOException {
+    var bytes = text.getBytes(StandardCharsets.UTF_8);
+    var _ = OwnedFile.replace(directory.resolve(name), bytes, directory);
+  }
+}

@@ -1,0 +1,189 @@
+package dev.matriarch.actors.restore;
+
+import dev.matriarch.actors.backup.PgBackRest;
+import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.actors.postgres.data.DirectorySwap;
+import dev.matriarch.actors.postgres.data.MoveAside;
+import dev.matriarch.actors.postgres.file.DurableFiles;
+import dev.matriarch.actors.postgres.file.FileOwner;
+import dev.matriarch.actors.postgres.file.GenerationFile;
+import dev.matriarch.actors.postgres.file.OwnedFile;
+import dev.matriarch.actors.postgres.file.TimelineNumbers;
+import dev.matriarch.actors.postgres.os.OsUser;
+import dev.matriarch.actors.postgres.process.PgStart;
+import dev.matriarch.protocol.restore.RestorePlan;
+import java.io.IOException;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.IntConsumer;
+
+/**
+ * The directory that a backup is restored into, beside the data directory. A separate WAL directory
+ * and the tablespaces get such a sibling too, and {@link DirectorySwap} gives them their names.
+ */
+record RestoreDirectory(PostgresHost host, RestorePlan plan) {
+  private static final String KEPT = ".restored";
+  private static final long MEGABYTE = 1 << 20;
+  private static final int SOCKET_PATH_MAX = 107;
+
+  /** They could name the paths of the running server, so the private server must not read them. */
+  private static final List<String> SETTINGS = List.of("postgresql.conf", "postgresql.auto.conf");
+
+  /** A restore turns back the data, but not the settings, the access rules or a certificate. */
+  private static final List<String> CARRIED_OVER =
+      List.of(
+          "postgresql.conf",
+          "postgresql.auto.conf",
+          "postgresql.base.conf",
+          "pg_hba.conf",
+          "pg_ident.conf",
+          "server.crt",
+          "server.key");
+
+  Path path() throws IOException {
+    return beside(DirectorySwap.place(host.dataDir()));
+  }
+
+  /** Why {@code bytes} cannot be restored here. */
+  List<String> problems(long bytes) throws IOException {
+    var problems = new ArrayList<String>();
+    var stores = new HashSet<FileStore>();
+    for (var directory : all()) {
+      var parent = DurableFiles.parentOf(directory);
+      if (!Files.isDirectory(parent) || !Files.isWritable(parent)) {
+        problems.add("the agent cannot create a directory in " + parent);
+      } else {
+        stores.add(Files.getFileStore(parent));
+      }
+    }
+    var free = 0L;
+    for (var store : stores) {
+      free += store.getUsableSpace();
+    }
+    if (problems.isEmpty() && free < bytes) {
+      problems.add(
+          "the restore needs about %d MB beside %s, and %d MB are free. Free some space, or use --on with another member."
+              .formatted(bytes / MEGABYTE, host.dataDir(), free / MEGABYTE));
+    }
+    var place = DirectorySwap.place(host.dataDir());
+    if (Files.exists(place) && !stores.contains(Files.getFileStore(place))) {
+      problems.add("%s is a mount point, and cannot be renamed".formatted(place));
+    }
+    if (path().resolve(".s.PGSQL.5432").toString().length() > SOCKET_PATH_MAX) {
+      problems.add("the path %s is too long to hold a socket".formatted(path()));
+    }
+    return problems;
+  }
+
+  /** Replaces what an interrupted copy has left. */
+  void copy(IntConsumer progress) throws IOException {
+    delete();
+    var owner = FileOwner.of(OsUser.of(host.dataDir()).switchTo());
+    for (var directory : all()) {
+      Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(mode()));
+      if (owner.isPresent()) {
+        owner.get().own(directory);
+      }
+    }
+    var tablespaces = new TreeMap<String, Path>();
+    plan.tablespaces().forEach((oid, it) -> tablespaces.put(oid, beside(Path.of(it))));
+    new PgBackRest(host, plan.stanza())
+        .restore(plan.repository(), plan.backup(), path(), tablespaces, progress);
+    var wal = walDirectory();
+    if (wal.isPresent()) {
+      var link = path().resolve("pg_wal");
+      DurableFiles.deleteContent(link);
+      Files.delete(link);
+      Files.createSymbolicLink(link, wal.get());
+    }
+    for (var name : SETTINGS) {
+      rename(name, name + KEPT);
+    }
+    Files.deleteIfExists(path().resolve(PgStart.STANDBY_SIGNAL));
+    new GenerationFile(path()).delete();
+    var numbers = new TimelineNumbers(path(), path());
+    RestoreFailure.unless(numbers.reserve(plan.timeline(), plan.newTimeline()));
+    numbers.keep();
+    var _ = OwnedFile.replace(path().resolve(PgStart.RECOVERY_SIGNAL), new byte[0], path());
+  }
+
+  /**
+   * Removes the empty history files that stand for timelines up to {@code used}. The first primary
+   * would archive them over the real ones.
+   */
+  void releaseTimelines(int used) throws IOException {
+    for (var timeline = plan.timeline() + 1; timeline <= used; timeline++) {
+      DurableFiles.delete(path().resolve("pg_wal").resolve("%08X.history".formatted(timeline)));
+    }
+  }
+
+  /** Gives the stopped data the configuration files with which this member runs it. */
+  void adoptConfiguration() throws IOException {
+    for (var name : SETTINGS) {
+      rename(name + KEPT, name);
+    }
+    for (var name : CARRIED_OVER) {
+      var current = host.dataDir().resolve(name);
+      if (Files.isSymbolicLink(current)) {
+        Files.copy(
+            current,
+            path().resolve(name),
+            LinkOption.NOFOLLOW_LINKS,
+            StandardCopyOption.REPLACE_EXISTING);
+      } else if (Files.exists(current)) {
+        OwnedFile.replacePrivate(path().resolve(name), Files.readAllBytes(current), path());
+      }
+    }
+  }
+
+  /** PostgreSQL must not be running in it. */
+  void delete() throws IOException {
+    if (Files.exists(path())) {
+      MoveAside.delete(path());
+      // They are not linked yet if the copy was interrupted.
+      for (var directory : all()) {
+        if (DurableFiles.isEmptyOrAbsent(directory)) {
+          Files.deleteIfExists(directory);
+        }
+      }
+    }
+  }
+
+  private void rename(String from, String to) throws IOException {
+    if (Files.exists(path().resolve(from), LinkOption.NOFOLLOW_LINKS)) {
+      Files.move(path().resolve(from), path().resolve(to), StandardCopyOption.ATOMIC_MOVE);
+    }
+  }
+
+  private List<Path> all() throws IOException {
+    var all = new ArrayList<>(List.of(path()));
+    walDirectory().ifPresent(all::add);
+    plan.tablespaces().values().forEach(it -> all.add(beside(Path.of(it))));
+    return all;
+  }
+
+  private Optional<Path> walDirectory() throws IOException {
+    return Optional.ofNullable(
+            MoveAside.linksIn(host.dataDir()).get(host.dataDir().resolve("pg_wal")))
+        .map(this::beside);
+  }
+
+  private Path beside(Path directory) {
+    return directory.resolveSibling(directory.getFileName() + plan.suffix());
+  }
+
+  private static Set<PosixFilePermission> mode() {
+    return PosixFilePermissions.fromString("rwx------");
+  }
+}

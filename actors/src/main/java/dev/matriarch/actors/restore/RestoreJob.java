@@ -1,0 +1,236 @@
+package dev.matriarch.actors.restore;
+
+import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.protocol.operator.AcceptDataPolicy;
+import dev.matriarch.protocol.restore.RestoreRules;
+import dev.matriarch.protocol.restore.RestoreState;
+import dev.matriarch.protocol.restore.RestoreState.Step;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Takes a restore from step to step, on a thread of its own, until it needs the operator. */
+final class RestoreJob {
+  private static final Logger LOG = LoggerFactory.getLogger(RestoreJob.class);
+  private static final String RESUMED =
+      "the cluster was resumed before it accepted the restored data";
+
+  private final PostgresHost host;
+  private final ClusterControl cluster;
+  private final RestoreFile file;
+  private final RestoreDirectory directory;
+  private final PrivateServer server;
+  private final Thread thread = Thread.ofPlatform().daemon().name("restore").unstarted(this::run);
+  private volatile RestoreState state;
+  private volatile String activity = "starting";
+  private volatile boolean isCanceled;
+
+  /** Stores the state, and continues from it. */
+  static RestoreJob start(
+      PostgresHost host, ClusterControl cluster, RestoreFile file, RestoreState state)
+      throws IOException {
+    var job = new RestoreJob(host, cluster, file, state);
+    file.write(state);
+    job.thread.start();
+    return job;
+  }
+
+  private RestoreJob(
+      PostgresHost host, ClusterControl cluster, RestoreFile file, RestoreState state)
+      throws IOException {
+    this.host = host;
+    this.cluster = cluster;
+    this.file = file;
+    this.state = state;
+    directory = new RestoreDirectory(host, state.plan());
+    server = new PrivateServer(host, state.plan());
+  }
+
+  RestoreState state() {
+    return state;
+  }
+
+  String activity() {
+    return activity;
+  }
+
+  Path path() throws IOException {
+    return directory.path();
+  }
+
+  /** Leaves the stored state as it is. */
+  void cancel() {
+    isCanceled = true;
+    thread.interrupt();
+  }
+
+  /** Deletes all that the restore has made. */
+  void discard() throws IOException, InterruptedException {
+    synchronized (this) {
+      if (state.step().isOutage() || (state.step() == Step.READY && state.isRunning())) {
+        throw new RestoreFailure(
+            "the data is already being replaced. Complete that with `matriarch restore --confirm`;"
+                + " `matriarch accept-data` can then return to the former data.");
+      }
+      cancel();
+    }
+    thread.join();
+    // If this is interrupted, the next agent must not recover what is left.
+    save(state.halted(Step.FAILED, "the restore was aborted"));
+    server.stop();
+    directory.delete();
+    file.delete();
+  }
+
+  private void run() {
+    try {
+      while (state.isRunning() && !isCanceled) {
+        var next = attempt();
+        synchronized (this) {
+          if (!isCanceled) {
+            save(next);
+          }
+        }
+      }
+    } catch (IOException e) {
+      state = state.halted(state.step(), "could not store the state of the restore: " + e);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
+    state.error().ifPresent(it -> LOG.warn("the restore has stopped: {}", it));
+  }
+
+  private RestoreState attempt() throws InterruptedException {
+    try {
+      return switch (state.step()) {
+        case COPYING -> copy();
+        case RECOVERING -> recover();
+        case READY -> prepare();
+        case STOPPING -> stop();
+        case REPLACING -> replace();
+        case DONE, FAILED -> state;
+      };
+    } catch (IOException | SQLException | RuntimeException e) {
+      return isCanceled ? state : failed(RestoreFailure.reason(e));
+    }
+  }
+
+  private RestoreState failed(String reason) throws InterruptedException {
+    return switch (state.step()) {
+      case COPYING, RECOVERING, DONE, FAILED -> state.halted(Step.FAILED, reason);
+      // The private server is started again, and the restore is ready once more.
+      case READY -> state.halted(Step.RECOVERING, reason);
+      case STOPPING -> state.halted(Step.RECOVERING, reason + resume());
+      // The data directories may have been swapped, so the cluster stays paused.
+      case REPLACING -> state.halted(Step.REPLACING, reason);
+    };
+  }
+
+  /** The data directory is untouched, so its primary may start again. */
+  private String resume() throws InterruptedException {
+    try {
+      if (state.pause().orElseThrow().isOwn() && isStillPaused()) {
+        cluster.setPause(false);
+      }
+      return "\nThe cluster keeps its data.";
+    } catch (RestoreFailure e) {
+      return "\nThe cluster keeps its data, but is paused. Run `matriarch resume`.";
+    }
+  }
+
+  private RestoreState copy() throws IOException {
+    var backup = state.plan().backup();
+    LOG.info("restoring backup {} into {}", backup, path());
+    directory.copy(it -> activity = "copying backup %s: %d%%".formatted(backup, it / 5 * 5));
+
+    return state.at(Step.RECOVERING);
+  }
+
+  private RestoreState recover() throws IOException, SQLException, InterruptedException {
+    activity = "starting PostgreSQL on the restored data";
+    return state.ready(
+        server.recover(cluster.view().settings(), it -> activity = "replaying WAL segment " + it));
+  }
+
+  /** All that can fail without an outage comes first. */
+  private RestoreState prepare() throws IOException, SQLException, InterruptedException {
+    activity = "preparing to replace the data";
+    var problems = AcceptDataPolicy.beforePause(cluster.view(), ignoresUnreachable());
+    if (!problems.isEmpty()) {
+      throw new RestoreFailure(String.join("\n", problems));
+    }
+    // A server that was killed has to be shut down cleanly.
+    var _ = server.recover(cluster.view().settings(), _ -> {});
+    server.stop();
+    server.requireTimeline();
+    cluster.takePrimary();
+    var record = cluster.record();
+    if (!RestoreRules.isTimelineFree(state.plan(), record)) {
+      return state.halted(
+          Step.FAILED,
+          "the cluster has meanwhile used timeline %d, which the restored data has too"
+              .formatted(state.plan().newTimeline()));
+    }
+    save(state.stopping(new RestoreState.Pause(record.timeline(), !record.isPaused())));
+    cluster.setPause(true);
+    return state;
+  }
+
+  private RestoreState stop() throws InterruptedException {
+    activity = "stopping the primary";
+    cluster.awaitPause(ignoresUnreachable());
+    if (!isStillPaused()) {
+      throw new RestoreFailure(RESUMED);
+    }
+    LOG.warn("stopping PostgreSQL to restore the data of {}", state.plan().target());
+    RestoreFailure.unless(host.stop(false));
+    return state.at(Step.REPLACING);
+  }
+
+  private RestoreState replace() throws IOException, InterruptedException {
+    activity = "replacing the data directory";
+    if (!isProposed()) {
+      if (!isStillPaused()) {
+        return state.halted(Step.FAILED, RESUMED);
+      }
+      if (Files.exists(path())) {
+        server.cleanUp();
+        directory.adoptConfiguration();
+        directory.releaseTimelines(state.pause().orElseThrow().timeline());
+      }
+    }
+    cluster.accept(path(), ignoresUnreachable());
+    activity = "waiting for the new primary";
+    try {
+      cluster.awaitPrimary();
+      cluster.startBackup();
+      return state.at(Step.DONE);
+    } catch (RestoreFailure e) {
+      return state.halted(Step.DONE, RestoreFailure.reason(e));
+    }
+  }
+
+  private boolean isStillPaused() {
+    return RestoreRules.isStillPaused(state.pause().orElseThrow(), cluster.record());
+  }
+
+  /** Whether the record names the restored data, which has no generation ID before that. */
+  private boolean isProposed() throws IOException {
+    var record = cluster.record();
+    return Files.notExists(path())
+        && record.generation().isPresent()
+        && record.isOfGeneration(host.generationFile().read());
+  }
+
+  private boolean ignoresUnreachable() {
+    return state.consent().orElseThrow().ignoresUnreachable();
+  }
+
+  private void save(RestoreState next) throws IOException {
+    file.write(next);
+    state = next;
+  }
+}

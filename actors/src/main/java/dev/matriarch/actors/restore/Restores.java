@@ -1,0 +1,173 @@
+package dev.matriarch.actors.restore;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.actors.postgres.os.BlockingWork;
+import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.operator.OperatorAnswer.Result;
+import dev.matriarch.protocol.operator.request.RestoreRequest;
+import dev.matriarch.protocol.restore.RestoreState;
+import dev.matriarch.protocol.restore.RestoreState.Step;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Answers the steps of {@code matriarch restore} on this member, which has one restore at most. */
+public final class Restores {
+  private static final Logger LOG = LoggerFactory.getLogger(Restores.class);
+
+  private final PostgresHost host;
+  private final ClusterControl cluster;
+  private final RestoreFile file;
+  private final ReentrantLock changing = new ReentrantLock();
+  private volatile Optional<RestoreJob> job = Optional.empty();
+  private volatile boolean isLoaded;
+  private boolean hasBegun;
+
+  public Restores(PostgresHost host, ClusterControl cluster) {
+    this.host = host;
+    this.cluster = cluster;
+    file = new RestoreFile(host.resources().guardian().controlDir());
+  }
+
+  /** The first call continues the restore of an earlier agent. It does not block. */
+  public void resume() {
+    if (!hasBegun) {
+      hasBegun = true;
+      BlockingWork.start(
+          "restore",
+          () -> answer(new RestoreRequest.Status()),
+          _ -> {},
+          e -> LOG.warn("could not continue the restore: {}", RestoreFailure.reason(e)));
+    }
+  }
+
+  public void close() {
+    job.ifPresent(RestoreJob::cancel);
+  }
+
+  /** Returns at once; {@code reply} is called on another thread. */
+  public void take(RestoreRequest request, Consumer<OperatorAnswer> reply) {
+    BlockingWork.start(
+        "restore",
+        () -> new OperatorAnswer(Result.DONE, answer(request)),
+        reply,
+        e ->
+            reply.accept(
+                new OperatorAnswer(
+                    e instanceof RestoreFailure ? Result.NOT_POSSIBLE : Result.FAILED,
+                    RestoreFailure.reason(e))));
+  }
+
+  /** Returns JSON. */
+  private String answer(RestoreRequest request)
+      throws IOException, SQLException, InterruptedException {
+    if (isLoaded && request instanceof RestoreRequest.Status) {
+      return status();
+    }
+    changing.lock();
+    try {
+      load();
+      var replaced = new ReplacedData(host, cluster.view());
+      switch (request) {
+        case RestoreRequest.Status() -> {}
+        case RestoreRequest.Archive() -> new WalSwitch(host).run();
+        case RestoreRequest.Begin begin -> begin(begin);
+        case RestoreRequest.Confirm confirm -> confirm(confirm);
+        case RestoreRequest.Abort() -> abort();
+        case RestoreRequest.Replaced() -> {
+          var json = JsonNodeFactory.instance.objectNode();
+          var list = json.putArray("directories");
+          replaced.find().forEach(it -> list.add(it.toString()));
+          return json.toString();
+        }
+        case RestoreRequest.Finish(var directories) -> {
+          replaced.delete(directories);
+          if (job.filter(it -> it.state().step() == Step.DONE).isPresent()) {
+            file.delete();
+            job = Optional.empty();
+          }
+        }
+      }
+      return status();
+    } finally {
+      changing.unlock();
+    }
+  }
+
+  private void load() throws IOException {
+    if (!isLoaded) {
+      var stored = file.read();
+      if (stored.isPresent()) {
+        start(stored.get().afterRestart());
+      }
+      isLoaded = true;
+    }
+  }
+
+  private void start(RestoreState state) throws IOException {
+    job = Optional.of(RestoreJob.start(host, cluster, file, state));
+  }
+
+  private void begin(RestoreRequest.Begin request) throws IOException {
+    if (job.filter(it -> it.state().step() != Step.DONE).isPresent()) {
+      throw new RestoreFailure("a restore exists on this member. Confirm or abort it first.");
+    }
+    var plan = new RestorePlanner(host, cluster.view()).plan(request.target());
+    var consent = new RestoreState.Consent(request.ignoresUnreachable());
+    start(RestoreState.begun(plan, Optional.of(consent).filter(_ -> request.isConfirmed())));
+  }
+
+  private void confirm(RestoreRequest.Confirm request) throws IOException {
+    var current = current();
+    var state = current.state();
+    if (!current.path().toString().equals(request.directory())) {
+      throw new RestoreFailure("another restore has begun meanwhile. Run the command again.");
+    }
+    if (state.step() != Step.READY && !state.step().isOutage()) {
+      throw new RestoreFailure("the restore is not waiting for a confirmation");
+    }
+    if (!state.isRunning()) {
+      start(state.confirmed(new RestoreState.Consent(request.ignoresUnreachable())));
+    }
+  }
+
+  private void abort() throws IOException, InterruptedException {
+    var current = current();
+    current.discard();
+    job = Optional.empty();
+    LOG.info("aborted the restore, and deleted {}", current.path());
+  }
+
+  private RestoreJob current() {
+    return job.filter(it -> it.state().step() != Step.DONE)
+        .orElseThrow(() -> new RestoreFailure("no restore is in progress on this member"));
+  }
+
+  private String status() throws IOException {
+    var json = JsonNodeFactory.instance.objectNode();
+    var current = job;
+    if (current.isPresent()) {
+      var state = current.get().state();
+      json.put("step", state.step().name().toLowerCase(Locale.ROOT))
+          .put("running", state.isRunning())
+          .put("to", state.plan().target())
+          .put("backup", state.plan().backup())
+          .put("timeline", state.plan().timeline())
+          .put("directory", current.get().path().toString())
+          .put("port", PrivateServer.PORT)
+          .put("user", host.settings().superuser().username());
+      if (state.isRunning()) {
+        json.put("activity", current.get().activity());
+      }
+      state.lastCommit().ifPresent(it -> json.put("last_commit", it));
+      state.error().ifPresent(it -> json.put("error", it));
+    }
+    return json.toString();
+  }
+}

@@ -1,0 +1,129 @@
+package dev.matriarch.protocol.restore;
+
+import dev.matriarch.protocol.backup.BackupRules;
+import dev.matriarch.protocol.backup.Lineage;
+import dev.matriarch.protocol.backup.Stanza;
+import dev.matriarch.protocol.operator.AcceptDataPolicy;
+import dev.matriarch.protocol.operator.request.RestoreTarget;
+import dev.matriarch.protocol.operator.request.ScheduledTime;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.HistoryEntry;
+import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.status.NodeView;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.Set;
+
+/** Chooses what a restore replays, and decides whether it may touch the cluster. */
+public final class RestoreRules {
+  /**
+   * The timelines of one generation of the data.
+   *
+   * @param isCurrent false if other data has replaced it since
+   */
+  public record Timelines(int first, int last, boolean isCurrent) {}
+
+  /** Each switchover and failover during a restore takes one of the numbers in between. */
+  private static final int TIMELINE_GAP = 10;
+
+  private RestoreRules() {}
+
+  /** The timeline that the restored data begins, while the cluster keeps running. */
+  public static int newTimeline(ClusterRecord record) {
+    return record.timeline() + TIMELINE_GAP;
+  }
+
+  /**
+   * Whether the cluster has left that number unused. The archive can hold only one such timeline.
+   */
+  public static boolean isTimelineFree(RestorePlan plan, ClusterRecord record) {
+    return record.timeline() < plan.newTimeline();
+  }
+
+  /** Why this member cannot restore at all. */
+  public static Optional<String> obstacle(NodeView view) {
+    if (view.record().filter(it -> !it.isElected()).isPresent()) {
+      return Optional.of(
+          RecordChange.Replace.NOT_WITH_ETCD + ". Bootstrap a new cluster from the backup.");
+    }
+    if (view.settings().backup().isEmpty()) {
+      return Optional.of(
+          "backups are not configured. Name pgBackRest's stanza with `matriarch edit-config -s"
+              + " backup.stanza=NAME`.");
+    }
+    // Members that are unreachable now may be back by the confirmation.
+    return AcceptDataPolicy.ofHolder(view).stream().findFirst();
+  }
+
+  /**
+   * The generation that served at the target. The latest timeline of the archive would follow an
+   * earlier restore instead, and give other data without an error.
+   *
+   * @return empty if the record's history does not reach back that far
+   */
+  public static Optional<Timelines> timelines(ClusterRecord record, RestoreTarget target) {
+    var first = 1;
+    var previous = Optional.<HistoryEntry>empty();
+    for (var entry : record.wholeHistory()) {
+      var began = entry.at().flatMap(ScheduledTime::instant);
+      var isLater = began.filter(it -> !target.isAfter(it)).isPresent();
+      if (isLater && previous.isEmpty() && record.generation().isPresent()) {
+        return Optional.empty();
+      }
+      if (entry.beginsGeneration()) {
+        if (isLater) {
+          var oldest = first;
+          return previous.map(it -> new Timelines(oldest, it.timeline(), false));
+        }
+        first = entry.timeline();
+      }
+      previous = Optional.of(entry);
+    }
+    return Optional.of(new Timelines(first, record.timeline(), true));
+  }
+
+  /** The newest good backup that was complete at the target. */
+  public static Optional<Stanza.Backup> backup(Stanza stanza, Lineage data, RestoreTarget target) {
+    var complete =
+        stanza.backups().stream()
+            // pgBackRest rounds the time down.
+            .filter(it -> target.isAfter(Instant.ofEpochSecond(it.summary().finishedAt() + 1)))
+            .toList();
+    return BackupRules.lastGood(
+        new Stanza(stanza.name(), stanza.databases(), complete, stanza.errors()), data);
+  }
+
+  /**
+   * The replay of CREATE TABLESPACE writes into the directory that the command named, whoever uses
+   * it now. That cannot be a directory of a tablespace that has existed from the backup until now.
+   *
+   * @param inUse the OIDs of the tablespaces in this member's data directory
+   */
+  public static Optional<String> tablespaceProblem(
+      Set<String> inUse, Set<String> inBackup, Timelines timelines) {
+    if (inUse.isEmpty() || (timelines.isCurrent() && inBackup.containsAll(inUse))) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        ("%s, so the recovery could overwrite a tablespace of this member. Bootstrap a new cluster"
+                + " from the backup, on other hosts.")
+            .formatted(
+                timelines.isCurrent()
+                    ? "a tablespace was created after the backup"
+                    : "the data was replaced after that time"));
+  }
+
+  /**
+   * Whether the cluster is still in the pause that the confirmation began. Otherwise it may have
+   * taken commits that the operator has not agreed to lose.
+   */
+  public static boolean isStillPaused(RestoreState.Pause pause, ClusterRecord record) {
+    return record.isPaused() && record.timeline() == pause.timeline();
+  }
+
+  /** Whether a restore has replaced this data. Data from before a major upgrade is not. */
+  public static boolean isReplaced(ClusterRecord record, String identifier, long generation) {
+    return record.systemIdentifier().equals(Optional.of(identifier))
+        && !record.isOfGeneration(generation);
+  }
+}

@@ -1,0 +1,99 @@
+package dev.matriarch.protocol.restore;
+
+import java.util.Optional;
+
+/**
+ * How far a restore is. The agent stores it before each step, and every step can be repeated.
+ *
+ * @param consent absent until the operator confirms
+ * @param pause present from {@link Step#STOPPING} on
+ * @param lastCommit the time of the last transaction that the recovery has replayed, if any
+ * @param error why the last step stopped
+ */
+public record RestoreState(
+    RestorePlan plan,
+    Step step,
+    Optional<Consent> consent,
+    Optional<Pause> pause,
+    Optional<String> lastCommit,
+    Optional<String> error) {
+
+  public enum Step {
+    /** pgBackRest copies the backup beside the data directory. */
+    COPYING,
+    /** A private server replays the archive. */
+    RECOVERING,
+    /** That server has reached the target, and can be queried. */
+    READY,
+    /** The cluster is paused, and its primary stopped. */
+    STOPPING,
+    /** The restored data is moved into place, and accepted by the cluster. */
+    REPLACING,
+    DONE,
+    /** The restore can only be aborted. */
+    FAILED;
+
+    /** Whether the cluster's primary may have been stopped for the restore. */
+    public boolean isOutage() {
+      return this == STOPPING || this == REPLACING;
+    }
+  }
+
+  /** The operator's confirmation. */
+  public record Consent(boolean ignoresUnreachable) {}
+
+  /**
+   * The pause in which the data is replaced.
+   *
+   * @param timeline of the cluster when it began
+   * @param isOwn false if the operator had already paused the cluster
+   */
+  public record Pause(int timeline, boolean isOwn) {}
+
+  public static RestoreState begun(RestorePlan plan, Optional<Consent> consent) {
+    return new RestoreState(
+        plan, Step.COPYING, consent, Optional.empty(), Optional.empty(), Optional.empty());
+  }
+
+  public RestoreState at(Step next) {
+    return new RestoreState(plan, next, consent, pause, lastCommit, Optional.empty());
+  }
+
+  public RestoreState ready(Optional<String> commit) {
+    return new RestoreState(plan, Step.READY, consent, pause, commit, error);
+  }
+
+  public RestoreState confirmed(Consent given) {
+    return new RestoreState(plan, step, Optional.of(given), pause, lastCommit, Optional.empty());
+  }
+
+  public RestoreState stopping(Pause begun) {
+    return new RestoreState(plan, Step.STOPPING, consent, Optional.of(begun), lastCommit, error);
+  }
+
+  /** Nothing more happens until the operator confirms or aborts. */
+  public RestoreState halted(Step next, String reason) {
+    return new RestoreState(plan, next, Optional.empty(), pause, lastCommit, Optional.of(reason));
+  }
+
+  /**
+   * For an agent that starts. Before the outage a confirmation lapses: the cluster may have taken
+   * writes for hours since.
+   */
+  public RestoreState afterRestart() {
+    return switch (step) {
+      case COPYING -> begun(plan, Optional.empty());
+      case RECOVERING, READY -> begun(plan, Optional.empty()).at(Step.RECOVERING);
+      case STOPPING, REPLACING, DONE, FAILED -> this;
+    };
+  }
+
+  /** Whether the agent has work to do. */
+  public boolean isRunning() {
+    return switch (step) {
+      case COPYING, RECOVERING -> true;
+      case READY, STOPPING, REPLACING -> consent.isPresent();
+      case DONE, FAILED -> false;
+    };
+  }
+}

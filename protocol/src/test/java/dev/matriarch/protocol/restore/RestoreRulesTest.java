@@ -1,0 +1,156 @@
+package dev.matriarch.protocol.restore;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import dev.matriarch.protocol.backup.Lineage;
+import dev.matriarch.protocol.backup.Stanza;
+import dev.matriarch.protocol.explain.Members;
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.operator.request.RestoreTarget;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.Generation;
+import dev.matriarch.protocol.record.HistoryEntry;
+import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.restore.RestoreRules.Timelines;
+import dev.matriarch.protocol.restore.RestoreState.Step;
+import dev.matriarch.protocol.status.BackupReport;
+import dev.matriarch.protocol.timeline.TimelineHistory;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+class RestoreRulesTest {
+  private static final NodeId A = new NodeId("a");
+  private static final Stanza.Database OURS = new Stanza.Database(1, "17-1", "7001", "17");
+  private static final RestorePlan PLAN =
+      new RestorePlan("latest", "main", 1, "1F", 2, 12, 17, ".x", Map.of());
+
+  /** Timelines 1 and 2 began at one and two o'clock. */
+  private static final ClusterRecord FIRST =
+      led(led(Members.healthy().view().record().orElseThrow().withHistory(List.of()), 1, 1), 2, 2)
+          .withSystemIdentifier("7001");
+
+  /** Restores at three and five o'clock, with a failover between them. */
+  private static final ClusterRecord TWICE = restored(led(restored(FIRST, 13, 3), 14, 4), 25, 5);
+
+  @ParameterizedTest
+  @CsvSource({
+    "2027-03-14 01:30Z, 1, 2, false",
+    "2027-03-14 02:59:59+00, 1, 2, false",
+    "2027-03-14 04:30+01, 13, 14, false",
+    "2027-03-14T04:30:00.5Z, 13, 14, false",
+    "2027-03-14 05:00:01 UTC, 25, 25, true",
+    "Latest, 25, 25, true"
+  })
+  void theGenerationThatServedAtTheTargetIsFollowedToItsEnd(
+      String target, int first, int last, boolean isCurrent) {
+    assertThat(RestoreRules.timelines(TWICE, RestoreTarget.parse(target)))
+        .contains(new Timelines(first, last, isCurrent));
+  }
+
+  @Test
+  void aTimeBeforeTheKnownHistoryIsRefusedOnlyIfTheDataWasEverReplaced() {
+    var early = RestoreTarget.parse("2027-03-14 00:30Z");
+    assertThat(RestoreRules.timelines(TWICE, early)).isEmpty();
+    assertThat(RestoreRules.timelines(FIRST, early)).contains(new Timelines(1, 2, true));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "2027-03-14 02:00, has no time zone",
+    "yesterday, not a valid time",
+    "'', not a valid"
+  })
+  void otherTargetsAreRefused(String text, String message) {
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> RestoreTarget.parse(text))
+        .withMessageContaining(message);
+  }
+
+  @Test
+  void theBackupIsTheNewestOnTheHistoryThatEndedBeforeTheTarget() {
+    var history = TimelineHistory.parse("1\t0/5000100\tfailover");
+    var data = new Lineage("7001", 17, 2, history, 16 << 20);
+    var abandoned = backup(1, 7, 200);
+    var backups = List.of(backup(1, 3, 100), abandoned, backup(2, 9, 300));
+    var stanza = new Stanza("main", List.of(OURS), backups, List.of());
+
+    assertThat(RestoreRules.backup(stanza, data, at(100))).isEmpty();
+    assertThat(RestoreRules.backup(stanza, data, at(300))).contains(backups.getFirst());
+    assertThat(RestoreRules.backup(stanza, data, at(302))).contains(backups.getLast());
+  }
+
+  @Test
+  void onlyTablespacesThatHaveExistedSinceTheBackupAreSafeFromTheReplay() {
+    var current = new Timelines(1, 2, true);
+    var earlier = new Timelines(1, 2, false);
+    assertThat(RestoreRules.tablespaceProblem(Set.of("5"), Set.of("5", "6"), current)).isEmpty();
+    assertThat(RestoreRules.tablespaceProblem(Set.of(), Set.of("5"), earlier)).isEmpty();
+    assertThat(RestoreRules.tablespaceProblem(Set.of("5", "7"), Set.of("5"), current)).isPresent();
+    assertThat(RestoreRules.tablespaceProblem(Set.of("5"), Set.of("5"), earlier)).isPresent();
+  }
+
+  @Test
+  void aConfirmationHoldsOnlyInItsOwnPause() {
+    var pause = new RestoreState.Pause(2, true);
+    var paused = FIRST.withConfig(Map.of("pause", true), 5_000);
+    assertThat(RestoreRules.isStillPaused(pause, paused)).isTrue();
+    assertThat(RestoreRules.isStillPaused(pause, FIRST)).isFalse();
+    assertThat(RestoreRules.isStillPaused(pause, led(paused, 3, 9))).isFalse();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"COPYING", "RECOVERING", "READY", "STOPPING", "REPLACING"})
+  void aRestartKeepsTheConfirmationOnlyDuringTheOutage(Step step) {
+    var confirmed = RestoreState.begun(PLAN, Optional.of(new RestoreState.Consent(false))).at(step);
+    assertThat(confirmed.afterRestart().isRunning()).isTrue();
+    assertThat(confirmed.afterRestart().consent().isPresent()).isEqualTo(step.isOutage());
+  }
+
+  @Test
+  void theClusterMustNotHaveReachedTheTimelineOfTheRestoredData() {
+    assertThat(RestoreRules.newTimeline(FIRST)).isEqualTo(PLAN.newTimeline());
+    assertThat(RestoreRules.isTimelineFree(PLAN, FIRST.withTimeline(11))).isTrue();
+    assertThat(RestoreRules.isTimelineFree(PLAN, FIRST.withTimeline(12))).isFalse();
+  }
+
+  @Test
+  void neitherCurrentDataNorThatBeforeAnUpgradeCountsAsReplaced() {
+    assertThat(RestoreRules.isReplaced(TWICE, "7001", 13)).isTrue();
+    assertThat(RestoreRules.isReplaced(TWICE, "7001", 25)).isFalse();
+    assertThat(RestoreRules.isReplaced(TWICE, "6001", 13)).isFalse();
+    assertThat(RestoreRules.isReplaced(FIRST, "7001", Generation.NONE)).isFalse();
+  }
+
+  private static ClusterRecord restored(ClusterRecord record, int timeline, int hour) {
+    var change = new RecordChange.Replace(timeline, "7001", 17, timeline - 1, List.of(A));
+    return led(change.apply(record), timeline, hour);
+  }
+
+  private static ClusterRecord led(ClusterRecord record, int timeline, int hour) {
+    var reason = record.awaitsFirstLeader() ? record.generation().orElseThrow().origin() : "lost";
+    var at = Optional.of("2027-03-14T0%d:00:00+00:00".formatted(hour));
+    var history = new ArrayList<>(record.history());
+    history.add(new HistoryEntry(timeline, timeline, Lsn.ZERO, A, at, reason));
+    return record.ledBy(timeline, A, timeline).withHistory(history);
+  }
+
+  private static RestoreTarget at(long second) {
+    return RestoreTarget.parse(Instant.ofEpochSecond(second).toString());
+  }
+
+  private static Stanza.Backup backup(int timeline, int segment, long finishedAt) {
+    var name = "%08X%016X".formatted(timeline, segment);
+    return new Stanza.Backup(
+        new BackupReport.Backup(name, "full", 0, finishedAt), OURS, name, name, false, 0);
+  }
+}

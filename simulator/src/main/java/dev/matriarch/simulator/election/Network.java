@@ -16,6 +16,8 @@ final class Network {
   private final Set<Link> cut = new HashSet<>();
   private final Map<NodeId, Long> slowUs = new HashMap<>();
   private final Map<NodeId, Class<? extends ElectionMessage>> mute = new HashMap<>();
+  private final Map<Link, Long> newestStatus = new HashMap<>();
+  private long statusesSent;
   private boolean calm;
 
   Network(ElectionWorld world) {
@@ -28,10 +30,23 @@ final class Network {
     }
   }
 
+  /**
+   * Once the faults have ended, a status that was overtaken is dropped, as if it had come first.
+   * Pekko keeps the order, and the bounds on planned work depend on that.
+   */
   void sendToAll(NodeId from, MemberStatus status) {
+    var number = ++statusesSent;
     for (var host : world.hosts()) {
       if (!host.id.equals(from)) {
-        send(from, host.id, () -> host.agent.receive(status));
+        send(
+            from,
+            host.id,
+            () -> {
+              var newest = newestStatus.merge(new Link(from, host.id), number, Math::max);
+              if (!calm || newest == number) {
+                host.agent.receive(status);
+              }
+            });
       }
     }
   }

@@ -90,9 +90,10 @@ class SitesTest {
           .forEach(it ->
               cluster.network().delay(cluster.number(it), roundTripMs / 4.0, cluster.folder()));
       start(cluster, "east", "west", "north");
+      // The clones are a wait of their own: the slowest links carry about 1 MB per second.
+      cluster.awaitPrimary();
 
       try (var trial = Trial.on(cluster)) {
-
         var leader = cluster.awaitWhole();
         cluster.awaitQuorum(leader, 2);
         cluster.await(

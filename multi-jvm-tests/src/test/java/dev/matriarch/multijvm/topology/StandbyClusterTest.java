@@ -227,6 +227,16 @@ class StandbyClusterTest {
       ours.start();
       assertThat(awaitStandby(west, List.of(ours))).isEqualTo(theirs);
       for (var next : List.of(ours, theirs, ours)) {
+        // An older Patroni does not say that it streams; the leader's next probe finds that out.
+        west.await(
+            "the leader to see " + next,
+            TestCluster.PATIENCE,
+            () ->
+                next.equals(ours)
+                    || ours.rest()
+                        .self()
+                        .filter(it -> it.at("/replication/0/state").asText().equals("streaming"))
+                        .isPresent());
         var body =
             "{\"leader\": \"%s\", \"candidate\": \"%s\"}"
                 .formatted(west.others(next).getFirst(), next);

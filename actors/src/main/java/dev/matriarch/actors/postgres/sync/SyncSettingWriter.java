@@ -37,6 +37,7 @@ public final class SyncSettingWriter {
   private volatile Optional<SyncSettingRollout> made = Optional.empty();
   private volatile List<SyncView.Standby> standbys = List.of();
   private @Nullable Connection connection;
+  private @Nullable ConfPlace madeFor;
 
   public SyncSettingWriter(
       Supplier<PostgresSettings> settings, PostgresInstallation tools, Path controlDir) {
@@ -137,8 +138,12 @@ public final class SyncSettingWriter {
   }
 
   private synchronized Optional<SyncSettingRollout> inForce() {
-    if (made.isEmpty() && tools.find() instanceof PostgresInstallation.Search.Found(var found)) {
-      var conf = new PgConf(ConfPlace.of(settings.get()), found.binaries().version());
+    // Debian's configuration directory changes with the version of the data.
+    var files = ConfPlace.of(settings.get());
+    if (!files.equals(madeFor)
+        && tools.find() instanceof PostgresInstallation.Search.Found(var found)) {
+      madeFor = files;
+      var conf = new PgConf(files, found.binaries().version());
       var place =
           new SyncSettingRollout.Place(() -> PgConnection.local(settings.get()), conf, file);
       made = Optional.of(new SyncSettingRollout(place, SyncSettingRollout.Timing.DEFAULT));

@@ -14,6 +14,7 @@ import dev.matriarch.actors.postgres.os.NodeInbox;
 import dev.matriarch.actors.postgres.os.ProcessId;
 import dev.matriarch.actors.postgres.sql.ArrivingWal;
 import dev.matriarch.actors.postgres.sql.OldestTransactions;
+import dev.matriarch.actors.upgrade.PreparedData;
 import dev.matriarch.actors.upkeep.ArchiveWatch;
 import dev.matriarch.actors.upkeep.ConfigurationWatch;
 import dev.matriarch.actors.upkeep.GuardianKeeper;
@@ -112,6 +113,10 @@ final class LocalServer {
     pgBouncer.close();
     addresses.close();
     backups.close();
+  }
+
+  PreparedData upgrade() {
+    return new PreparedData(host, inbox);
   }
 
   Backups backups() {

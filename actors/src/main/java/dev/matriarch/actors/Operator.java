@@ -5,10 +5,7 @@ import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.os.BlockingWork;
 import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.actors.postgres.os.Latest;
-import dev.matriarch.actors.replacement.DataAcceptance;
-import dev.matriarch.actors.replacement.ReplacementProposal;
-import dev.matriarch.actors.restore.ClusterControl;
-import dev.matriarch.actors.restore.Restores;
+import dev.matriarch.actors.upgrade.PeerCall;
 import dev.matriarch.protocol.election.state.ElectionEffect.Verdict;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
@@ -28,6 +25,7 @@ import dev.matriarch.protocol.operator.request.SettingsRequest;
 import dev.matriarch.protocol.operator.request.SourceRequest;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.operator.request.SwitchoverSchedule;
+import dev.matriarch.protocol.operator.request.UpgradeRequest;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -43,7 +41,6 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
-import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
@@ -55,7 +52,6 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 public final class Operator extends AbstractBehavior<Operator.Command> {
 
   private static final Duration TICK = Duration.ofSeconds(1);
-  private static final Duration OWN_REQUEST_TIMEOUT = Duration.ofMinutes(10);
 
   /** What this actor reacts to; the private commands are its notes to itself. */
   public sealed interface Command {}
@@ -76,6 +72,10 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
 
   /** As above, for a switchover at a later time. */
   public record ForwardedSchedule(long id, NodeId from, SwitchoverSchedule request)
+      implements Command, WireMessage {}
+
+  /** A call of the leader that upgrades the cluster. An earlier agent does not answer. */
+  public record ForwardedUpgrade(long id, NodeId from, PeerCall call)
       implements Command, WireMessage {}
 
   /** The answer to a request that this agent has forwarded. */
@@ -117,10 +117,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
 
   private final Schedules schedules;
   private final ServerRequests server;
-  private final DataAcceptance acceptance;
-
-  /** Absent on a witness. */
-  private final Optional<Restores> restores;
+  private final DataRequests data;
 
   /** Switchovers that the supervisor has not answered yet. */
   private int switching;
@@ -138,25 +135,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
     var self = context.getSelf();
     here = work -> self.tell(new GoOn(work));
     server = new ServerRequests(with.host(), with.supervisor());
-    var scheduler = context.getSystem().scheduler();
-    acceptance =
-        new DataAcceptance(
-            with.host(),
-            new ReplacementProposal(
-                change ->
-                    AskPattern.<Election.Command, Verdict>ask(
-                        with.election(),
-                        it -> new Election.Change(change, it),
-                        patience(),
-                        scheduler),
-                with.view()::get));
-    var control =
-        new ClusterControl(
-            request ->
-                AskPattern.<Command, OperatorAnswer>ask(
-                    self, it -> new Ask(request, it), OWN_REQUEST_TIMEOUT, scheduler),
-            with.view()::get);
-    restores = with.host().map(it -> new Restores(it, control));
+    data = new DataRequests(context, with, this::patience);
     schedules = new Schedules(with, this::propose, here);
     timers.startTimerWithFixedDelay(new Tick(), TICK);
   }
@@ -173,7 +152,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
         .onSignal(
             PostStop.class,
             _ -> {
-              restores.ifPresent(Restores::close);
+              data.close();
               return this;
             })
         .build();
@@ -192,11 +171,9 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
           view()
               .ifPresentOrElse(
                   it -> server.rebuild(request, it, replyTo::tell), () -> replyTo.tell(notYet()));
-      case Ask(AcceptDataRequest request, var replyTo) ->
-          view()
-              .ifPresentOrElse(
-                  it -> acceptance.take(request, it, replyTo::tell), () -> replyTo.tell(notYet()));
-      case Ask(RestoreRequest request, var replyTo) -> restore(request, replyTo::tell);
+      case Ask(AcceptDataRequest request, var replyTo) -> data.take(request, replyTo::tell);
+      case Ask(RestoreRequest request, var replyTo) -> data.take(request, replyTo::tell);
+      case Ask(UpgradeRequest request, var replyTo) -> data.take(request, replyTo::tell);
       case Ask(SourceRequest _, var replyTo) -> checkSource(replyTo::tell);
       case Ask(RemovalRequest(var member), var replyTo) -> remove(member, replyTo::tell);
       case Ask(LeaveStoreRequest(var begins), var replyTo) ->
@@ -210,6 +187,8 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
           schedule(request, answer -> answer(from, id, answer));
       case Forwarded(var id, var from, var request) ->
           carryOut(request, false, answer -> answer(from, id, answer));
+      case ForwardedUpgrade(var id, var from, var call) ->
+          data.take(call, answer -> answer(from, id, answer));
       case Answered(var id, var answer) -> answered(id, answer);
       case Unanswered(var id, var answer) -> answered(id, answer);
 
@@ -222,29 +201,23 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   private void tick(NodeView view) {
     schedules.beginWhatIsDue(view, (due, reply) -> carryOut(due, false, reply), this::restart);
     if (view.record().isPresent()) {
-      restores.ifPresent(Restores::resume);
-    }
-  }
-
-  private void restore(RestoreRequest request, Consumer<OperatorAnswer> reply) {
-    if (restores.isEmpty()) {
-      reply.accept(OperatorAnswer.notPossible("this member is a witness, and has no data"));
-    } else if (view().flatMap(NodeView::record).isEmpty()) {
-      reply.accept(notYet());
-    } else {
-      restores.get().take(request, reply);
+      data.resume();
     }
   }
 
   private void answered(long id, OperatorAnswer answer) {
     Optional.ofNullable(waiting.remove(id)).ifPresent(it -> it.accept(answer));
+    data.answered(id, answer);
   }
 
   private void answer(NodeId from, long id, OperatorAnswer answer) {
+    if (from.equals(with.self())) {
+      data.answered(id, answer);
+    }
     with.peers().of(from).ifPresent(it -> it.tell(new Answered(id, answer)));
   }
 
-  private static OperatorAnswer notYet() {
+  static OperatorAnswer notYet() {
     return OperatorAnswer.notPossible("the agent is starting. Try again in a moment.");
   }
 

@@ -82,7 +82,10 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
   record Switch(SwitchoverRequest request, boolean elsewhere, Consumer<OperatorAnswer> reply)
       implements Command {}
 
-  private record Input(Function<Duration, NodeInput> made) implements Command {}
+  /** See {@link NodeInput.OutageAsked}; {@code reply} is called in this actor. */
+  record Outage(Duration limit, Consumer<OperatorAnswer> reply) implements Command {}
+
+  record Input(Function<Duration, NodeInput> made) implements Command {}
 
   private record Poll() implements Command {}
 
@@ -93,6 +96,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
   private final ActorRef<Election.Command> election;
   private final ActorRef<ElectionEffect.Verdict> verdicts;
   private final ActorRef<ElectionEffect.Verdict> syncVerdicts;
+  private final ActorRef<ElectionEffect.Verdict> upgradeVerdicts;
   private final StatusPublisher publisher;
 
   /** Absent on a witness. */
@@ -125,7 +129,17 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
         context.spawn(
             forEach(verdict -> inbox.send(now -> new NodeInput.SyncSetDecided(now, verdict))),
             "set-verdicts");
+    upgradeVerdicts =
+        context.spawn(
+            forEach(verdict -> inbox.send(now -> new NodeInput.UpgradeDecided(now, verdict))),
+            "upgrade-verdicts");
     server = host.map(it -> new LocalServer(context, it, inbox, node, HostClock.now()));
+    // No decision may come before this, so the effects of the step are left to the first poll.
+    server
+        .flatMap(it -> it.upgrade().left())
+        .ifPresent(it ->
+            this.node =
+                MACHINE.step(node, new NodeInput.UpgradePrepared(HostClock.now(), it)).state());
   }
 
   static Behavior<Command> create(
@@ -173,6 +187,8 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
         var stopTimeout = server.map(LocalServer::stopTimeout).orElse(Duration.ZERO);
         take(new NodeInput.SwitchoverAsked(now, expect(reply), request, elsewhere, stopTimeout));
       }
+      case Outage(var limit, var reply) ->
+          take(new NodeInput.OutageAsked(now, expect(reply), limit));
       case Stop(var replyTo) -> {
         stopReply = Optional.of(replyTo);
         take(new NodeInput.StopAsked(now));
@@ -239,6 +255,8 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
       case NodeEffect.Log(var level, var text) ->
           LOG.atLevel(Level.valueOf(level.name())).log("{}", text);
       case NodeEffect.OnElection request -> tell(request);
+      case NodeEffect.AdoptUpgrade() -> server.ifPresent(it -> it.upgrade().adopt());
+      case NodeEffect.DiscardUpgrade() -> server.ifPresent(it -> it.upgrade().discard());
       case NodeEffect.OnOperation operation -> server.ifPresent(it -> it.perform(operation, node));
       case NodeEffect.OnSync sync -> server.ifPresent(it -> it.sync().perform(sync, node, now));
       case NodeEffect.OnAddress order -> server.ifPresent(it -> it.perform(order));
@@ -267,6 +285,8 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
           election.tell(new Election.Change(new RecordChange.Synchronise(set), syncVerdicts));
       case NodeEffect.ReleaseLease(var successor, var upTo, var because, var occasion, var took) ->
           election.tell(new Election.GiveUp(successor, upTo, because, occasion, took));
+      case NodeEffect.ProposeUpgrade(var change) ->
+          election.tell(new Election.Change(change, upgradeVerdicts));
       case NodeEffect.Resign() -> election.tell(new Election.Resign());
       case NodeEffect.ForceElection(var reason) -> election.tell(new Election.Force(reason));
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
+import dev.matriarch.actors.upgrade.PeerCall;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.JsonSize;
 import dev.matriarch.config.yaml.Limits;
@@ -18,6 +19,7 @@ import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.operator.request.SwitchoverSchedule;
+import dev.matriarch.protocol.operator.request.UpgradeRequest;
 import dev.matriarch.protocol.postgres.PendingParameter;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
@@ -26,6 +28,7 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.FailoverSummary;
 import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.record.PreparedUpgrade;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.SyncSet;
@@ -41,6 +44,7 @@ import dev.matriarch.protocol.status.Hindrance;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.Rebuilding;
 import dev.matriarch.protocol.status.Rehearsal;
+import dev.matriarch.protocol.upgrade.UpgradePlan;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -118,6 +122,25 @@ class WireMessageTest {
     }
     var never = new Operator.ForwardedSchedule(3, B, new SwitchoverSchedule(Optional.empty()));
     assertThat(roundTrip(never)).isEqualTo(never);
+    var options = new UpgradeRequest.Options(17, Optional.empty(), 300, false);
+    var plan =
+        new UpgradePlan(7, ".20270314T020000.upgrade", 15, options, A, List.of(B), Optional.of(B));
+    var prepared =
+        new PreparedUpgrade(new RecordChange.Replace(7, "8002", 17, 1, List.of(A)), POSITION);
+    var calls =
+        List.of(
+            new PeerCall.Status(),
+            new PeerCall.Check(plan),
+            new PeerCall.Prepare(plan),
+            new PeerCall.Replay(POSITION),
+            new PeerCall.Receive(plan.suffix(), 3, "AAAA"),
+            new PeerCall.Link(plan, prepared, List.of("a note")),
+            new PeerCall.CleanUp());
+    assertThat(calls).hasSameSizeAs(PeerCall.class.getPermittedSubclasses());
+    for (var call : calls) {
+      var sent = new Operator.ForwardedUpgrade(-4, A, call);
+      assertThat(roundTrip(sent)).isEqualTo(sent);
+    }
     var answered = new Operator.Answered(1, OperatorAnswer.busy());
     assertThat(roundTrip(answered)).isEqualTo(answered);
   }
@@ -442,7 +465,8 @@ class WireMessageTest {
                 Operator.Forwarded.class,
                 Operator.Answered.class,
                 Operator.ForwardedSettings.class,
-                Operator.ForwardedSchedule.class))
+                Operator.ForwardedSchedule.class,
+                Operator.ForwardedUpgrade.class))
         .extracting(Class::getName)
         .containsExactly(
             "dev.matriarch.actors.Election$Deliver",
@@ -450,7 +474,8 @@ class WireMessageTest {
             "dev.matriarch.actors.Operator$Forwarded",
             "dev.matriarch.actors.Operator$Answered",
             "dev.matriarch.actors.Operator$ForwardedSettings",
-            "dev.matriarch.actors.Operator$ForwardedSchedule");
+            "dev.matriarch.actors.Operator$ForwardedSchedule",
+            "dev.matriarch.actors.Operator$ForwardedUpgrade");
   }
 
   @Test

@@ -21,6 +21,7 @@ import dev.matriarch.deploy.cli.client.Connection;
 import dev.matriarch.deploy.cli.client.Dialect;
 import dev.matriarch.deploy.cli.data.AcceptDataCommand;
 import dev.matriarch.deploy.cli.data.RestoreCommand;
+import dev.matriarch.deploy.cli.data.UpgradeCommand;
 import dev.matriarch.deploy.cli.pause.MaintenanceCommand;
 import dev.matriarch.deploy.cli.pause.PauseCommand;
 import dev.matriarch.deploy.cli.pause.ResumeCommand;
@@ -81,6 +82,7 @@ public final class Matriarch implements Callable<Integer> {
           ReinitCommand.class,
           RemoveCommand.class,
           RestoreCommand.class,
+          UpgradeCommand.class,
           AcceptDataCommand.class,
           LeaveStoreCommand.class,
           DemoteClusterCommand.class,

@@ -7,6 +7,7 @@ import dev.matriarch.protocol.explain.Explanation;
 import dev.matriarch.protocol.explain.OlderPatroni;
 import dev.matriarch.protocol.explain.Outage;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.lifecycle.state.request.MajorUpgrade;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Operation;
@@ -70,6 +71,12 @@ public final class Journal {
 
   /** Another leader than before, or none. */
   public void leaderChanged(NodeState node, ElectionView view, Duration now) {
+    if (node.upgrade()
+        .outage()
+        .filter(it -> it.stage() == MajorUpgrade.Outage.Stage.PROPOSED)
+        .isPresent()) {
+      leaders.stepsDown();
+    }
     leaders.changed(node.self(), view, node.members().all().values(), now).forEach(Journal::write);
   }
 

@@ -19,6 +19,7 @@ import dev.matriarch.actors.postgres.process.PostgresInstallation;
 import dev.matriarch.actors.postgres.process.RunningPostmaster;
 import dev.matriarch.actors.postgres.process.ServerProcesses;
 import dev.matriarch.actors.postgres.sql.Roles;
+import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.restore.RestorePlan;
@@ -91,7 +92,7 @@ final class PrivateServer {
       start(recovery(dynamic), progress);
       try (var connection =
           host.local().openBySocket(directory, PgConnection.LONG_STATEMENT_TIMEOUT)) {
-        RestoreFailure.unless(Roles.ensureWithSuperuser(connection, host.settings()));
+        StepFailure.unless(Roles.ensureWithSuperuser(connection, host.settings()));
       }
       stop();
       requireTimeline();
@@ -106,7 +107,7 @@ final class PrivateServer {
   }
 
   void stop() {
-    RestoreFailure.unless(new PgStop(directory, PgStop.Mode.FAST, PostgresHost.LOCAL_WORK).run());
+    StepFailure.unless(new PgStop(directory, PgStop.Mode.FAST, PostgresHost.LOCAL_WORK).run());
   }
 
   /** For the stopped server. */
@@ -115,10 +116,10 @@ final class PrivateServer {
     var timeline =
         switch (ControlData.read(tools.binaries(), tools.user(), directory)) {
           case ControlData.Reading.Read(var control) -> control.newest().timeline();
-          case ControlData.Reading.Unreadable(var reason) -> throw new RestoreFailure(reason);
+          case ControlData.Reading.Unreadable(var reason) -> throw new StepFailure(reason);
         };
     if (timeline != plan.newTimeline()) {
-      throw new RestoreFailure(
+      throw new StepFailure(
           "the restored data is on timeline %d instead of %d. It was promoted manually, or another cluster archives into the stanza."
               .formatted(timeline, plan.newTimeline()));
     }
@@ -190,7 +191,7 @@ final class PrivateServer {
       var command = new PgCommand(tools.user().switchTo(), argv, tools.user().environment());
       var started = command.runToSuccess(PostgresHost.LOCAL_WORK);
       if (Files.notExists(directory.resolve(LOG))) {
-        RestoreFailure.unless(started);
+        StepFailure.unless(started);
       }
     }
     while (true) {
@@ -209,17 +210,17 @@ final class PrivateServer {
     }
   }
 
-  private RestoreFailure exited() throws IOException {
+  private StepFailure exited() throws IOException {
     var cause = lastInLog("(?:FATAL|PANIC): +((?!the database system is).*)").orElse("no error");
     if (cause.startsWith("recovery ended before")) {
-      return new RestoreFailure(
+      return new StepFailure(
           "the WAL archive ends, or has a hole, before the target. %s Choose an earlier time, or latest."
               .formatted(
                   lastCommit()
                       .map("Its last commit was at %s."::formatted)
                       .orElse("It has no commit after the backup.")));
     }
-    return new RestoreFailure(
+    return new StepFailure(
         "PostgreSQL has exited: %s. See %s.".formatted(cause, directory.resolve(LOG)));
   }
 
@@ -240,7 +241,7 @@ final class PrivateServer {
   private PostgresInstallation.Tools tools() {
     return switch (host.resources().tools().find(Optional.of(plan.major()))) {
       case PostgresInstallation.Search.Found(var tools) -> tools;
-      case PostgresInstallation.Search.Missing(var reason) -> throw new RestoreFailure(reason);
+      case PostgresInstallation.Search.Missing(var reason) -> throw new StepFailure(reason);
     };
   }
 

@@ -11,6 +11,7 @@ import dev.matriarch.actors.postgres.file.OwnedFile;
 import dev.matriarch.actors.postgres.file.TimelineNumbers;
 import dev.matriarch.actors.postgres.os.OsUser;
 import dev.matriarch.actors.postgres.process.PgStart;
+import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.protocol.restore.RestorePlan;
 import java.io.IOException;
 import java.nio.file.FileStore;
@@ -113,7 +114,7 @@ record RestoreDirectory(PostgresHost host, RestorePlan plan) {
     Files.deleteIfExists(path().resolve(PgStart.STANDBY_SIGNAL));
     new GenerationFile(path()).delete();
     var numbers = new TimelineNumbers(path(), path());
-    RestoreFailure.unless(numbers.reserve(plan.timeline(), plan.newTimeline()));
+    StepFailure.unless(numbers.reserve(plan.timeline(), plan.newTimeline()));
     numbers.keep();
     var _ = OwnedFile.replace(path().resolve(PgStart.RECOVERY_SIGNAL), new byte[0], path());
   }

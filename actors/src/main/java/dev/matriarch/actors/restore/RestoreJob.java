@@ -1,7 +1,11 @@
 package dev.matriarch.actors.restore;
 
 import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.actors.replacement.ClusterControl;
+import dev.matriarch.actors.replacement.StepFailure;
+import dev.matriarch.actors.replacement.StepFile;
 import dev.matriarch.protocol.operator.AcceptDataPolicy;
+import dev.matriarch.protocol.operator.request.BackupRequest;
 import dev.matriarch.protocol.restore.RestoreRules;
 import dev.matriarch.protocol.restore.RestoreState;
 import dev.matriarch.protocol.restore.RestoreState.Step;
@@ -9,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,7 +25,7 @@ final class RestoreJob {
 
   private final PostgresHost host;
   private final ClusterControl cluster;
-  private final RestoreFile file;
+  private final StepFile<RestoreState> file;
   private final RestoreDirectory directory;
   private final PrivateServer server;
   private final Thread thread = Thread.ofPlatform().daemon().name("restore").unstarted(this::run);
@@ -30,7 +35,7 @@ final class RestoreJob {
 
   /** Stores the state, and continues from it. */
   static RestoreJob start(
-      PostgresHost host, ClusterControl cluster, RestoreFile file, RestoreState state)
+      PostgresHost host, ClusterControl cluster, StepFile<RestoreState> file, RestoreState state)
       throws IOException {
     var job = new RestoreJob(host, cluster, file, state);
     file.write(state);
@@ -39,7 +44,7 @@ final class RestoreJob {
   }
 
   private RestoreJob(
-      PostgresHost host, ClusterControl cluster, RestoreFile file, RestoreState state)
+      PostgresHost host, ClusterControl cluster, StepFile<RestoreState> file, RestoreState state)
       throws IOException {
     this.host = host;
     this.cluster = cluster;
@@ -71,7 +76,7 @@ final class RestoreJob {
   void discard() throws IOException, InterruptedException {
     synchronized (this) {
       if (state.step().isOutage() || (state.step() == Step.READY && state.isRunning())) {
-        throw new RestoreFailure(
+        throw new StepFailure(
             "the data is already being replaced. Complete that with `matriarch restore --confirm`;"
                 + " `matriarch accept-data` can then return to the former data.");
       }
@@ -114,7 +119,7 @@ final class RestoreJob {
         case DONE, FAILED -> state;
       };
     } catch (IOException | SQLException | RuntimeException e) {
-      return isCanceled ? state : failed(RestoreFailure.reason(e));
+      return isCanceled ? state : failed(StepFailure.reason(e));
     }
   }
 
@@ -136,7 +141,7 @@ final class RestoreJob {
         cluster.setPause(false);
       }
       return "\nThe cluster keeps its data.";
-    } catch (RestoreFailure e) {
+    } catch (StepFailure e) {
       return "\nThe cluster keeps its data, but is paused. Run `matriarch resume`.";
     }
   }
@@ -160,7 +165,7 @@ final class RestoreJob {
     activity = "preparing to replace the data";
     var problems = AcceptDataPolicy.beforePause(cluster.view(), ignoresUnreachable());
     if (!problems.isEmpty()) {
-      throw new RestoreFailure(String.join("\n", problems));
+      throw new StepFailure(String.join("\n", problems));
     }
     // A server that was killed has to be shut down cleanly.
     var _ = server.recover(cluster.view().settings(), _ -> {});
@@ -183,10 +188,10 @@ final class RestoreJob {
     activity = "stopping the primary";
     cluster.awaitPause(ignoresUnreachable());
     if (!isStillPaused()) {
-      throw new RestoreFailure(RESUMED);
+      throw new StepFailure(RESUMED);
     }
     LOG.warn("stopping PostgreSQL to restore the data of {}", state.plan().target());
-    RestoreFailure.unless(host.stop(false));
+    StepFailure.unless(host.stop(false));
     return state.at(Step.REPLACING);
   }
 
@@ -202,14 +207,15 @@ final class RestoreJob {
         directory.releaseTimelines(state.pause().orElseThrow().timeline());
       }
     }
-    cluster.accept(path(), ignoresUnreachable());
+    cluster.accept(Optional.of(path()), ignoresUnreachable());
     activity = "waiting for the new primary";
     try {
       cluster.awaitPrimary();
-      cluster.startBackup();
+      // A full backup would expire older ones.
+      cluster.startBackup(new BackupRequest(Optional.of("diff"), false));
       return state.at(Step.DONE);
-    } catch (RestoreFailure e) {
-      return state.halted(Step.DONE, RestoreFailure.reason(e));
+    } catch (StepFailure e) {
+      return state.halted(Step.DONE, StepFailure.reason(e));
     }
   }
 

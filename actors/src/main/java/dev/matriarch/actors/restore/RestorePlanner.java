@@ -6,6 +6,7 @@ import dev.matriarch.actors.postgres.data.MoveAside;
 import dev.matriarch.actors.postgres.process.ControlData;
 import dev.matriarch.actors.postgres.process.ControlFile;
 import dev.matriarch.actors.postgres.process.PostgresInstallation;
+import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.protocol.backup.BackupRules;
 import dev.matriarch.protocol.backup.Lineage;
 import dev.matriarch.protocol.backup.Stanza;
@@ -34,12 +35,12 @@ record RestorePlanner(PostgresHost host, NodeView view) {
   /**
    * Blocks while it reads the repository.
    *
-   * @throws RestoreFailure with one line for each problem
+   * @throws StepFailure with one line for each problem
    */
   RestorePlan plan(RestoreTarget target) throws IOException {
     require(RestoreRules.obstacle(view));
     if (target instanceof RestoreTarget.At && target.isAfter(Instant.now())) {
-      throw new RestoreFailure("%s is in the future".formatted(target.text()));
+      throw new StepFailure("%s is in the future".formatted(target.text()));
     }
     var record = view.record().orElseThrow();
     var pgBackRest = new PgBackRest(host, view.settings().backup().orElseThrow().stanza());
@@ -79,7 +80,7 @@ record RestorePlanner(PostgresHost host, NodeView view) {
         .filter(it -> record.systemIdentifier().equals(Optional.of(it.systemIdentifier())))
         .findFirst()
         .orElseThrow(() ->
-            new RestoreFailure(
+            new StepFailure(
                 "stanza %s is for other data than this cluster's. Check backup.stanza."
                     .formatted(stanza.name())));
   }
@@ -107,12 +108,12 @@ record RestorePlanner(PostgresHost host, NodeView view) {
     return Optional.empty();
   }
 
-  private static RestoreFailure noBackup(Stanza stanza, RestoreTarget target) {
+  private static StepFailure noBackup(Stanza stanza, RestoreTarget target) {
     var oldest =
         stanza.backups().stream().mapToLong(it -> it.summary().finishedAt()).min().stream()
             .mapToObj(it -> " The oldest backup ended at %s.".formatted(Instant.ofEpochSecond(it)))
             .findFirst();
-    return new RestoreFailure(
+    return new StepFailure(
         "stanza %s has no good backup from which a recovery reaches %s.%s"
             .formatted(stanza.name(), target.text(), oldest.orElse(" Take one first.")));
   }
@@ -126,7 +127,7 @@ record RestorePlanner(PostgresHost host, NodeView view) {
 
   private static void require(Optional<String> problem) {
     if (problem.isPresent()) {
-      throw new RestoreFailure(problem.get());
+      throw new StepFailure(problem.get());
     }
   }
 }

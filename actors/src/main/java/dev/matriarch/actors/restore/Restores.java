@@ -2,13 +2,22 @@ package dev.matriarch.actors.restore;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.actors.postgres.file.GenerationFile;
 import dev.matriarch.actors.postgres.os.BlockingWork;
+import dev.matriarch.actors.postgres.process.ControlFile;
+import dev.matriarch.actors.replacement.ClusterControl;
+import dev.matriarch.actors.replacement.ReplacedData;
+import dev.matriarch.actors.replacement.StepFailure;
+import dev.matriarch.actors.replacement.StepFile;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
 import dev.matriarch.protocol.operator.request.RestoreRequest;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.restore.RestoreRules;
 import dev.matriarch.protocol.restore.RestoreState;
 import dev.matriarch.protocol.restore.RestoreState.Step;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.Locale;
 import java.util.Optional;
@@ -23,7 +32,7 @@ public final class Restores {
 
   private final PostgresHost host;
   private final ClusterControl cluster;
-  private final RestoreFile file;
+  private final StepFile<RestoreState> file;
   private final ReentrantLock changing = new ReentrantLock();
   private volatile Optional<RestoreJob> job = Optional.empty();
   private volatile boolean isLoaded;
@@ -32,7 +41,7 @@ public final class Restores {
   public Restores(PostgresHost host, ClusterControl cluster) {
     this.host = host;
     this.cluster = cluster;
-    file = new RestoreFile(host.resources().guardian().controlDir());
+    file = StepFile.of(host, "restore", RestoreState.class);
   }
 
   /** The first call continues the restore of an earlier agent. It does not block. */
@@ -43,7 +52,7 @@ public final class Restores {
           "restore",
           () -> answer(new RestoreRequest.Status()),
           _ -> {},
-          e -> LOG.warn("could not continue the restore: {}", RestoreFailure.reason(e)));
+          e -> LOG.warn("could not continue the restore: {}", StepFailure.reason(e)));
     }
   }
 
@@ -60,8 +69,8 @@ public final class Restores {
         e ->
             reply.accept(
                 new OperatorAnswer(
-                    e instanceof RestoreFailure ? Result.NOT_POSSIBLE : Result.FAILED,
-                    RestoreFailure.reason(e))));
+                    e instanceof StepFailure ? Result.NOT_POSSIBLE : Result.FAILED,
+                    StepFailure.reason(e))));
   }
 
   /** Returns JSON. */
@@ -73,7 +82,7 @@ public final class Restores {
     changing.lock();
     try {
       load();
-      var replaced = new ReplacedData(host, cluster.view());
+      var replaced = new ReplacedData(host, cluster.view(), Restores::isReplaced);
       switch (request) {
         case RestoreRequest.Status() -> {}
         case RestoreRequest.Archive() -> new WalSwitch(host).run();
@@ -81,10 +90,7 @@ public final class Restores {
         case RestoreRequest.Confirm confirm -> confirm(confirm);
         case RestoreRequest.Abort() -> abort();
         case RestoreRequest.Replaced() -> {
-          var json = JsonNodeFactory.instance.objectNode();
-          var list = json.putArray("directories");
-          replaced.find().forEach(it -> list.add(it.toString()));
-          return json.toString();
+          return replaced.json();
         }
         case RestoreRequest.Finish(var directories) -> {
           replaced.delete(directories);
@@ -98,6 +104,13 @@ public final class Restores {
     } finally {
       changing.unlock();
     }
+  }
+
+  private static boolean isReplaced(Path directory, ClusterRecord record) throws IOException {
+    var control = ControlFile.read(directory);
+    return control.isPresent()
+        && RestoreRules.isReplaced(
+            record, control.get().systemIdentifier(), new GenerationFile(directory).read());
   }
 
   private void load() throws IOException {
@@ -116,7 +129,7 @@ public final class Restores {
 
   private void begin(RestoreRequest.Begin request) throws IOException {
     if (job.filter(it -> it.state().step() != Step.DONE).isPresent()) {
-      throw new RestoreFailure("a restore exists on this member. Confirm or abort it first.");
+      throw new StepFailure("a restore exists on this member. Confirm or abort it first.");
     }
     var plan = new RestorePlanner(host, cluster.view()).plan(request.target());
     var consent = new RestoreState.Consent(request.ignoresUnreachable());
@@ -127,10 +140,10 @@ public final class Restores {
     var current = current();
     var state = current.state();
     if (!current.path().toString().equals(request.directory())) {
-      throw new RestoreFailure("another restore has begun meanwhile. Run the command again.");
+      throw new StepFailure("another restore has begun meanwhile. Run the command again.");
     }
     if (state.step() != Step.READY && !state.step().isOutage()) {
-      throw new RestoreFailure("the restore is not waiting for a confirmation");
+      throw new StepFailure("the restore is not waiting for a confirmation");
     }
     if (!state.isRunning()) {
       start(state.confirmed(new RestoreState.Consent(request.ignoresUnreachable())));
@@ -146,7 +159,7 @@ public final class Restores {
 
   private RestoreJob current() {
     return job.filter(it -> it.state().step() != Step.DONE)
-        .orElseThrow(() -> new RestoreFailure("no restore is in progress on this member"));
+        .orElseThrow(() -> new StepFailure("no restore is in progress on this member"));
   }
 
   private String status() throws IOException {

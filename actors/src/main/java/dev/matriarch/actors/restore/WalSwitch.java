@@ -5,6 +5,7 @@ import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.connection.Sql;
 import dev.matriarch.actors.postgres.file.ArchiveQueue;
 import dev.matriarch.actors.postgres.os.HostClock;
+import dev.matriarch.actors.replacement.StepFailure;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -29,7 +30,7 @@ record WalSwitch(PostgresHost host) {
     var queue = new ArchiveQueue(host.dataDir());
     while (queue.next().filter(it -> it.compareTo(segment) <= 0).isPresent()) {
       if (HostClock.now().compareTo(deadline) > 0) {
-        throw new RestoreFailure(
+        throw new StepFailure(
             "WAL segment %s was not archived within %d s".formatted(segment, PATIENCE.toSeconds()));
       }
       Thread.sleep(POLL_EVERY);

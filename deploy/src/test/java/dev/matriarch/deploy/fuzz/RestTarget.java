@@ -30,6 +30,7 @@ final class RestTarget implements Target {
           "/remove",
           "/accept-data",
           "/restore",
+          "/upgrade",
           "/leave-store",
           "/config");
 

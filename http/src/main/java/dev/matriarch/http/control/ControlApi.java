@@ -14,7 +14,6 @@ import dev.matriarch.protocol.operator.request.OperatorRequest;
 import dev.matriarch.protocol.operator.request.RebuildRequest;
 import dev.matriarch.protocol.operator.request.RemovalRequest;
 import dev.matriarch.protocol.operator.request.RestartSchedule;
-import dev.matriarch.protocol.operator.request.RestoreRequest;
 import dev.matriarch.protocol.operator.request.ScheduledSwitchover;
 import dev.matriarch.protocol.operator.request.ScheduledTime;
 import dev.matriarch.protocol.operator.request.SettingsRequest;
@@ -47,6 +46,7 @@ public record ControlApi(AgentAccess sources) {
   private static final String BACKUP = "/backup";
   private static final String ACCEPT_DATA = "/accept-data";
   private static final String RESTORE = "/restore";
+  private static final String UPGRADE = "/upgrade";
   private static final String REMOVE = "/remove";
   private static final String DOCTOR = "/doctor";
   private static final String RELOAD = "/reload";
@@ -57,7 +57,7 @@ public record ControlApi(AgentAccess sources) {
   /** Whether a call is one of these; all others change nothing. */
   public boolean takes(String method, String path) {
     return switch (path) {
-      case ACCEPT_DATA, RESTORE -> method.equals("POST");
+      case ACCEPT_DATA, RESTORE, UPGRADE -> method.equals("POST");
       case SWITCHOVER, RESTART -> method.equals("POST") || method.equals("DELETE");
       case FAILOVER, REINITIALIZE, RELOAD, REMOVE, RESTART_AGENT, LEAVE_STORE ->
           method.equals("POST");
@@ -74,9 +74,9 @@ public record ControlApi(AgentAccess sources) {
    * Whether a call only asks for progress. A terminal repeats it for hours, so it is not logged.
    */
   public boolean isPoll(String path, String body) {
-    return path.equals(RESTORE)
+    return (path.equals(RESTORE) || path.equals(UPGRADE))
         && RequestJson.read(body) instanceof RequestJson.Read(var json)
-        && RestoreBody.read(json) instanceof RestoreBody.Read(RestoreRequest.Status _);
+        && json.path("step").asText().equals("status");
   }
 
   /**
@@ -150,6 +150,11 @@ public record ControlApi(AgentAccess sources) {
           switch (RestoreBody.read(json)) {
             case RestoreBody.Wrong(var why) -> now(Answer.text(400, why));
             case RestoreBody.Read(var request) -> ask(request, ControlApi::json);
+          };
+      case UPGRADE ->
+          switch (UpgradeBody.read(json)) {
+            case UpgradeBody.Wrong(var why) -> now(Answer.text(400, why));
+            case UpgradeBody.Read(var request) -> ask(request, ControlApi::json);
           };
       case REMOVE ->
           member(json, "member")

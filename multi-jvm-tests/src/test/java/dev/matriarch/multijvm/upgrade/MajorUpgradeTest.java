@@ -24,7 +24,7 @@ class MajorUpgradeTest {
   private static final Path PAGE =
       Path.of(System.getProperty("basedir", ""))
           .toAbsolutePath()
-          .resolve("../docs/operation/major-upgrade.md");
+          .resolve("../docs/operation/manual-upgrade.md");
   private static final Pattern COMMANDS = Pattern.compile("(?s)```sh\n(.*?)```");
   private static final String ROWS = "SELECT count(*) FROM kept";
 

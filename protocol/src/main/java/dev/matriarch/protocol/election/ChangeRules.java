@@ -32,7 +32,9 @@ final class ChangeRules {
           RecordChange.Configure _,
           RecordChange.Enfranchise _,
           RecordChange.Settle _,
-          RecordChange.Replace _ ->
+          RecordChange.Replace _,
+          RecordChange.Upgrade _,
+          RecordChange.Confirm _ ->
           false;
     };
   }
@@ -41,6 +43,9 @@ final class ChangeRules {
   static Optional<String> outdated(ClusterRecord record, RecordChange change) {
     if (change instanceof RecordChange.Replace replace) {
       return replace.obstacle(record);
+    }
+    if (change instanceof RecordChange.Upgrade upgrade) {
+      return upgrade.obstacle(record);
     }
     if (record.awaitsFirstLeader() && change.apply(record).generation().isEmpty()) {
       return Optional.of("the cluster cannot be demoted before its new data has had a leader");
@@ -58,7 +63,9 @@ final class ChangeRules {
       case RecordChange.Configure _ -> outdated(record, change);
       case RecordChange.Replace replace ->
           Optional.of("the leader cannot replace the data").filter(_ -> !replace.isIn(record));
-      case RecordChange.Identify _,
+      case RecordChange.Upgrade _ -> Optional.of("the leader must step down for an upgrade");
+      case RecordChange.Confirm _,
+          RecordChange.Identify _,
           RecordChange.Forked _,
           RecordChange.Measured _,
           RecordChange.Enfranchise _,

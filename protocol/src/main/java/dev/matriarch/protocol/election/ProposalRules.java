@@ -37,6 +37,10 @@ final class ProposalRules {
       ReplacementRules.onPropose(turn, request, replace);
       return;
     }
+    if (request.change() instanceof RecordChange.Upgrade) {
+      ReplacementRules.onUpgrade(turn, request);
+      return;
+    }
     switch (turn.standing) {
       case ElectionRole.Leading leading when leading.queue().size() >= QUEUE_MAX ->
           turn.decided(

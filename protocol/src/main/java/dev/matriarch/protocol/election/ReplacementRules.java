@@ -13,6 +13,8 @@ import java.util.Optional;
  * voter does, so a member that can lead always knows of it. The change ends a pause, so it waits
  * for the promise of the last leader ({@link PauseRules}), which shows that no primary of the
  * earlier data runs.
+ *
+ * <p>A {@link RecordChange.Upgrade} needs no pause, because the leader itself proposes it.
  */
 final class ReplacementRules {
   private ReplacementRules() {}
@@ -26,6 +28,22 @@ final class ReplacementRules {
       return;
     }
     turn.idle(turn.now, "the cluster's data is being replaced");
+    CandidateRules.prepare(turn, new ElectionRole.Purpose.Care(request), Optional.empty());
+  }
+
+  /**
+   * The leader gives up its lease with the proposal, whatever becomes of it. The old primary can
+   * therefore start again only after an election, which settles the outcome.
+   */
+  static void onUpgrade(Transition turn, ElectionRole.Request request) {
+    var isLeader = turn.standing instanceof ElectionRole.Leading;
+    if (!isLeader || turn.local.primaryOn().isPresent()) {
+      var reason = isLeader ? "PostgreSQL is running as primary" : "the leader lease was lost";
+      turn.decided(request.id(), new ElectionEffect.Verdict.Refused(reason));
+      LeaderRules.onResign(turn);
+      return;
+    }
+    turn.idle(turn.now, "the cluster is being upgraded");
     CandidateRules.prepare(turn, new ElectionRole.Purpose.Care(request), Optional.empty());
   }
 

@@ -194,6 +194,7 @@ final class HoldRules {
                     switch (it.cause()) {
                       case SWITCHOVER -> turn.switchover.isPresent();
                       case RESTART -> turn.restart.isPresent();
+                      case UPGRADE -> turn.upgrade.outage().isPresent();
                       case AGENT_STOP -> true;
                     }));
   }

@@ -4,7 +4,6 @@ import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.formation.FormationView;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.Reported;
-import dev.matriarch.protocol.lifecycle.state.client.ClientHold;
 import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
@@ -103,7 +102,7 @@ public final class MemberReport {
         primary.flatMap(_ -> agent.archiveBacklog()),
         agent.backup(),
         SlotRules.report(node),
-        node.clients().hold().flatMap(ClientHold::published),
+        node.publishedHold(),
         Optional.of(node.clients().poolers()).filter(it -> !it.isEmpty()));
   }
 

@@ -40,7 +40,8 @@ public record NodeMachine(
 
   /** Whether the agent may restart now without interrupting work on PostgreSQL. */
   public boolean isIdle(NodeState state, Duration now) {
-    return HandsOffRules.isIdle(PolicyView.of(new NodeTurn(this, state, now)));
+    return state.upgrade().outage().isEmpty()
+        && HandsOffRules.isIdle(PolicyView.of(new NodeTurn(this, state, now)));
   }
 
   /** Returns whether a decision is due. */
@@ -91,6 +92,11 @@ public record NodeMachine(
       case NodeInput.TaskAsked(_, var task) -> OperationRules.asked(turn, task);
       case NodeInput.RestartAsked asked -> RestartRules.asked(turn, asked);
       case NodeInput.SwitchoverAsked asked -> SwitchoverRules.asked(turn, asked);
+      case NodeInput.OutageAsked asked -> OutageRules.asked(turn, asked);
+      case NodeInput.OutageCanceled(_, var why) -> OutageRules.abort(turn, why);
+      case NodeInput.UpgradePrepared(_, var data) -> AdoptionRules.prepared(turn, data);
+      case NodeInput.UpgradeDecided(_, var verdict) -> AdoptionRules.decided(turn, verdict);
+      case NodeInput.UpgradeSettled _ -> AdoptionRules.settled(turn);
     }
     return true;
   }
@@ -101,6 +107,8 @@ public record NodeMachine(
       turn.walFence = turn.walFence.closeGate();
     }
     VirtualIpRules.advance(turn);
+    OutageRules.advance(turn);
+    AdoptionRules.advance(turn);
     AgentStopRules.advance(turn);
     SwitchoverRules.advance(turn);
     RestartRules.begin(turn);
@@ -113,7 +121,7 @@ public record NodeMachine(
       turn.emit(new NodeEffect.Stopped(true));
       return;
     }
-    var decision = HaPolicy.decide(view);
+    var decision = AdoptionRules.restrict(turn, OutageRules.restrict(turn, HaPolicy.decide(view)));
     SyncRules.read(turn);
     turn.report(); // before a change of the synchronous set that relies on it
     turn.emit(new NodeEffect.Decided(decision, turn.node()));

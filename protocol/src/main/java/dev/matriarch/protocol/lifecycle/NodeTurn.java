@@ -14,6 +14,7 @@ import dev.matriarch.protocol.lifecycle.state.commit.Writes;
 import dev.matriarch.protocol.lifecycle.state.heard.HeardElection;
 import dev.matriarch.protocol.lifecycle.state.heard.HeardMembers;
 import dev.matriarch.protocol.lifecycle.state.request.AgentStop;
+import dev.matriarch.protocol.lifecycle.state.request.MajorUpgrade;
 import dev.matriarch.protocol.lifecycle.state.request.Restart;
 import dev.matriarch.protocol.lifecycle.state.request.Switchover;
 import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
@@ -62,6 +63,7 @@ final class NodeTurn {
   Optional<Switchover> switchover;
   Optional<SwitchoverOrder> handover;
   Optional<Restart> restart;
+  MajorUpgrade upgrade;
   SyncProgress sync;
   CommitWatch commits;
   Writes writes;
@@ -95,6 +97,7 @@ final class NodeTurn {
     switchover = state.switchover();
     handover = state.handover();
     restart = state.restart();
+    upgrade = state.upgrade();
     sync = state.sync();
     commits = state.commits();
     writes = state.writes();
@@ -126,6 +129,7 @@ final class NodeTurn {
         switchover,
         handover,
         restart,
+        upgrade,
         sync,
         commits,
         writes,

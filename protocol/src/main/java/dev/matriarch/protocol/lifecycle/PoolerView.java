@@ -1,9 +1,9 @@
 package dev.matriarch.protocol.lifecycle;
 
 import dev.matriarch.protocol.lifecycle.state.NodeState;
-import dev.matriarch.protocol.lifecycle.state.client.ClientHold;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.pooler.PoolerGoal;
+import dev.matriarch.protocol.pooler.PoolerRules;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.status.Hindrance;
 import dev.matriarch.protocol.status.MemberStatus;
@@ -22,10 +22,7 @@ public final class PoolerView {
             : leader
                 .filter(it -> it.role() == PgRole.PRIMARY && it.runsOn(node.timeline()))
                 .flatMap(MemberStatus::postgres);
-    var hold =
-        node.holdsLease()
-            ? node.clients().hold().flatMap(ClientHold::published)
-            : leader.flatMap(MemberStatus::hold);
+    var hold = node.holdsLease() ? node.publishedHold() : leader.flatMap(MemberStatus::hold);
     return new PoolerGoal(primary, hold, node.stop().asked() && !hasOtherCandidate(node));
   }
 

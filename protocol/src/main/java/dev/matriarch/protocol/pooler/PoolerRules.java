@@ -72,7 +72,9 @@ public final class PoolerRules {
     }
     return goal.hold()
         .filter(it -> it.number() != state.pause().hold() && !goal.isAbandoned())
-        .map(it -> new PoolerAction.Prepare(it.number(), now.plus(PAUSE_MAX)));
+        .map(it ->
+            new PoolerAction.Prepare(
+                it.number(), now.plus(PAUSE_MAX).plusMillis(it.extraMs().orElse(0L))));
   }
 
   private static PoolerAction whilePrepared(Pause pause, Hold hold, Duration now) {

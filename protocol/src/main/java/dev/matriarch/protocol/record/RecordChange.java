@@ -203,6 +203,33 @@ public sealed interface RecordChange {
     }
   }
 
+  /**
+   * A {@link Replace} without a pause, by a leader that has stopped its primary and converted the
+   * data. It applies only to the record of that leader's {@code term}: any later leader may have
+   * acknowledged commits that the converted data lacks.
+   */
+  record Upgrade(Replace replace, long term) implements RecordChange {
+    public Optional<String> obstacle(ClusterRecord record) {
+      if (record.term() != term || record.leader().isEmpty()) {
+        return Optional.of("an election has taken place since the primary was stopped");
+      }
+      return Optional.of("the cluster was paused").filter(_ -> record.isPaused());
+    }
+
+    @Override
+    public ClusterRecord apply(ClusterRecord record) {
+      return replace.apply(record);
+    }
+  }
+
+  /** Changes nothing. Once it is chosen, the proposer knows that the record is final. */
+  record Confirm() implements RecordChange {
+    @Override
+    public ClusterRecord apply(ClusterRecord record) {
+      return record;
+    }
+  }
+
   /** A voter that does not come back. */
   record Disenfranchise(NodeId node) implements RecordChange {
     @Override

@@ -59,7 +59,7 @@ final class ChangeRules {
           end(turn, unsure(request, "this member is not the leader"));
         }
       }
-      case RecordChange.Replace _ ->
+      case RecordChange.Replace _, RecordChange.Upgrade _, RecordChange.Confirm _ ->
           end(turn, new Verdict.Refused(RecordChange.Replace.NOT_WITH_ETCD));
       case RecordChange.Disenfranchise _, RecordChange.Enfranchise _, RecordChange.Settle _ ->
           end(turn, new Verdict.Refused("the cluster uses etcd, so its members have no votes"));
@@ -168,7 +168,9 @@ final class ChangeRules {
           RecordChange.Disenfranchise _,
           RecordChange.Enfranchise _,
           RecordChange.Settle _,
-          RecordChange.Replace _ ->
+          RecordChange.Replace _,
+          RecordChange.Upgrade _,
+          RecordChange.Confirm _ ->
           throw new IllegalArgumentException("not the leader's: " + request.change());
     }
   }

@@ -117,6 +117,32 @@ class ReplacementRulesTest {
   }
 
   @Test
+  void aLeaderGivesUpItsLeaseWithTheProposalOfAnUpgrade() {
+    var leader = knowing(record(5, A, 3), Bench.primary(3)).ticksAfter(100);
+    var term = leader.ballot().term();
+    leader.hears(promise(B, leader.ballot(), Optional.empty()));
+    leader.hears(new ElectionMessage.Accepted(B, store(B), new Version(leader.ballot(), 1)));
+    leader.reports(data(SYSTEM, 0, 3));
+
+    proposes(leader, new RecordChange.Upgrade(UPGRADE, term));
+
+    assertThat(leader.view()).isInstanceOf(LeaseView.Vacant.class);
+    leader.hears(promise(B, leader.ballot(), Optional.empty()));
+    assertThat(leader.state.voter().record().filter(UPGRADE::isIn)).isPresent();
+  }
+
+  @Test
+  void anUpgradeAppliesOnlyToTheRecordOfItsTerm() {
+    var upgrade = new RecordChange.Upgrade(UPGRADE, 5);
+
+    assertThat(ChangeRules.outdated(record(5, A, 3), upgrade)).isEmpty();
+    assertThat(ChangeRules.outdated(record(6, B, 4), upgrade)).isPresent();
+    assertThat(ChangeRules.outdated(paused(A), upgrade)).isPresent();
+    assertThat(refusal(proposes(knowing(record(5, A, 3), data(SYSTEM, 0, 3)), upgrade)))
+        .contains("lease was lost");
+  }
+
+  @Test
   void aLeaderResignsOnlyIfItsPrimaryHasStopped() {
     var leader = knowing(paused(A), Bench.primary(3)).ticksAfter(100);
     leader.hears(promise(B, leader.ballot(), Optional.empty()));

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
-import dev.matriarch.protocol.lifecycle.state.client.ClientHold;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
@@ -47,7 +46,7 @@ class HoldRulesTest {
   }
 
   private Hold hold() {
-    return node.state.clients().hold().flatMap(ClientHold::published).orElseThrow();
+    return node.state.publishedHold().orElseThrow();
   }
 
   private void answer(State ofB, State ofC) {
@@ -61,7 +60,7 @@ class HoldRulesTest {
   private void restart() {
     node.take(new NodeInput.RestartAsked(node.now, 1, Duration.ofMinutes(1)));
     assertThat(node.drain(NodeEffect.RunCheckpoint.class)).hasSize(1);
-    assertThat(node.state.clients().hold().flatMap(ClientHold::published)).isEmpty();
+    assertThat(node.state.publishedHold()).isEmpty();
     node.take(new NodeInput.CheckpointEnded(node.now, true));
   }
 

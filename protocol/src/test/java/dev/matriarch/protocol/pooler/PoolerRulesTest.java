@@ -40,7 +40,7 @@ class PoolerRulesTest {
   }
 
   private void hold(long number) {
-    goal = new PoolerGoal(OLD, Optional.of(new Hold(number, true)), false);
+    goal = new PoolerGoal(OLD, Optional.of(new Hold(number, true, Optional.empty())), false);
   }
 
   private void count(int times, int logins) {
@@ -122,6 +122,14 @@ class PoolerRulesTest {
     assertThat(state.report().routes()).isFalse();
     assertThat(next()).isEqualTo(new PoolerAction.Wait(now.plusSeconds(1)));
     expect(PoolerAction.Resume.class, DONE);
+  }
+
+  @Test
+  void anUpgradeExtendsThePauseByItsLimit() {
+    goal = new PoolerGoal(OLD, Optional.of(new Hold(1, true, Optional.of(300_000L))), false);
+
+    assertThat(next())
+        .isEqualTo(new PoolerAction.Prepare(1, now.plus(PoolerRules.PAUSE_MAX).plusMinutes(5)));
   }
 
   @Test

@@ -43,6 +43,7 @@ public final class ElectionWorld extends World<ElectionHost> {
   private static final long HOSTILE_US = 40_000_000;
 
   public final Replacements replacements = new Replacements(this);
+  final Upgrades upgrades = new Upgrades(this);
   final Setup setup;
   final Surroundings surroundings;
   final Layout layout;
@@ -108,6 +109,7 @@ public final class ElectionWorld extends World<ElectionHost> {
     faults.end();
     replacements.awaited(new Recovery(this));
     new Recovery(this).awaited();
+    upgrades.awaited(new Recovery(this));
     if (drills()) {
       new Recovery(this).becomesWell("the last checks");
       new StandbyDrill(this, new DrilledCluster(this)).run();
@@ -194,6 +196,7 @@ public final class ElectionWorld extends World<ElectionHost> {
   @Override
   protected void written(Host primary) {
     replacements.written(host(primary.id));
+    upgrades.written(primary.postgres);
     ledger.written(primary.postgres.wal.orElseThrow());
     commits.acknowledged(host(primary.id));
   }
@@ -204,6 +207,11 @@ public final class ElectionWorld extends World<ElectionHost> {
     ledger.promoted(host(primary.id), timeline, before);
     ledger.written(primary.postgres.wal.orElseThrow());
     referee.promoted(host(primary.id), timeline);
+  }
+
+  @Override
+  protected boolean wasChosen(RecordChange.Replace change) {
+    return referee.wasChosen(change);
   }
 
   @Override

@@ -10,6 +10,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.Version;
 import dev.matriarch.protocol.record.VersionedRecord;
@@ -132,6 +133,10 @@ final class Referee {
 
   Optional<ClusterRecord> newestChosen() {
     return Optional.ofNullable(chosen.lastEntry()).map(Map.Entry::getValue);
+  }
+
+  boolean wasChosen(RecordChange.Replace change) {
+    return chosen.values().stream().anyMatch(change::isIn);
   }
 
   private void choose(VersionedRecord value) {

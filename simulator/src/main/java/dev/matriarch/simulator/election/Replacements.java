@@ -9,6 +9,7 @@ import dev.matriarch.simulator.basis.NotWell;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.ReplacementMark;
+import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.world.Host;
 import dev.matriarch.simulator.world.Slots;
 import java.util.ArrayList;
@@ -59,7 +60,12 @@ public final class Replacements {
     isUsed = !world.setup.isOnlyDisturbed() && !world.surroundings.majorityLost();
     if (isUsed) {
       dice = new Dice(~Long.reverse(seed));
-      world.time.after(dice.between(5_000_000, 30_000_000), this::want);
+      var startUs = dice.between(5_000_000, 30_000_000);
+      if (world.mutation == Mutation.NONE && Upgrades.areIn(seed)) {
+        world.upgrades.begin(dice);
+      } else {
+        world.time.after(startUs, this::want);
+      }
     }
   }
 
@@ -85,7 +91,8 @@ public final class Replacements {
 
   /** Whether the operator takes care that this host keeps its data. */
   boolean protects(Host host) {
-    return attempt.filter(it -> it.change().holders().contains(host.id)).isPresent();
+    return attempt.filter(it -> it.change().holders().contains(host.id)).isPresent()
+        || world.upgrades.protects(host);
   }
 
   /** Whether the agents may not have observed the new data yet, and would start it if resumed. */
@@ -214,7 +221,9 @@ public final class Replacements {
     holder.tag("nofailover", false); // the command refuses a member that has this tag
     if (holder.disk.record().filter(current.change()::isIn).isPresent()) {
       if (world.referee.newestChosen().filter(current.change()::isIn).isEmpty()) {
-        holder.agent.ask(current.change());
+        // A resume may have been chosen before the new data, which then needs another pause.
+        var isPaused = world.referee.newestChosen().filter(ClusterRecord::isPaused).isPresent();
+        holder.agent.ask(isPaused ? current.change() : world.change(true, world.setup.ttlMs()));
       } else if (world.hosts().stream().anyMatch(world.pauses::isKnownTo)) {
         // Somebody has paused again, or a voter has missed the change.
         holder.agent.ask(world.change(false, world.setup.ttlMs()));

@@ -3,6 +3,8 @@ package dev.matriarch.simulator.mark;
 /** What runs must reach in which an operator replaces the cluster's data. */
 public enum ReplacementMark implements Situation {
   UPGRADED,
+  UPGRADED_BY_THE_AGENTS,
+  UPGRADE_ABORTED,
   RESTORED,
   REPLACED_AGAIN,
   REPLACED_DURING_FAULTS,

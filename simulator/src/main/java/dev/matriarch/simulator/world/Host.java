@@ -19,6 +19,7 @@ public abstract class Host {
   public final Endpoint address;
   public final Guardian guardian;
   public final Postgres postgres;
+  public final ConvertedData converted = new ConvertedData(this);
   public HostClock clock;
   public boolean on;
   public Tags fileTags = Tags.NONE;

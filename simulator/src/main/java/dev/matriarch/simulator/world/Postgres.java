@@ -132,7 +132,7 @@ public final class Postgres {
   }
 
   /** What the control file says: after a clean shutdown of a primary, its last record. */
-  Position checkpoint() {
+  public Position checkpoint() {
     return new Position(timeline(), new Lsn(wal.orElseThrow().end() - (shutDown ? 1 : 0)));
   }
 

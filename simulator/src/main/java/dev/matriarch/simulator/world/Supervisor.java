@@ -4,6 +4,7 @@ import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.formation.FormationView;
 import dev.matriarch.protocol.lifecycle.MemberReport;
+import dev.matriarch.protocol.lifecycle.NodeMachine;
 import dev.matriarch.protocol.lifecycle.state.LocalMember;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
@@ -66,6 +67,7 @@ public final class Supervisor {
   private Decision last = new Decision.Stay("");
   private long pollAtUs = Long.MAX_VALUE;
   private long syncChange;
+  private long upgradeChange;
   private List<?> published = List.of();
   private Runnable afterStop = () -> {};
   private UnaryOperator<NodeEffect.ReleaseLease> release = UnaryOperator.identity();
@@ -92,6 +94,10 @@ public final class Supervisor {
               world.dice.between(100, 3_000),
               now -> new NodeInput.PostmasterExited(now, byGuardian));
         };
+    host.converted
+        .upgrade()
+        .ifPresent(it ->
+            node = world.machine.step(node, new NodeInput.UpgradePrepared(host.now(), it)).state());
     later(0, NodeInput.Poll::new);
     pooler = world.clients.attach(host, this);
   }
@@ -120,6 +126,9 @@ public final class Supervisor {
   public void decided(long change, ElectionEffect.Verdict verdict) {
     if (change == syncChange) {
       fromElection.send(() -> take(now -> new NodeInput.SyncSetDecided(now, verdict)));
+    } else if (change == upgradeChange) {
+      // By another way than the leadership, as in the agent.
+      later(world.delayUs(3_000, 0.03, 200_000), now -> new NodeInput.UpgradeDecided(now, verdict));
     }
   }
 
@@ -133,6 +142,11 @@ public final class Supervisor {
       var id = expect(reply);
       later(0, now -> new NodeInput.RestartAsked(now, id, Duration.ofSeconds(10)));
     }
+  }
+
+  public void beginOutage(Duration limit, Consumer<OperatorAnswer> reply) {
+    var id = expect(reply);
+    later(0, now -> new NodeInput.OutageAsked(now, id, limit));
   }
 
   private long expect(Consumer<OperatorAnswer> reply) {
@@ -205,7 +219,20 @@ public final class Supervisor {
       }
       case NodeEffect.OnAddress order -> address.ifPresent(it -> it.perform(order, this));
       case NodeEffect.OnWrites check -> probe.perform(check);
+      case NodeEffect.AdoptUpgrade() -> settle(host.converted::adopt);
+      case NodeEffect.DiscardUpgrade() -> settle(host.converted::discard);
     }
+  }
+
+  private void settle(Runnable work) {
+    agent.later(
+        world.dice.between(1_000, 100_000),
+        () -> {
+          if (!stopped) {
+            work.run();
+            later(world.dice.between(0, 20_000), NodeInput.UpgradeSettled::new);
+          }
+        });
   }
 
   private void tellGuardian(GuardianRules.Order order, Runnable then) {
@@ -275,6 +302,8 @@ public final class Supervisor {
         }
         toElection.send(() -> syncChange = leadership.propose(new RecordChange.Synchronise(set)));
       }
+      case NodeEffect.ProposeUpgrade(var change) ->
+          toElection.send(() -> upgradeChange = leadership.propose(change));
       case NodeEffect.ReleaseLease made -> {
         made.because().ifPresent(_ -> world.marks.reached(Mark.LEFT_UNABLE_TO_COMMIT));
         var sent = release.apply(made);

@@ -2,6 +2,7 @@ package dev.matriarch.simulator.world;
 
 import dev.matriarch.protocol.lifecycle.NodeMachine;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.simulator.basis.Dice;
 import dev.matriarch.simulator.basis.Trace;
@@ -130,5 +131,10 @@ public abstract class World<H extends Host> {
    */
   final long delayUs(long usualUs, double probability, long lateUs) {
     return dice.between(100, hostile && dice.hits(probability) ? lateUs : usualUs);
+  }
+
+  /** Only the built-in election can replace the data. */
+  protected boolean wasChosen(RecordChange.Replace change) {
+    return false;
   }
 }

@@ -10,6 +10,7 @@ import dev.matriarch.config.settings.PostgresSettings;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFileAttributeView;
@@ -55,14 +56,65 @@ public record ConfPlace(Path dataDir, Path directory, Optional<Path> custom) {
 
   /** Debian's directory has the major version in its path, and follows the data in an upgrade. */
   ConfPlace forVersionOfData() {
-    var parts = VERSIONED.matcher(directory.toString());
-    if (!isOutside() || !parts.matches() || !new GenerationFile(dataDir).exists()) {
+    if (!isOutside() || !new GenerationFile(dataDir).exists()) {
       return this;
     }
     return PgVersion.majorOf(dataDir)
-        .map(it ->
-            new ConfPlace(dataDir, Path.of(parts.group(1), it.toString(), parts.group(2)), custom))
+        .flatMap(this::directoryOf)
+        .map(it -> new ConfPlace(dataDir, it, custom))
         .orElse(this);
+  }
+
+  /** Debian's directory for another major version; empty: the directory does not depend on it. */
+  private Optional<Path> directoryOf(int major) {
+    var parts = VERSIONED.matcher(directory.toString());
+    return isOutside() && parts.matches()
+        ? Optional.of(Path.of(parts.group(1), Integer.toString(major), parts.group(2)))
+        : Optional.empty();
+  }
+
+  /** Why the configuration cannot follow the data to that version. */
+  public Optional<String> obstacleToVersion(int major) {
+    return directoryOf(major)
+        .flatMap(it -> {
+          if (Files.exists(it.resolve(MAIN))) {
+            return Optional.of(
+                "%s belongs to another cluster. If the package has created it, run `pg_dropcluster --stop %d %s`."
+                    .formatted(it, major, it.getFileName()));
+          }
+          var parent =
+              Stream.iterate(it, DurableFiles::parentOf)
+                  .filter(Files::exists)
+                  .findFirst()
+                  .orElseThrow();
+          return Optional.of("the agent cannot write to " + parent)
+              .filter(_ -> !Files.isWritable(parent));
+        });
+  }
+
+  /** Before an upgrade, copies all but the generated file to the directory of that version. */
+  public void copyForVersion(int major) throws IOException {
+    var target = directoryOf(major);
+    if (target.isEmpty()) {
+      return;
+    }
+    new ConfPlace(dataDir, target.get(), custom).create();
+    try (var tree = Files.walk(directory)) {
+      for (var each : tree.skip(1).filter(it -> !it.equals(main())).toList()) {
+        var copy = target.get().resolve(directory.relativize(each));
+        if (!Files.isDirectory(copy, LinkOption.NOFOLLOW_LINKS)) {
+          Files.copy(
+              each,
+              copy,
+              LinkOption.NOFOLLOW_LINKS,
+              StandardCopyOption.COPY_ATTRIBUTES,
+              StandardCopyOption.REPLACE_EXISTING);
+        }
+      }
+    }
+    if (!isManaged()) {
+      var _ = OwnedFile.replace(target.get().resolve(BASE), Files.readAllBytes(main()), dataDir);
+    }
   }
 
   /**

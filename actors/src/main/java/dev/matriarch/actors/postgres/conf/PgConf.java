@@ -196,7 +196,7 @@ public record PgConf(ConfPlace place, PgVersion version) {
   }
 
   /** The operator's own configuration, or what would become it. */
-  Path own() {
+  public Path own() {
     var base = place.custom().orElse(place.file(BASE));
     return Files.exists(base) ? base : place.file(MAIN);
   }

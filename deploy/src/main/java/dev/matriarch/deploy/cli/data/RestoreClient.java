@@ -1,34 +1,20 @@
 package dev.matriarch.deploy.cli.data;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.matriarch.deploy.cli.client.AgentClient;
 import dev.matriarch.deploy.cli.client.CliFailure;
 import dev.matriarch.deploy.cli.client.ClusterReport;
 import dev.matriarch.deploy.cli.client.ClusterReport.Member;
 import dev.matriarch.deploy.cli.restart.Waiting;
 import java.io.PrintWriter;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Calls {@code POST /restore}, and describes the status of a restore. */
-record RestoreClient(AgentClient agents, PrintWriter out) {
-  /** Reading a large repository, or deleting a large directory, takes minutes. */
-  private static final Duration PATIENCE = Duration.ofMinutes(10);
-
+record RestoreClient(StepClient steps, PrintWriter out) {
   /** An agent that restarts continues the restore. */
   private static final Duration LOST_AFTER = Duration.ofMinutes(1);
-
-  private static final int OK = 200;
-
-  static List<Member> withData(ClusterReport cluster) {
-    return cluster.members().stream().filter(it -> !it.isWitness()).toList();
-  }
 
   static boolean isDone(JsonNode status) {
     return status.path("step").asText().equals("done");
@@ -41,10 +27,10 @@ record RestoreClient(AgentClient agents, PrintWriter out) {
   /** The reachable member that has a restore; one that is not done comes first. */
   Optional<Member> owner(ClusterReport cluster) {
     var done = Optional.<Member>empty();
-    for (var member : withData(cluster).stream().filter(it -> !it.isSilent()).toList()) {
-      var reply = post(member, "status", Map.of());
-      if (reply.status() == OK && json(member, reply).has("step")) {
-        if (!isDone(json(member, reply))) {
+    for (var member : StepClient.withData(cluster).stream().filter(it -> !it.isSilent()).toList()) {
+      var reply = steps.post(member, "status", Map.of());
+      if (reply.status() == StepClient.OK && StepClient.json(member, reply).has("step")) {
+        if (!isDone(StepClient.json(member, reply))) {
           return Optional.of(member);
         }
         done = Optional.of(member);
@@ -54,16 +40,17 @@ record RestoreClient(AgentClient agents, PrintWriter out) {
   }
 
   JsonNode status(Member member) {
-    return require(member, "status", Map.of(), "could not read the status of the restore");
+    return steps.require(member, "status", Map.of(), "could not read the status of the restore");
   }
 
   /** An earlier target can be reached without it, so a failure is only a warning. */
   void archive(Member leader) {
     out.printf("Waiting for %s to archive its WAL.%n", leader.name());
     out.flush();
-    var reply = post(leader, "archive", Map.of());
-    if (reply.status() != OK) {
-      out.printf("Warning: %s. Recent times may be out of reach.%n", refusal(leader, reply));
+    var reply = steps.post(leader, "archive", Map.of());
+    if (reply.status() != StepClient.OK) {
+      out.printf(
+          "Warning: %s. Recent times may be out of reach.%n", StepClient.refusal(leader, reply));
     }
   }
 
@@ -144,37 +131,6 @@ record RestoreClient(AgentClient agents, PrintWriter out) {
           throw new CliFailure(
               "the restore on %s has failed: %s\nRun `matriarch restore --abort` to delete its files."
                   .formatted(owner.name(), error.orElse("")));
-    }
-  }
-
-  /** Returns the response; {@code failure} begins the message if the agent refuses. */
-  JsonNode require(Member member, String step, Map<String, ?> fields, String failure) {
-    var reply = post(member, step, fields);
-    if (reply.status() != OK) {
-      throw new CliFailure(
-          "%s:\n  - %s".formatted(failure, refusal(member, reply).replace("\n", "\n  - ")));
-    }
-    return json(member, reply);
-  }
-
-  private AgentClient.Reply post(Member member, String step, Map<String, ?> fields) {
-    var body = new HashMap<String, Object>(fields);
-    body.put("step", step);
-    return agents.post(member.agent(), "/restore", body, PATIENCE);
-  }
-
-  private static String refusal(Member member, AgentClient.Reply reply) {
-    return switch (reply.status()) {
-      case 404, 405, 501 -> "the agent of %s is too old. Upgrade it".formatted(member.name());
-      default -> "%s: %s".formatted(member.name(), reply.text());
-    };
-  }
-
-  private static JsonNode json(Member member, AgentClient.Reply reply) {
-    try {
-      return new ObjectMapper().readTree(reply.text());
-    } catch (JsonProcessingException _) {
-      throw new CliFailure("the response of %s is not valid JSON".formatted(member.name()));
     }
   }
 }

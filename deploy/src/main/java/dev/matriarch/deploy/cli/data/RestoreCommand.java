@@ -1,13 +1,11 @@
 package dev.matriarch.deploy.cli.data;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.deploy.cli.client.ChangeCommand;
 import dev.matriarch.deploy.cli.client.CliFailure;
 import dev.matriarch.deploy.cli.client.ClusterReport;
 import dev.matriarch.deploy.cli.client.ClusterReport.Member;
 import dev.matriarch.deploy.cli.client.Consent;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -69,13 +67,20 @@ public final class RestoreCommand extends ChangeCommand {
     }
     var target = to.map(this::target);
     try (var agents = agents()) {
-      var client = new RestoreClient(agents, out());
+      var client = new RestoreClient(new StepClient(agents, "/restore"), out());
       var cluster = agents.cluster();
       var named = on.map(it -> AcceptDataCommand.member(cluster, it));
       if (target.isPresent()) {
         begin(client, cluster, named, target.get());
       } else if (finishes) {
-        finish(client, named.map(List::of).orElseGet(() -> RestoreClient.withData(cluster)));
+        var members = named.map(List::of).orElseGet(() -> StepClient.withData(cluster));
+        client
+            .steps()
+            .finish(
+                members,
+                "These directories have the data that a restore has replaced:",
+                new Consent(force),
+                out());
       } else {
         var owner = named.or(() -> client.owner(cluster));
         if (owner.isPresent() && client.status(owner.get()).has("step")) {
@@ -124,7 +129,8 @@ public final class RestoreCommand extends ChangeCommand {
     cluster.leader().filter(it -> it.state().equals("running")).ifPresent(client::archive);
     var body =
         Map.of("to", target.text(), "confirm", force, "ignore_unreachable", ignoresUnreachable);
-    var status = client.require(owner, "begin", body, "could not restore; nothing was changed");
+    var status =
+        client.steps().require(owner, "begin", body, "could not restore; nothing was changed");
     out()
         .printf(
             "%s restores backup %s, and follows timeline %s. It continues if you interrupt this"
@@ -136,7 +142,7 @@ public final class RestoreCommand extends ChangeCommand {
   private void proceed(RestoreClient client, ClusterReport cluster, Member owner) {
     if (aborts) {
       var directory = client.status(owner).path("directory").asText();
-      client.require(owner, "abort", Map.of(), "could not abort the restore");
+      client.steps().require(owner, "abort", Map.of(), "could not abort the restore");
       out().printf("Success: the restore is aborted, and %s is deleted.%n", directory);
     } else if (confirms) {
       confirm(client, cluster, owner);
@@ -160,29 +166,9 @@ public final class RestoreCommand extends ChangeCommand {
               out());
       var directory = status.path("directory").asText();
       var body = Map.of("directory", directory, "ignore_unreachable", ignoresUnreachable);
-      client.require(owner, "confirm", body, "could not confirm the restore");
+      client.steps().require(owner, "confirm", body, "could not confirm the restore");
       status = client.follow(owner);
     }
     client.report(owner, status);
-  }
-
-  private void finish(RestoreClient client, List<Member> members) {
-    var failure = "could not finish the restore";
-    var found = new LinkedHashMap<Member, List<String>>();
-    for (var member : members) {
-      var listed = client.require(member, "replaced", Map.of(), failure).path("directories");
-      found.put(member, listed.valueStream().map(JsonNode::asText).toList());
-    }
-    var count = found.values().stream().mapToInt(List::size).sum();
-    if (count > 0) {
-      out().println("These directories have the data that a restore has replaced:");
-      found.forEach(
-          (member, all) -> all.forEach(it -> out().printf("  %s: %s%n", member.name(), it)));
-      new Consent(force)
-          .require("Are you sure you want to delete them?", "Aborting, nothing was deleted", out());
-    }
-    found.forEach(
-        (member, all) -> client.require(member, "finish", Map.of("directories", all), failure));
-    out().printf("Success: deleted %d %s.%n", count, count == 1 ? "directory" : "directories");
   }
 }

@@ -57,6 +57,9 @@ public sealed interface NodeEffect {
   /** Answered by {@link NodeInput.SyncSetDecided}. */
   record ChangeSyncSet(Optional<SyncSet> set) implements OnElection {}
 
+  /** Answered by {@link NodeInput.UpgradeDecided}. */
+  record ProposeUpgrade(RecordChange change) implements OnElection {}
+
   /** Record where {@code timeline} began: by its history file, or else at {@code planned}. */
   record RecordFork(int timeline, Optional<Lsn> planned) implements OnElection {}
 
@@ -98,6 +101,14 @@ public sealed interface NodeEffect {
 
   /** Find the oldest transactions; answered by {@link NodeInput.TransactionsListed}. */
   record ListTransactions() implements OnOperation {}
+
+  /**
+   * Put the prepared data in place of the data directory, or discard it if that is no longer at its
+   * checkpoint. This effect and the next are answered by {@link NodeInput.UpgradeSettled}.
+   */
+  record AdoptUpgrade() implements NodeEffect {}
+
+  record DiscardUpgrade() implements NodeEffect {}
 
   /** An effect on the virtual IP addresses. */
   sealed interface OnAddress extends NodeEffect {}

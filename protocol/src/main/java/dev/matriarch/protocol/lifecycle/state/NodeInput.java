@@ -10,6 +10,7 @@ import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.postgres.CommitAnswer;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.postgres.WalSpace;
+import dev.matriarch.protocol.record.PreparedUpgrade;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.PoolerReport;
 import java.time.Duration;
@@ -89,6 +90,22 @@ public sealed interface NodeInput {
 
   /** One at a time; answered within {@code timeout} by a {@link NodeEffect.Answer}. */
   record RestartAsked(Duration now, long id, Duration timeout) implements NodeInput {}
+
+  /**
+   * The leader is to keep its primary stopped for at most {@code limit}. The {@link
+   * NodeEffect.Answer} comes when the upgrade is proposed or aborted.
+   */
+  record OutageAsked(Duration now, long id, Duration limit) implements NodeInput {}
+
+  record OutageCanceled(Duration now, String why) implements NodeInput {}
+
+  /** The data is durable. An agent that starts sends this before its first decision. */
+  record UpgradePrepared(Duration now, PreparedUpgrade data) implements NodeInput {}
+
+  record UpgradeDecided(Duration now, ElectionEffect.Verdict verdict) implements NodeInput {}
+
+  /** The prepared data was adopted or discarded. */
+  record UpgradeSettled(Duration now) implements NodeInput {}
 
   /**
    * Answered by a {@link NodeEffect.Answer} with the same {@code id}.

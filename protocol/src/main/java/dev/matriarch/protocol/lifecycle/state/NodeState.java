@@ -9,6 +9,7 @@ import dev.matriarch.protocol.lifecycle.state.commit.Writes;
 import dev.matriarch.protocol.lifecycle.state.heard.HeardElection;
 import dev.matriarch.protocol.lifecycle.state.heard.HeardMembers;
 import dev.matriarch.protocol.lifecycle.state.request.AgentStop;
+import dev.matriarch.protocol.lifecycle.state.request.MajorUpgrade;
 import dev.matriarch.protocol.lifecycle.state.request.Restart;
 import dev.matriarch.protocol.lifecycle.state.request.Switchover;
 import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
@@ -31,6 +32,7 @@ import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.status.Hold;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.sync.CrossSite;
 import dev.matriarch.protocol.sync.SyncPolicy;
@@ -67,6 +69,7 @@ public record NodeState(
     Optional<Switchover> switchover,
     Optional<SwitchoverOrder> handover,
     Optional<Restart> restart,
+    MajorUpgrade upgrade,
     SyncProgress sync,
     CommitWatch commits,
     Writes writes,
@@ -97,6 +100,7 @@ public record NodeState(
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),
+        MajorUpgrade.NONE,
         SyncProgress.NONE,
         CommitWatch.NONE,
         Writes.UNKNOWN,
@@ -268,6 +272,12 @@ public record NodeState(
     return instance instanceof Instance.Stopped
         && !isForeign(instance)
         && (work.stoppedByAgent() || restart.isPresent());
+  }
+
+  /** What the members are told about the pause of PgBouncer. */
+  public Optional<Hold> publishedHold() {
+    var extraMs = upgrade.outage().map(it -> it.limit().toMillis());
+    return clients.hold().flatMap(it -> it.published(extraMs));
   }
 
   /** Whether clients of a new primary wait for its first standby. Background work waits too. */

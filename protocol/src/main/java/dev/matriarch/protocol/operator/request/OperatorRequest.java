@@ -14,6 +14,7 @@ public sealed interface OperatorRequest
         RebuildRequest,
         AcceptDataRequest,
         RestoreRequest,
+        UpgradeRequest,
         RemovalRequest,
         SourceRequest,
         LeaveStoreRequest {}

@@ -26,6 +26,7 @@ public record ClientHold(
   public enum Cause {
     SWITCHOVER,
     RESTART,
+    UPGRADE,
     AGENT_STOP
   }
 
@@ -61,8 +62,8 @@ public record ClientHold(
   }
 
   /** What the members are told. */
-  public Optional<Hold> published() {
-    return Optional.of(new Hold(number, stage != Stage.ANNOUNCED))
+  public Optional<Hold> published(Optional<Long> extraMs) {
+    return Optional.of(new Hold(number, stage != Stage.ANNOUNCED, extraMs))
         .filter(_ -> stage != Stage.CHECKPOINT);
   }
 }

@@ -1,4 +1,4 @@
-package dev.matriarch.actors.restore;
+package dev.matriarch.actors.replacement;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.actors.postgres.os.HostClock;
@@ -23,11 +23,11 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The requests that a restore makes, as an operator would. All calls block, and throw a {@link
- * RestoreFailure} if they do not succeed.
+ * The requests that a restore or an upgrade makes, as an operator would. All calls block, and throw
+ * a {@link StepFailure} if they do not succeed.
  *
  * @param operator of this agent
- * @param views of this agent; present before a restore begins
+ * @param views of this agent; present before the work begins
  */
 public record ClusterControl(
     Function<OperatorRequest, CompletionStage<OperatorAnswer>> operator,
@@ -35,16 +35,16 @@ public record ClusterControl(
   private static final Duration POLL_EVERY = Duration.ofMillis(50);
   private static final Duration PATIENCE = Duration.ofMinutes(1);
 
-  NodeView view() {
-    return views.get().orElseThrow(() -> new RestoreFailure("the agent is starting or stopping"));
+  public NodeView view() {
+    return views.get().orElseThrow(() -> new StepFailure("the agent is starting or stopping"));
   }
 
-  ClusterRecord record() {
+  public ClusterRecord record() {
     return view().record().orElseThrow();
   }
 
   /** Only the agent beside a primary can stop it, so a running primary is moved here. */
-  void takePrimary() throws InterruptedException {
+  public void takePrimary() throws InterruptedException {
     var view = view();
     var self = view.self().node();
     var primary =
@@ -59,7 +59,7 @@ public record ClusterControl(
     }
   }
 
-  void setPause(boolean isPaused) throws InterruptedException {
+  public void setPause(boolean isPaused) throws InterruptedException {
     var json = "{\"pause\": %s}".formatted(isPaused ? "true" : "null");
     require(
         isPaused ? "pause the cluster" : "resume the cluster",
@@ -67,7 +67,7 @@ public record ClusterControl(
   }
 
   /** Waits until only the local server prevents new data from being accepted. */
-  void awaitPause(boolean ignoresUnreachable) throws InterruptedException {
+  public void awaitPause(boolean ignoresUnreachable) throws InterruptedException {
     await(view ->
         AcceptDataPolicy.problems(view, ignoresUnreachable).stream()
             .findFirst()
@@ -77,38 +77,39 @@ public record ClusterControl(
   }
 
   /** As {@code matriarch accept-data --directory}. */
-  void accept(Path directory, boolean ignoresUnreachable) throws InterruptedException, IOException {
-    var offer = new AcceptDataRequest.Offer(Optional.of(directory.toString()), ignoresUnreachable);
-    var check = require("check the restored data", new AcceptDataRequest.Check(offer));
+  public void accept(Optional<Path> directory, boolean ignoresUnreachable)
+      throws InterruptedException, IOException {
+    var offer = new AcceptDataRequest.Offer(directory.map(Path::toString), ignoresUnreachable);
+    var check = require("check the new data", new AcceptDataRequest.Check(offer));
     var fingerprint = new ObjectMapper().readTree(check).at("/new/fingerprint").asText();
     var prepare = new AcceptDataRequest.Prepare(offer, fingerprint, Optional.empty());
-    require("accept the restored data", new AcceptDataRequest.Accept(prepare, List.of()));
+    require("accept the new data", new AcceptDataRequest.Accept(prepare, List.of()));
     var progress = ask(new AcceptDataRequest.Progress());
     while (progress.result() == OperatorAnswer.Result.BUSY) {
       Thread.sleep(POLL_EVERY);
       progress = ask(new AcceptDataRequest.Progress());
     }
     if (progress.result() != OperatorAnswer.Result.DONE) {
-      throw new RestoreFailure(progress.text());
+      throw new StepFailure(progress.text());
     }
   }
 
-  void awaitPrimary() throws InterruptedException {
+  public void awaitPrimary() throws InterruptedException {
     await(view ->
         Optional.of("%s has not become the primary".formatted(view.self().node()))
             .filter(_ -> !view.holdsLease() || !view.self().ready()));
   }
 
-  /** A differential backup, because a full one would expire older ones. */
-  void startBackup() throws InterruptedException {
-    require("start a backup", new BackupRequest(Optional.of("diff"), false));
+  public void startBackup(BackupRequest request) throws InterruptedException {
+    require("start a backup", request);
   }
 
-  private void await(Function<NodeView, Optional<String>> obstacle) throws InterruptedException {
+  /** Waits for up to a minute more than {@code ttl}. */
+  public void await(Function<NodeView, Optional<String>> obstacle) throws InterruptedException {
     var deadline = HostClock.now().plus(PATIENCE).plus(view().settings().ttl());
     for (var now = obstacle.apply(view()); now.isPresent(); now = obstacle.apply(view())) {
       if (HostClock.now().compareTo(deadline) > 0) {
-        throw new RestoreFailure(now.get());
+        throw new StepFailure(now.get());
       }
       Thread.sleep(POLL_EVERY);
     }
@@ -117,7 +118,7 @@ public record ClusterControl(
   private String require(String action, OperatorRequest request) throws InterruptedException {
     var answer = ask(request);
     if (answer.result() != OperatorAnswer.Result.DONE) {
-      throw new RestoreFailure("could not %s: %s".formatted(action, answer.text()));
+      throw new StepFailure("could not %s: %s".formatted(action, answer.text()));
     }
     return answer.text();
   }

@@ -1,0 +1,28 @@
+package dev.matriarch.actors.replacement;
+
+import dev.matriarch.actors.backup.PgBackRest;
+import dev.matriarch.protocol.postgres.Outcome;
+import java.sql.SQLException;
+
+/** A step of a restore or an upgrade did not succeed; the message is for the operator. */
+public final class StepFailure extends RuntimeException {
+  private static final long serialVersionUID = 1;
+
+  public StepFailure(String message) {
+    super(message);
+  }
+
+  public static void unless(Outcome outcome) {
+    if (outcome instanceof Outcome.Failed(var reason)) {
+      throw new StepFailure(reason);
+    }
+  }
+
+  public static String reason(Throwable failure) {
+    return switch (failure) {
+      case StepFailure _, PgBackRest.Failure _ -> String.valueOf(failure.getMessage());
+      case SQLException _ -> "could not query PostgreSQL: " + failure.getMessage();
+      default -> failure.toString();
+    };
+  }
+}

@@ -1,0 +1,121 @@
+package dev.matriarch.actors.upgrade;
+
+import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.actors.postgres.os.PgCommand;
+import dev.matriarch.actors.replacement.StepFailure;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Runs {@code pg_upgrade --link} between two scratch clusters. */
+record PgUpgrade(ScratchCluster old, ScratchCluster next) {
+  private static final int FIRST_WITH_NO_SYNC = 15;
+  private static final int LINES_MAX = 12;
+  private static final Pattern STEP = Pattern.compile("([A-Z].*?) +ok");
+  private static final Pattern NOISE =
+      Pattern.compile(
+          "\\*failure\\*|(Consult the last|the probable cause|Failure, exiting|child process).*");
+  private static final Pattern NAMED_FILE =
+      Pattern.compile("(?m)(?:\"|^ +)([^\"\n]+\\.(?:log|txt))\\b");
+
+  /**
+   * Blocks, and leaves it to the caller to flush the result.
+   *
+   * @param progress gets each step that has ended
+   * @return what is left for the operator to do
+   */
+  List<String> run(Consumer<String> progress) throws IOException {
+    var programs = next.programs();
+    var argv =
+        new ArrayList<>(
+            List.of(
+                programs.path("pg_upgrade"),
+                "--link",
+                "--jobs=" + Math.min(8, Runtime.getRuntime().availableProcessors()),
+                "--username=" + next.facts().installUser(),
+                "--socketdir=" + next.work(),
+                "--old-bindir=" + old.programs().tools().binaries().directory(),
+                "--new-bindir=" + programs.tools().binaries().directory(),
+                "--old-datadir=" + old.directory(),
+                "--new-datadir=" + next.directory()));
+    if (programs.major() >= FIRST_WITH_NO_SYNC) {
+      argv.add("--no-sync");
+    }
+    var result =
+        programs.command(next.work(), argv).run(PostgresHost.LOCAL_WORK, new Steps(progress));
+    if (result instanceof PgCommand.Result.Exited(var code, var output, var said) && code != 0) {
+      throw new StepFailure("pg_upgrade failed: " + explanation(output, said));
+    }
+    StepFailure.unless(PgCommand.of(Optional.empty(), argv).outcome(result));
+    var script = next.work().resolve("update_extensions.sql");
+    return Files.notExists(script)
+        ? List.of()
+        : List.of(
+            "Extensions have newer versions. To update them, run in psql:\n"
+                + head(read(script).lines(), 100));
+  }
+
+  /** The directories are deleted next, so the files that the output names are quoted. */
+  private String explanation(String output, String said) throws IOException {
+    var lines = output.lines().toList();
+    var first = lines.size();
+    while (first > 0 && !STEP.matcher(lines.get(first - 1)).matches()) {
+      first--;
+    }
+    var failure = String.join("\n", lines.subList(first, lines.size()));
+    var text =
+        new StringBuilder(
+            failure.isBlank()
+                ? said
+                : head(failure.lines().filter(NOISE.asMatchPredicate().negate()), LINES_MAX));
+    for (var name :
+        NAMED_FILE.matcher(failure).results().map(it -> it.group(1)).distinct().toList()) {
+      var file = next.work().resolve(name);
+      if (Files.isRegularFile(file)) {
+        var wanted =
+            read(file)
+                .lines()
+                .dropWhile(it -> name.endsWith(".log") && !it.matches(".*(ERROR|FATAL|error):.*"))
+                .filter(it -> !it.startsWith("--") && !it.contains("binary_upgrade_"));
+        text.append('\n').append(head(wanted, LINES_MAX));
+      }
+    }
+    return text.toString().strip();
+  }
+
+  private static String read(Path file) throws IOException {
+    return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+  }
+
+  private static String head(Stream<String> lines, int max) {
+    return lines
+        .filter(it -> !it.isBlank())
+        .limit(max)
+        .map(it ->
+            it.length() > 400 ? it.substring(0, 400) + "..." : it.replaceAll(" {2,}", " ").strip())
+        .collect(Collectors.joining("\n"));
+  }
+
+  private record Steps(Consumer<String> progress) implements PgCommand.Listener {
+    @Override
+    public boolean isNews(String line) {
+      return false;
+    }
+
+    @Override
+    public void printed(String line) {
+      var step = STEP.matcher(line);
+      if (step.matches() && !line.startsWith("Checking")) {
+        progress.accept(step.group(1));
+      }
+    }
+  }
+}

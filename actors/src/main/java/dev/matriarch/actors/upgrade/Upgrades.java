@@ -1,0 +1,282 @@
+package dev.matriarch.actors.upgrade;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.actors.postgres.data.MoveAside;
+import dev.matriarch.actors.postgres.os.BlockingWork;
+import dev.matriarch.actors.replacement.ReplacedData;
+import dev.matriarch.actors.replacement.StepFailure;
+import dev.matriarch.actors.replacement.StepFile;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.operator.OperatorAnswer.Result;
+import dev.matriarch.protocol.operator.request.UpgradeRequest;
+import dev.matriarch.protocol.upgrade.UpgradePlan;
+import dev.matriarch.protocol.upgrade.UpgradePolicy;
+import dev.matriarch.protocol.upgrade.UpgradeState;
+import dev.matriarch.protocol.upgrade.UpgradeState.Step;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.sql.SQLException;
+import java.time.LocalDateTime;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Answers the steps of {@code matriarch upgrade}, and the calls of the leader that runs one. */
+public final class Upgrades {
+  private static final Logger LOG = LoggerFactory.getLogger(Upgrades.class);
+
+  private final PostgresHost host;
+  private final UpgradeLinks links;
+  private final PreparedData prepared;
+  private final StepFile<UpgradeState> file;
+
+  /** Guards the job and the directories. */
+  private final ReentrantLock changing = new ReentrantLock();
+
+  private final CompletableFuture<Boolean> loaded = new CompletableFuture<>();
+  private volatile Optional<UpgradeJob> job = Optional.empty();
+  private boolean hasBegun;
+
+  public Upgrades(PostgresHost host, UpgradeLinks links) {
+    this.host = host;
+    this.links = links;
+    prepared = new PreparedData(host, links.inbox());
+    file = StepFile.of(host, "upgrade", UpgradeState.class);
+  }
+
+  /** The first call continues the upgrade of an earlier agent. It does not block. */
+  public void resume() {
+    if (!hasBegun) {
+      hasBegun = true;
+      BlockingWork.start(
+          "upgrade",
+          this::load,
+          loaded::complete,
+          e -> {
+            LOG.warn("could not continue the upgrade: {}", StepFailure.reason(e));
+            loaded.complete(false);
+          });
+    }
+  }
+
+  private boolean load() throws IOException {
+    var stored = file.read();
+    if (stored.isPresent()) {
+      cleanUp();
+      start(stored.get().afterRestart(), false);
+    }
+    return true;
+  }
+
+  public void close() {
+    job.ifPresent(UpgradeJob::close);
+  }
+
+  /** Returns at once; {@code reply} is called on another thread. */
+  public void take(UpgradeRequest request, Consumer<OperatorAnswer> reply) {
+    run(
+        request instanceof UpgradeRequest.Status
+            ? this::status
+            : exclusively(() -> answer(request)),
+        reply);
+  }
+
+  /** Returns at once; {@code reply} is called on another thread. */
+  public void take(PeerCall call, Consumer<OperatorAnswer> reply) {
+    Callable<String> work = () -> answer(call);
+    run(
+        call instanceof PeerCall.Status || call instanceof PeerCall.Replay
+            ? work
+            : exclusively(work),
+        reply);
+  }
+
+  private void run(Callable<String> work, Consumer<OperatorAnswer> reply) {
+    resume();
+    BlockingWork.start(
+        "upgrade",
+        () -> {
+          var _ = loaded.get();
+          return new OperatorAnswer(Result.DONE, work.call());
+        },
+        reply,
+        e ->
+            reply.accept(
+                new OperatorAnswer(
+                    e instanceof StepFailure ? Result.NOT_POSSIBLE : Result.FAILED,
+                    StepFailure.reason(e))));
+  }
+
+  private Callable<String> exclusively(Callable<String> work) {
+    return () -> {
+      changing.lock();
+      try {
+        return work.call();
+      } finally {
+        changing.unlock();
+      }
+    };
+  }
+
+  /** Returns JSON. */
+  private String answer(UpgradeRequest request) throws IOException {
+    var view = links.cluster().view();
+    var replaced = new ReplacedData(host, view, PreparedData::isOfEarlierVersion);
+    switch (request) {
+      case UpgradeRequest.Status() -> {}
+      case UpgradeRequest.Check(var options, var isConfirmed) -> {
+        requireIdle();
+        UpgradePolicy.obstacle(view, options.to())
+            .ifPresent(it -> {
+              throw new StepFailure(it);
+            });
+        var suffix = MoveAside.suffix(UpgradeDirectories.REASON, LocalDateTime.now(ZoneOffset.UTC));
+        var id = new SecureRandom().nextLong(1, Long.MAX_VALUE);
+        start(
+            UpgradeState.of(UpgradePolicy.plan(view, options, id, suffix), Step.CHECKING),
+            isConfirmed);
+      }
+      case UpgradeRequest.Confirm(var id) -> {
+        var checked =
+            state(id)
+                .filter(it -> it.step() == Step.CHECKED)
+                .orElseThrow(() ->
+                    new StepFailure(
+                        "this upgrade is not waiting for a confirmation. Run the command again."));
+        start(checked.at(Step.CONVERTING, List.of()), true);
+      }
+      case UpgradeRequest.Abort() -> {
+        if (job.filter(it -> it.abort("an operator has aborted it")).isEmpty()) {
+          throw new StepFailure(
+              "no upgrade that can still be aborted is in progress. A complete one is undone by"
+                  + " --revert.");
+        }
+      }
+      case UpgradeRequest.Revert(var id) -> {
+        requireIdle();
+        var plan =
+            state(id)
+                .map(UpgradeState::plan)
+                .filter(it -> it.kept().equals(Optional.of(view.self().node())))
+                .orElseThrow(() -> new StepFailure("this member has not kept the old data"));
+        new Revert(host, links.cluster(), plan).check();
+        start(UpgradeState.of(plan, Step.REVERTING), true);
+      }
+      case UpgradeRequest.Replaced() -> {
+        return replaced.json();
+      }
+      case UpgradeRequest.Finish(var directories) -> {
+        requireIdle();
+        replaced.delete(directories);
+        cleanUp();
+        file.delete();
+        job = Optional.empty();
+      }
+    }
+    return status();
+  }
+
+  private String answer(PeerCall call) throws IOException, SQLException, InterruptedException {
+    var standby = new StandbyWork(host);
+    switch (call) {
+      case PeerCall.Status() -> {
+        return job.map(it -> it.state().step().name()).orElse("");
+      }
+      case PeerCall.Check(var plan) -> check(plan);
+      case PeerCall.Prepare(var plan) -> {
+        requireNothingPrepared();
+        standby.prepare(plan);
+        if (!plan.owner().equals(host.agent().name())) {
+          start(UpgradeState.of(plan, Step.ASSISTING), false);
+        }
+      }
+      case PeerCall.Replay(var checkpoint) -> standby.replay(checkpoint);
+      case PeerCall.Receive part -> standby.receive(part);
+      case PeerCall.Link link -> {
+        requireNothingPrepared();
+        prepared.announce(standby.link(link), link.upgrade());
+        start(new UpgradeState(link.plan(), Step.SWITCHING, link.notes(), List.of()), false);
+      }
+      case PeerCall.CleanUp() -> cleanUp();
+    }
+    return "";
+  }
+
+  private void check(UpgradePlan plan) throws IOException, SQLException {
+    requireNothingPrepared();
+    cleanUp();
+    try {
+      var problems = new MemberCheck(host, plan, links.cluster().view()).problems();
+      if (!problems.isEmpty()) {
+        throw new StepFailure(String.join("\n", problems));
+      }
+    } finally {
+      cleanUp();
+    }
+  }
+
+  /** Prepared data belongs to the node machine. */
+  private void cleanUp() throws IOException {
+    if (!prepared.exists()) {
+      UpgradeDirectories.deleteAll(host);
+    }
+  }
+
+  private void requireNothingPrepared() {
+    if (prepared.exists()) {
+      throw new StepFailure("an earlier upgrade has not ended");
+    }
+  }
+
+  private void requireIdle() {
+    if (job.filter(it -> it.state().step().isRunning()).isPresent()) {
+      throw new StepFailure("an upgrade is in progress. Follow it with `matriarch upgrade`.");
+    }
+  }
+
+  private Optional<UpgradeState> state(String id) {
+    return job.map(UpgradeJob::state).filter(it -> it.plan().name().equals(id));
+  }
+
+  private void start(UpgradeState state, boolean isConfirmed) throws IOException {
+    job.ifPresent(UpgradeJob::close);
+    var next = new UpgradeJob(host, links, file, state);
+    next.start(isConfirmed);
+    job = Optional.of(next);
+  }
+
+  private String status() {
+    var json = JsonNodeFactory.instance.objectNode();
+    job.ifPresent(current -> {
+      var state = current.state();
+      var plan = state.plan();
+      json.put("id", plan.name())
+          .put("began", plan.suffix().split("\\.", -1)[1])
+          .put("step", state.step().name().toLowerCase(Locale.ROOT))
+          .put("from", plan.from())
+          .put("to", plan.to())
+          .put("leader", plan.owner().value())
+          .put("leads", links.cluster().view().holdsLease())
+          .put(
+              "accepted",
+              links.cluster().record().generation().filter(it -> it.id() == plan.id()).isPresent());
+      plan.kept().ifPresent(it -> json.put("kept", it.value()));
+      plan.linked().stream().map(NodeId::value).forEach(json.putArray("linked")::add);
+      state.notes().forEach(json.putArray("notes")::add);
+      state.problems().forEach(json.putArray("problems")::add);
+      if (state.step().isRunning()) {
+        json.put("activity", current.activity());
+      }
+    });
+    return json.toString();
+  }
+}

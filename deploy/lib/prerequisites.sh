@@ -84,7 +84,7 @@ prerequisites_install() {
       procps) prerequisites_on_path ps || packages+=(procps) ;;
       nftables) prerequisites_on_path nft || packages+=(nftables) ;;
       faketime) prerequisites_on_path faketime || packages+=(faketime) ;;
-      wirefilter) prerequisites_on_path wirefilter || packages+=(vde-wirefilter vdeplug) ;;
+      wirefilter) { prerequisites_on_path wirefilter && prerequisites_on_path vde_switch; } || packages+=(vde-wirefilter vde-switch vdeplug) ;;
       maven) prerequisites_on_path mvn || packages+=(maven) ;;
       debootstrap) prerequisites_on_path debootstrap || packages+=(debootstrap) ;;
       passt) prerequisites_on_path pasta || packages+=(passt) ;;

@@ -92,7 +92,20 @@
             <id>default-test</id>
             <phase>integration-test</phase>
             <configuration>
+              <excludedGroups>${tests.excluded},alone</excludedGroups>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- These compare times, which a second cluster would distort. -->
+            <id>alone</id>
+            <phase>integration-test</phase>
+            <goals>
+              <goal>test</goal>
+            </goals>
+            <configuration>
+              <groups>alone</groups>
               <excludedGroups>${tests.excluded}</excludedGroups>
+              <forkCount>1</forkCount>
             </configuration>
           </execution>
         </executions>

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** What a logical consumer adds to the time from a crash of the leader to the next commit. */
 @Tag("long")
+@Tag("alone")
 class FailoverTimeTest {
   private static final int ROUNDS = 7;
 

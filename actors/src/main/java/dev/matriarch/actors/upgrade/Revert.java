@@ -55,7 +55,10 @@ record Revert(PostgresHost host, ClusterControl cluster, UpgradePlan plan) {
     if (cluster.record().isOfGeneration(plan.id())) {
       activity.accept("stopping the primary");
       cluster.takePrimary();
-      cluster.setPause(true);
+      // A repetition finds a paused cluster without a leader, which refuses the request.
+      if (!cluster.record().isPaused()) {
+        cluster.setPause(true);
+      }
       cluster.awaitPause(true);
       StepFailure.unless(host.stop(false));
     }

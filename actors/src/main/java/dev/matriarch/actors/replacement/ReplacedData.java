@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,7 +50,10 @@ public record ReplacedData(PostgresHost host, NodeView view, Choice isReplaced) 
       throw new StepFailure(
           "PostgreSQL is not running on the new data yet. Wait until `matriarch list` shows it.");
     }
-    return all().stream().map(Path::toString).toList();
+    var begun =
+        new MoveAside(host.dataDir())
+            .earlier().stream().filter(it -> it.toString().endsWith(MoveAside.DELETING));
+    return Stream.concat(begun, all().stream()).map(Path::toString).toList();
   }
 
   /** The response of the step {@code replaced}. */
@@ -72,7 +76,7 @@ public record ReplacedData(PostgresHost host, NodeView view, Choice isReplaced) 
       }
     }
     for (var directory : Set.copyOf(directories)) {
-      MoveAside.delete(Path.of(directory));
+      MoveAside.discard(Path.of(directory));
       LOG.warn("deleted {}, as requested", directory);
     }
   }

@@ -184,9 +184,14 @@ public final class JvmNode {
    * @throws IllegalStateException if it fails
    */
   public String operate(String command, String... options) {
+    return terminal(command, options).require();
+  }
+
+  /** The command of {@link #operate}, for a test that does not wait for it. */
+  public Launch terminal(String command, String... options) {
     var words = new ArrayList<>(List.of("-c", file.toString(), command));
     words.addAll(List.of(options));
-    return launch(words).with(Map.of("PGPASSWORD", NodeFile.PASSWORD)).require();
+    return launch(words).with(Map.of("PGPASSWORD", NodeFile.PASSWORD));
   }
 
   public boolean isAgentAlive() {

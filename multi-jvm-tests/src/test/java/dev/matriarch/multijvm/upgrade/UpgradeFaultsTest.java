@@ -6,20 +6,23 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.PgBouncers;
 import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Agents and hosts die in each step of an upgrade. No terminal follows it, and nobody repairs
- * anything.
- */
+/** Agents and hosts die in each step of an upgrade. Nobody repairs anything. */
 @Tag("long")
 @SuppressWarnings("NullAway.Init")
 class UpgradeFaultsTest {
@@ -100,10 +103,156 @@ class UpgradeFaultsTest {
     requireSuccess(18);
   }
 
-  private JvmNode start(String name, String... versions) throws IOException {
+  @Test
+  void eachFaultBeforeTheOutageLeavesNothingBehind() throws IOException {
+    var leader = start("upgrade-early", "15", "17");
+    for (var activity : List.of("trying PostgreSQL", "rehearsing", "creating the new")) {
+      begin(leader, 17);
+      awaitActivity(leader, activity);
+      if (activity.equals("rehearsing")) {
+        leader.killAgent();
+      } else {
+        leader.crash();
+        cluster.awaitPrimary(cluster.others(leader), TestCluster.PATIENCE);
+      }
+      leader.start();
+      leader = requireFailure(leader, "was restarted");
+    }
+
+    var standby = cluster.others(leader).getFirst();
+    begin(leader, 17);
+    spinUntil(() ->
+        upgraded.beside(".*\\.upgrade-work").stream()
+            .anyMatch(it -> it.startsWith(standby.folder())));
+    standby.crash();
+    standby.start();
+    requireFailure(leader, standby.name());
+    upgraded.requireIntact(15);
+  }
+
+  @Test
+  void clientsOfPgBouncerOnlyWaitIfPgUpgradeFailsOrHangs() throws IOException {
+    create("upgrade-fails", "15", "17");
+    var poolers = PgBouncers.configure(cluster);
+    var leader = upgraded.start();
+    poolers.startAll();
+    upgraded.beginWrites();
+    try (var load = poolers.load(cluster.others(leader).getFirst(), "-c", "2", "-R", "20")) {
+      leader.operate("upgrade", "--to", "17", "--check");
+      leader.execute("CREATE VIEW v AS SELECT checkpoints_timed FROM pg_stat_bgwriter");
+      request(leader, "confirm", status(leader));
+      awaitActivity(leader, "running pg_upgrade");
+      requireFailure(leader, "checkpoints_timed");
+      leader.execute("DROP VIEW v");
+
+      leader.operate("upgrade", "--to", "17", "--check", "--max-outage", "30s");
+      request(leader, "confirm", status(leader));
+      spinUntil(() -> pgUpgrade(leader).length > 0);
+      OsProcess.signal("STOP", pgUpgrade(leader));
+      requireFailure(leader, "limit of 30 s");
+      var result = load.finish();
+      assertThat(result.errors()).isEmpty();
+      assertThat(result.slowest()).isGreaterThan(Duration.ofSeconds(29));
+    }
+    upgraded.requireIntact(15);
+    assertThat(pgUpgrade(leader)).isEmpty();
+  }
+
+  @Test
+  void aRevertSurvivesItsMemberAndAllHosts() throws IOException {
+    var leader = start("upgrade-reverts", "15", "17");
+    for (var losesAllHosts : List.of(false, true)) {
+      // No writes from here on: a revert gives them up.
+      upgraded.requireIntact(15);
+      var kept = upgradeWithoutTerminal(leader);
+      cluster.leader().execute("CREATE TABLE given_up ()");
+      var swapped = kept.stateDir().resolve("control/swapped-directory");
+      var before = Files.exists(swapped) ? Files.readString(swapped) : "";
+      request(kept, "revert", status(kept));
+      if (losesAllHosts) {
+        spinUntil(() -> Files.exists(swapped) && !UncheckedFiles.read(swapped).equals(before));
+        kept.crash();
+        cluster.others(kept).forEach(JvmNode::crash);
+      } else {
+        awaitActivity(kept, "returning to the old data");
+        kept.killAgent();
+      }
+      cluster.startAll();
+      cluster.awaitPrimary(List.of(kept), TestCluster.PATIENCE);
+      assertThat(kept.operate("upgrade")).contains("runs PostgreSQL 15 again");
+      leader = upgraded.awaitWhole();
+      assertThat(leader.query("SELECT to_regclass('given_up') IS NULL")).containsExactly("t");
+      upgraded.beginWrites();
+    }
+    upgraded.requireIntact(15);
+  }
+
+  @Test
+  void dataThatFinishHasBegunToDeleteIsNoWayBack() throws IOException {
+    var kept = upgradeWithoutTerminal(start("upgrade-finish", "15", "17"));
+    var old =
+        upgraded.beside(".*\\.replaced").stream()
+            .filter(it -> it.startsWith(kept.folder()))
+            .findFirst()
+            .orElseThrow();
+    // Enough files for the deletion to last until the agent is killed.
+    var filler = Files.createDirectory(old.resolve("base/99999"));
+    for (var file = 0; file < 50_000; file++) {
+      Files.createFile(filler.resolve("" + file));
+    }
+
+    Files.setOwner(filler, Files.getOwner(old));
+    try (var _ =
+        kept.terminal("upgrade", "--finish", "--force")
+            .start(cluster.logs().resolve("finish.log"))) {
+      spinUntil(
+          () -> IntStream.range(0, 100).anyMatch(it -> Files.notExists(filler.resolve("" + it))));
+      kept.killAgent();
+    }
+    kept.start();
+    upgraded.awaitWhole();
+
+    assertThatThrownBy(() -> kept.operate("upgrade", "--revert", "--force"))
+        .hasMessageFindingMatch("the old data is gone|no reachable member has kept");
+    kept.operate("upgrade", "--finish", "--force");
+    assertThat(upgraded.beside(".*\\.replaced.*")).isEmpty();
+    upgraded.requireIntact(17);
+  }
+
+  /** Kills the command during the check. Returns the member that has kept the old data. */
+  private JvmNode upgradeWithoutTerminal(JvmNode leader) throws IOException {
+    var kept = cluster.others(leader).getLast();
+    var command = leader.terminal("upgrade", "--to", "17", "--keep", kept.name(), "--force");
+    try (var terminal = command.start(cluster.logs().resolve("terminal.log"))) {
+      awaitActivity(leader, "rehearsing");
+      terminal.signal("KILL");
+    }
+    awaitActivity(leader, "collecting planner statistics");
+    assertThat(leader.operate("upgrade")).contains("Success");
+    upgraded.awaitWhole();
+    return kept;
+  }
+
+  private static long[] pgUpgrade(JvmNode node) {
+    return Arrays.stream(OsProcess.of(node.folder()))
+        .filter(it -> OsProcess.title(it).matches("\\S*/pg_upgrade\\W.*"))
+        .toArray();
+  }
+
+  private static void request(JvmNode node, String step, JsonNode status) {
+    var body = "{\"step\": \"%s\", \"id\": %s}".formatted(step, status.path("id"));
+    var answer = node.rest().post("/upgrade", body, TestCluster.PATIENCE);
+    assertThat(answer.status()).as(answer.body()).isEqualTo(200);
+  }
+
+  private void create(String name, String... versions) throws IOException {
     upgraded =
         new UpgradedCluster(TestCluster.onLoopback(name, 3, UpgradedCluster.strict()), versions);
     cluster = upgraded.cluster;
+  }
+
+  private JvmNode start(String name, String... versions) throws IOException {
+    create(name, versions);
     var leader = upgraded.start();
     upgraded.beginWrites();
     return leader;

@@ -38,6 +38,9 @@ public record MoveAside(Path dataDir, Set<Path> shared) {
   /** A regular expression for what is appended to the name of a directory. */
   static final String SUFFIX = "\\.\\d{8}T\\d{6}\\.[a-z0-9_-]+";
 
+  /** Follows the name of a directory that {@link #discard} has begun to delete. */
+  public static final String DELETING = "-deleting";
+
   public MoveAside(Path dataDir) {
     this(dataDir, Set.of());
   }
@@ -52,18 +55,35 @@ public record MoveAside(Path dataDir, Set<Path> shared) {
    * the same one. Any other may be in use.
    */
   public static void delete(Path directory) throws IOException {
+    var suffix = requireSuffix(directory).replace(DELETING, "");
+    var all = new ArrayList<>(linksIn(directory).values());
+    all.removeIf(it -> !it.toString().endsWith(suffix));
+    all.add(directory);
+    for (var each : all) {
+      DurableFiles.deleteContent(each);
+      DurableFiles.delete(each);
+    }
+  }
+
+  /**
+   * As {@link #delete}, but renames the directory first, so that nothing takes the remains of an
+   * interrupted deletion for complete data.
+   */
+  public static void discard(Path directory) throws IOException {
+    var name = directory.toString();
+    var marked = name.endsWith(DELETING) ? directory : Path.of(name + DELETING);
+    requireSuffix(directory);
+    Files.move(directory, marked, StandardCopyOption.ATOMIC_MOVE);
+    DurableFiles.syncDirectory(DurableFiles.parentOf(marked));
+    delete(marked);
+  }
+
+  private static String requireSuffix(Path directory) throws IOException {
     var suffix = Pattern.compile(SUFFIX + "$").matcher(directory.toString());
     if (!suffix.find() || Files.isSymbolicLink(directory)) {
       throw new IOException(directory + " is not a directory that was moved aside");
     }
-    var all = new ArrayList<>(linksIn(directory).values());
-    all.add(directory);
-    for (var each : all) {
-      if (each.toString().endsWith(suffix.group())) {
-        DurableFiles.deleteContent(each);
-        DurableFiles.delete(each);
-      }
-    }
+    return suffix.group();
   }
 
   /** The directories that were moved aside from here, oldest first. */

@@ -106,6 +106,7 @@
               <groups>alone</groups>
               <excludedGroups>${tests.excluded}</excludedGroups>
               <forkCount>1</forkCount>
+              <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
             </configuration>
           </execution>
         </executions>

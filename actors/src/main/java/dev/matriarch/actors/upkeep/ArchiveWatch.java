@@ -9,7 +9,6 @@ import dev.matriarch.actors.postgres.process.RunningPostmaster;
 import dev.matriarch.actors.postgres.sql.Archiver;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Position;
-import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.MemberStatus;
@@ -62,9 +61,7 @@ public final class ArchiveWatch {
       backlog = own.get().or(() -> backlog);
     } else {
       own.set(Optional.empty());
-      node.leaderStatus()
-          .filter(it -> it.role() == PgRole.PRIMARY && it.location().isPresent())
-          .ifPresent(it -> backlog = it.archiveBacklog());
+      backlog = ArchiveBacklog.remembered(backlog, node.leaderStatus());
     }
     var isIdle = node.work().isIdle() && running.filter(Thread::isAlive).isEmpty();
     if (isIdle && now.compareTo(nextAt) >= 0 && !node.awaitsFirstStandby(now)) {

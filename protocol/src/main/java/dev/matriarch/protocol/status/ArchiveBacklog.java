@@ -1,6 +1,8 @@
 package dev.matriarch.protocol.status;
 
+import dev.matriarch.protocol.postgres.PgRole;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * What a primary has not archived yet. Its successor archives that in its place.
@@ -9,7 +11,35 @@ import java.util.List;
  * @param historyFiles names of timeline history files
  */
 public record ArchiveBacklog(String firstSegment, List<String> historyFiles) {
+  private static final int TIMELINE_DIGITS = 8;
+
   public ArchiveBacklog {
     historyFiles = List.copyOf(historyFiles);
+  }
+
+  /** What a standby knows of the most recent primary once it has heard this of the leader. */
+  public static Optional<ArchiveBacklog> remembered(
+      Optional<ArchiveBacklog> before, Optional<MemberStatus> leader) {
+    return leader
+        .filter(it -> it.role() == PgRole.PRIMARY && it.location().isPresent())
+        .map(MemberStatus::archiveBacklog)
+        .orElse(before);
+  }
+
+  /**
+   * The segments that a successor archives. The backlog of a timeline that it has never followed
+   * says nothing about the end of its own.
+   *
+   * @param backlog empty if it is not known
+   * @param segments the successor's WAL files
+   */
+  public static List<String> inherited(Optional<ArchiveBacklog> backlog, List<String> segments) {
+    var first =
+        backlog
+            .map(ArchiveBacklog::firstSegment)
+            .filter(name ->
+                segments.stream().anyMatch(it -> it.regionMatches(0, name, 0, TIMELINE_DIGITS)))
+            .orElse("");
+    return segments.stream().filter(it -> it.compareTo(first) >= 0).toList();
   }
 }

@@ -62,9 +62,10 @@ public record ArchiveQueue(Path dataDir) {
    */
   public Optional<String> takeOver(Optional<ArchiveBacklog> backlog) throws IOException {
     var first = backlog.map(ArchiveBacklog::firstSegment);
+    var segments = names(wal(), SEGMENT, "");
     var changed = false;
-    for (var name : names(status(), SEGMENT, DONE)) {
-      if (name.compareTo(first.orElse("")) >= 0) {
+    for (var name : ArchiveBacklog.inherited(backlog, segments)) {
+      if (has(name, DONE)) {
         Files.move(status().resolve(name + DONE), status().resolve(name + READY));
         changed = true;
       }
@@ -77,7 +78,6 @@ public record ArchiveQueue(Path dataDir) {
     if (changed) {
       DurableFiles.syncDirectory(status());
     }
-    var segments = names(wal(), SEGMENT, "");
     return first.filter(
         wanted -> segments.stream().allMatch(it -> number(it).compareTo(number(wanted)) > 0));
   }

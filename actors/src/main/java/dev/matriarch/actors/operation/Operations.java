@@ -8,6 +8,7 @@ import dev.matriarch.actors.postgres.data.Rewind;
 import dev.matriarch.actors.postgres.guardian.Guardian;
 import dev.matriarch.actors.postgres.os.Latest;
 import dev.matriarch.actors.postgres.os.NodeInbox;
+import dev.matriarch.actors.postgres.process.ControlFile;
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.StandbyProvisions;
@@ -28,6 +29,7 @@ import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.status.Rebuilding;
 import dev.matriarch.protocol.timeline.Rejoin;
 import dev.matriarch.protocol.timeline.RestoreLimit;
+import dev.matriarch.protocol.timeline.TimelineOwnership;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Optional;
@@ -115,11 +117,18 @@ public final class Operations {
       case Decision.Initialise _ ->
           plain(Operation.INITIALISE, () -> host.initialise(dynamic, deadlineMs::get, watching));
       case Decision.Restore _ -> plain(Operation.RESTORE, () -> host.restore(dynamic));
-      case Decision.StartPrimary _ -> {
+      case Decision.StartPrimary(var timeline, _) -> {
         var atRestart = StandbyProvisions.atRestart(node);
         yield plain(
             Operation.START_PRIMARY,
             () -> {
+              if (ControlFile.read(host.dataDir())
+                  .filter(it ->
+                      !TimelineOwnership.mayStart(
+                          timeline, it.systemIdentifier(), it.newest().timeline(), node.record()))
+                  .isPresent()) {
+                return new Outcome.Failed("the data directory has been replaced");
+              }
               var last = host.resources().synchrony().forConfiguration();
               return host.startPrimary(
                   dynamic, last.map(atRestart).orElse(names), deadlineMs::get, watching);

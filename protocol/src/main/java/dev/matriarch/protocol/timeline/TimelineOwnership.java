@@ -52,6 +52,17 @@ public final class TimelineOwnership {
   }
 
   /**
+   * Whether the data in the data directory may still be started as the primary of {@code decided}.
+   * If the cluster is resumed just after other data was moved there, the agent decides on an
+   * observation of the old data.
+   */
+  public static boolean mayStart(
+      int decided, String identifier, int timeline, Optional<ClusterRecord> known) {
+    return timeline <= decided
+        && known.flatMap(ClusterRecord::systemIdentifier).orElse(identifier).equals(identifier);
+  }
+
+  /**
    * Whether an operator has provided this data, which is often on a timeline that no leader was
    * elected for. This holds from the proposal on: the pause ends with it, and the data must not be
    * moved aside then.

@@ -8,8 +8,6 @@ import dev.matriarch.protocol.operator.request.AcceptDataRequest;
 import dev.matriarch.protocol.operator.request.BackupRequest;
 import dev.matriarch.protocol.operator.request.OperatorRequest;
 import dev.matriarch.protocol.operator.request.SettingsRequest;
-import dev.matriarch.protocol.operator.request.SwitchoverRequest;
-import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.NodeView;
 import java.io.IOException;
@@ -43,23 +41,21 @@ public record ClusterControl(
     return view().record().orElseThrow();
   }
 
-  /** Only the agent beside a primary can stop it, so a running primary is moved here. */
+  /** Moves a running primary to this member. */
   public void takePrimary() throws InterruptedException {
     var view = view();
-    var self = view.self().node();
-    var primary =
-        view.leader()
-            .filter(it -> !it.equals(self))
-            .filter(it -> view.heard(it).filter(m -> m.role() == PgRole.PRIMARY).isPresent());
-    if (primary.isPresent()) {
-      require(
-          "switch over to " + self,
-          new SwitchoverRequest(SwitchoverRequest.Kind.SWITCHOVER, primary, Optional.of(self)));
+    var switchover = AcceptDataPolicy.switchover(view);
+    if (switchover.isPresent()) {
+      require("switch over to " + view.self().node(), switchover.get());
       awaitPrimary();
     }
   }
 
   public void setPause(boolean isPaused) throws InterruptedException {
+    // A paused cluster without a leader would refuse the request.
+    if (isPaused && record().isPaused()) {
+      return;
+    }
     var json = "{\"pause\": %s}".formatted(isPaused ? "true" : "null");
     require(
         isPaused ? "pause the cluster" : "resume the cluster",
@@ -68,12 +64,7 @@ public record ClusterControl(
 
   /** Waits until only the local server prevents new data from being accepted. */
   public void awaitPause(boolean ignoresUnreachable) throws InterruptedException {
-    await(view ->
-        AcceptDataPolicy.problems(view, ignoresUnreachable).stream()
-            .findFirst()
-            .or(() ->
-                Optional.of("the agent has not entered the pause")
-                    .filter(_ -> !view.self().paused())));
+    await(view -> AcceptDataPolicy.pauseObstacle(view, ignoresUnreachable));
   }
 
   /** As {@code matriarch accept-data --directory}. */
@@ -105,7 +96,7 @@ public record ClusterControl(
   }
 
   /** Waits for up to a minute more than {@code ttl}. */
-  public void await(Function<NodeView, Optional<String>> obstacle) throws InterruptedException {
+  private void await(Function<NodeView, Optional<String>> obstacle) throws InterruptedException {
     var deadline = HostClock.now().plus(PATIENCE).plus(view().settings().ttl());
     for (var now = obstacle.apply(view()); now.isPresent(); now = obstacle.apply(view())) {
       if (HostClock.now().compareTo(deadline) > 0) {

@@ -4,11 +4,11 @@ import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.replacement.ClusterControl;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.actors.replacement.StepFile;
-import dev.matriarch.protocol.operator.AcceptDataPolicy;
 import dev.matriarch.protocol.operator.request.BackupRequest;
-import dev.matriarch.protocol.restore.RestoreRules;
 import dev.matriarch.protocol.restore.RestoreState;
 import dev.matriarch.protocol.restore.RestoreState.Step;
+import dev.matriarch.protocol.restore.RestoreSteps;
+import dev.matriarch.protocol.restore.RestoreSteps.Action;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,8 +20,6 @@ import org.slf4j.LoggerFactory;
 /** Takes a restore from step to step, on a thread of its own, until it needs the operator. */
 final class RestoreJob {
   private static final Logger LOG = LoggerFactory.getLogger(RestoreJob.class);
-  private static final String RESUMED =
-      "the cluster was resumed before it accepted the restored data";
 
   private final PostgresHost host;
   private final ClusterControl cluster;
@@ -114,8 +112,7 @@ final class RestoreJob {
         case COPYING -> copy();
         case RECOVERING -> recover();
         case READY -> prepare();
-        case STOPPING -> stop();
-        case REPLACING -> replace();
+        case STOPPING, REPLACING -> advance();
         case DONE, FAILED -> state;
       };
     } catch (IOException | SQLException | RuntimeException e) {
@@ -124,20 +121,12 @@ final class RestoreJob {
   }
 
   private RestoreState failed(String reason) throws InterruptedException {
-    return switch (state.step()) {
-      case COPYING, RECOVERING, DONE, FAILED -> state.halted(Step.FAILED, reason);
-      // The private server is started again, and the restore is ready once more.
-      case READY -> state.halted(Step.RECOVERING, reason);
-      case STOPPING -> state.halted(Step.RECOVERING, reason + resume());
-      // The data directories may have been swapped, so the cluster stays paused.
-      case REPLACING -> state.halted(Step.REPLACING, reason);
-    };
+    return RestoreSteps.failed(state, state.step() == Step.STOPPING ? reason + resume() : reason);
   }
 
-  /** The data directory is untouched, so its primary may start again. */
   private String resume() throws InterruptedException {
     try {
-      if (state.pause().orElseThrow().isOwn() && isStillPaused()) {
+      if (RestoreSteps.resumesOnFailure(state, cluster.record())) {
         cluster.setPause(false);
       }
       return "\nThe cluster keeps its data.";
@@ -163,51 +152,56 @@ final class RestoreJob {
   /** All that can fail without an outage comes first. */
   private RestoreState prepare() throws IOException, SQLException, InterruptedException {
     activity = "preparing to replace the data";
-    var problems = AcceptDataPolicy.beforePause(cluster.view(), ignoresUnreachable());
-    if (!problems.isEmpty()) {
-      throw new StepFailure(String.join("\n", problems));
-    }
+
     // A server that was killed has to be shut down cleanly.
     var _ = server.recover(cluster.view().settings(), _ -> {});
     server.stop();
     server.requireTimeline();
-    cluster.takePrimary();
-    var record = cluster.record();
-    if (!RestoreRules.isTimelineFree(state.plan(), record)) {
-      return state.halted(
-          Step.FAILED,
-          "the cluster has meanwhile used timeline %d, which the restored data has too"
-              .formatted(state.plan().newTimeline()));
-    }
-    save(state.stopping(new RestoreState.Pause(record.timeline(), !record.isPaused())));
-    cluster.setPause(true);
-    return state;
+    return advance();
   }
 
-  private RestoreState stop() throws InterruptedException {
-    activity = "stopping the primary";
-    cluster.awaitPause(ignoresUnreachable());
-    if (!isStillPaused()) {
-      throw new StepFailure(RESUMED);
-    }
-    LOG.warn("stopping PostgreSQL to restore the data of {}", state.plan().target());
-    StepFailure.unless(host.stop(false));
-    return state.at(Step.REPLACING);
+  private RestoreState advance() throws IOException, InterruptedException {
+    return switch (RestoreSteps.next(state, cluster.view())) {
+      case Action.TakePrimary() -> {
+        cluster.takePrimary();
+        yield advance();
+      }
+      case Action.Pause(var next) -> {
+        save(next);
+        activity = "stopping the primary";
+        cluster.setPause(true);
+        yield state;
+      }
+      case Action.AwaitPause() -> {
+        cluster.awaitPause(ignoresUnreachable());
+        yield state;
+      }
+      case Action.Stop() -> {
+        LOG.warn("stopping PostgreSQL to restore the data of {}", state.plan().target());
+        StepFailure.unless(host.stop(false));
+        yield state.at(Step.REPLACING);
+      }
+      case Action.Accept() -> {
+        accept();
+        yield finish();
+      }
+      case Action.Finish() -> finish();
+      case Action.Fail(var reason) -> failed(reason);
+      case Action.GiveUp(var reason) -> state.halted(Step.FAILED, reason);
+    };
   }
 
-  private RestoreState replace() throws IOException, InterruptedException {
+  private void accept() throws IOException, InterruptedException {
     activity = "replacing the data directory";
-    if (!isProposed()) {
-      if (!isStillPaused()) {
-        return state.halted(Step.FAILED, RESUMED);
-      }
-      if (Files.exists(path())) {
-        server.cleanUp();
-        directory.adoptConfiguration();
-        directory.releaseTimelines(state.pause().orElseThrow().timeline());
-      }
+    if (Files.exists(path())) {
+      server.cleanUp();
+      directory.adoptConfiguration();
+      directory.releaseTimelines(state.pause().orElseThrow().timeline());
     }
     cluster.accept(Optional.of(path()), ignoresUnreachable());
+  }
+
+  private RestoreState finish() throws InterruptedException {
     activity = "waiting for the new primary";
     try {
       cluster.awaitPrimary();
@@ -217,18 +211,6 @@ final class RestoreJob {
     } catch (StepFailure e) {
       return state.halted(Step.DONE, StepFailure.reason(e));
     }
-  }
-
-  private boolean isStillPaused() {
-    return RestoreRules.isStillPaused(state.pause().orElseThrow(), cluster.record());
-  }
-
-  /** Whether the record names the restored data, which has no generation ID before that. */
-  private boolean isProposed() throws IOException {
-    var record = cluster.record();
-    return Files.notExists(path())
-        && record.generation().isPresent()
-        && record.isOfGeneration(host.generationFile().read());
   }
 
   private boolean ignoresUnreachable() {

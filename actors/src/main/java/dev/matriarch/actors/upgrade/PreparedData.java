@@ -130,10 +130,9 @@ public final class PreparedData {
     }
   }
 
-  /** The control file shows a checkpoint only once all pages before it are on disk. */
-  private static boolean isConverted(Path directory, PreparedUpgrade upgrade) {
+  static boolean isConverted(Path directory, PreparedUpgrade upgrade) {
     return ControlFile.read(directory)
-        .filter(it -> it.newest().equals(upgrade.checkpoint()) && !it.state().isUncleanPrimary())
+        .filter(it -> upgrade.fits(it.newest(), it.state().isUncleanPrimary()))
         .isPresent();
   }
 

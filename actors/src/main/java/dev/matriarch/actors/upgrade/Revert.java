@@ -55,10 +55,7 @@ record Revert(PostgresHost host, ClusterControl cluster, UpgradePlan plan) {
     if (cluster.record().isOfGeneration(plan.id())) {
       activity.accept("stopping the primary");
       cluster.takePrimary();
-      // A repetition finds a paused cluster without a leader, which refuses the request.
-      if (!cluster.record().isPaused()) {
-        cluster.setPause(true);
-      }
+      cluster.setPause(true);
       cluster.awaitPause(true);
       StepFailure.unless(host.stop(false));
     }

@@ -2,6 +2,7 @@ package dev.matriarch.protocol.operator;
 
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.StandbyCluster;
+import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
@@ -68,6 +69,25 @@ public final class AcceptDataPolicy {
           .forEach(problems::add);
     }
     return problems;
+  }
+
+  /** Only the agent beside a primary can stop it, so a running primary is moved to this member. */
+  public static Optional<SwitchoverRequest> switchover(NodeView view) {
+    var self = view.self().node();
+    return view.leader()
+        .filter(it -> !it.equals(self))
+        .filter(it -> view.heard(it).filter(heard -> heard.role() == PgRole.PRIMARY).isPresent())
+        .map(it ->
+            new SwitchoverRequest(
+                SwitchoverRequest.Kind.SWITCHOVER, Optional.of(it), Optional.of(self)));
+  }
+
+  /** Empty once only the local server prevents new data from being accepted. */
+  public static Optional<String> pauseObstacle(NodeView view, boolean ignoresUnreachable) {
+    return problems(view, ignoresUnreachable).stream()
+        .findFirst()
+        .or(() ->
+            Optional.of("the agent has not entered the pause").filter(_ -> !view.self().paused()));
   }
 
   /** The problems that do not depend on the other members. */

@@ -8,4 +8,14 @@ import dev.matriarch.protocol.model.Position;
  *
  * @param checkpoint the shutdown checkpoint of the old data that was converted
  */
-public record PreparedUpgrade(RecordChange.Replace change, Position checkpoint) {}
+public record PreparedUpgrade(RecordChange.Replace change, Position checkpoint) {
+  /**
+   * Whether a data directory has the table files that were converted. Its control file shows a
+   * checkpoint only once all pages before it are on disk.
+   *
+   * @param newest position in the control file
+   */
+  public boolean fits(Position newest, boolean isUncleanPrimary) {
+    return newest.equals(checkpoint) && !isUncleanPrimary;
+  }
+}

@@ -14,7 +14,7 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
 
-/** Chooses what a restore replays, and decides whether it may touch the cluster. */
+/** Chooses what a restore replays. {@link RestoreSteps} decides what it does to the cluster. */
 public final class RestoreRules {
   /**
    * The timelines of one generation of the data.
@@ -31,13 +31,6 @@ public final class RestoreRules {
   /** The timeline that the restored data begins, while the cluster keeps running. */
   public static int newTimeline(ClusterRecord record) {
     return record.timeline() + TIMELINE_GAP;
-  }
-
-  /**
-   * Whether the cluster has left that number unused. The archive can hold only one such timeline.
-   */
-  public static boolean isTimelineFree(RestorePlan plan, ClusterRecord record) {
-    return record.timeline() < plan.newTimeline();
   }
 
   /** Why this member cannot restore at all. */
@@ -111,14 +104,6 @@ public final class RestoreRules {
                 timelines.isCurrent()
                     ? "a tablespace was created after the backup"
                     : "the data was replaced after that time"));
-  }
-
-  /**
-   * Whether the cluster is still in the pause that the confirmation began. Otherwise it may have
-   * taken commits that the operator has not agreed to lose.
-   */
-  public static boolean isStillPaused(RestoreState.Pause pause, ClusterRecord record) {
-    return record.isPaused() && record.timeline() == pause.timeline();
   }
 
   /** Whether a restore has replaced this data. Data from before a major upgrade is not. */

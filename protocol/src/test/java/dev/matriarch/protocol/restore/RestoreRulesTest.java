@@ -99,15 +99,6 @@ class RestoreRulesTest {
     assertThat(RestoreRules.tablespaceProblem(Set.of("5"), Set.of("5"), earlier)).isPresent();
   }
 
-  @Test
-  void aConfirmationHoldsOnlyInItsOwnPause() {
-    var pause = new RestoreState.Pause(2, true);
-    var paused = FIRST.withConfig(Map.of("pause", true), 5_000);
-    assertThat(RestoreRules.isStillPaused(pause, paused)).isTrue();
-    assertThat(RestoreRules.isStillPaused(pause, FIRST)).isFalse();
-    assertThat(RestoreRules.isStillPaused(pause, led(paused, 3, 9))).isFalse();
-  }
-
   @ParameterizedTest
   @EnumSource(names = {"COPYING", "RECOVERING", "READY", "STOPPING", "REPLACING"})
   void aRestartKeepsTheConfirmationOnlyDuringTheOutage(Step step) {
@@ -117,10 +108,8 @@ class RestoreRulesTest {
   }
 
   @Test
-  void theClusterMustNotHaveReachedTheTimelineOfTheRestoredData() {
+  void theRestoredDataBeginsALaterTimeline() {
     assertThat(RestoreRules.newTimeline(FIRST)).isEqualTo(PLAN.newTimeline());
-    assertThat(RestoreRules.isTimelineFree(PLAN, FIRST.withTimeline(11))).isTrue();
-    assertThat(RestoreRules.isTimelineFree(PLAN, FIRST.withTimeline(12))).isFalse();
   }
 
   @Test

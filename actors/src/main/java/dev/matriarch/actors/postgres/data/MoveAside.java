@@ -72,7 +72,7 @@ public record MoveAside(Path dataDir, Set<Path> shared) {
   public static void discard(Path directory) throws IOException {
     var name = directory.toString();
     var marked = name.endsWith(DELETING) ? directory : Path.of(name + DELETING);
-    requireSuffix(directory);
+    requireSuffix(directory); // before the rename
     Files.move(directory, marked, StandardCopyOption.ATOMIC_MOVE);
     DurableFiles.syncDirectory(DurableFiles.parentOf(marked));
     delete(marked);

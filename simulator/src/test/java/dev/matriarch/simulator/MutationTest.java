@@ -2,6 +2,7 @@ package dev.matriarch.simulator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.simulator.election.MutationSceneTest;
 import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.mutation.Rulebook;
 import java.util.EnumMap;
@@ -59,6 +60,9 @@ class MutationTest {
     NOTICED_LAST_BY.put(Mutation.ADDRESS_FOR_THE_WHOLE_LEASE, 17L);
     NOTICED_LAST_BY.put(Mutation.RELEASED_WITH_THE_ADDRESS, 8L);
     NOTICED_LAST_BY.put(Mutation.REPLACED_BESIDE_A_PRIMARY, 10L);
+    NOTICED_LAST_BY.put(Mutation.ADOPTED_BEFORE_CHOSEN, 71L);
+    NOTICED_LAST_BY.put(Mutation.LINKED_WITHOUT_THE_CHECKPOINT, 5L);
+    NOTICED_LAST_BY.put(Mutation.UPGRADED_WITHOUT_STANDBYS, 7L);
   }
 
   static Stream<Mutation> mutations() {

@@ -7,6 +7,7 @@ import dev.matriarch.simulator.mark.Marks;
 import dev.matriarch.simulator.mark.ReplacementMark;
 import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.world.Slots;
+import java.util.ArrayList;
 import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -25,5 +26,15 @@ class ReplacementSimulationTest {
           marks.add(it.marks());
         });
     assertThat(ReplacementMark.values()).allMatch(it -> it.isRare() || marks.count(it) > 0);
+  }
+
+  @Test
+  void aResumeJustAfterTheSwapDoesNotStartTheRestoredData() {
+    var story = new ArrayList<String>();
+
+    var report = Walk.report(2_309_004, Mutation.NONE, Optional.of(story::add));
+
+    assertThat(report.failure()).isEmpty();
+    assertThat(story).anyMatch(it -> it.contains("the data directory has been replaced"));
   }
 }

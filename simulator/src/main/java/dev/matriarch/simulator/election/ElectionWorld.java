@@ -44,6 +44,7 @@ public final class ElectionWorld extends World<ElectionHost> {
 
   public final Replacements replacements = new Replacements(this);
   final Upgrades upgrades = new Upgrades(this);
+  final Restores restores = new Restores(this);
   final Setup setup;
   final Surroundings surroundings;
   final Layout layout;
@@ -107,6 +108,7 @@ public final class ElectionWorld extends World<ElectionHost> {
     hostile = false;
     cascades.end();
     faults.end();
+    restores.awaited(new Recovery(this));
     replacements.awaited(new Recovery(this));
     new Recovery(this).awaited();
     upgrades.awaited(new Recovery(this));
@@ -197,6 +199,7 @@ public final class ElectionWorld extends World<ElectionHost> {
   protected void written(Host primary) {
     replacements.written(host(primary.id));
     upgrades.written(primary.postgres);
+    restores.written(primary.postgres);
     ledger.written(primary.postgres.wal.orElseThrow());
     commits.acknowledged(host(primary.id));
   }
@@ -211,7 +214,7 @@ public final class ElectionWorld extends World<ElectionHost> {
 
   @Override
   protected boolean wasChosen(RecordChange.Replace change) {
-    return referee.wasChosen(change);
+    return referee.firstChosen(change).isPresent();
   }
 
   @Override

@@ -135,8 +135,12 @@ final class Referee {
     return Optional.ofNullable(chosen.lastEntry()).map(Map.Entry::getValue);
   }
 
-  boolean wasChosen(RecordChange.Replace change) {
-    return chosen.values().stream().anyMatch(change::isIn);
+  Optional<ClusterRecord> firstChosen(RecordChange.Replace change) {
+    return chosen.values().stream().filter(change::isIn).findFirst();
+  }
+
+  boolean isCreated(int timeline) {
+    return promotions.containsKey(timeline);
   }
 
   private void choose(VersionedRecord value) {

@@ -61,8 +61,11 @@ public final class Replacements {
     if (isUsed) {
       dice = new Dice(~Long.reverse(seed));
       var startUs = dice.between(5_000_000, 30_000_000);
-      if (world.mutation == Mutation.NONE && Upgrades.areIn(seed)) {
+      var isDrawn = world.mutation == Mutation.NONE;
+      if (isDrawn ? Upgrades.areIn(seed) : world.mutation.needsUpgrades()) {
         world.upgrades.begin(dice);
+      } else if (isDrawn ? Restores.areIn(seed) : world.mutation.needsRestores()) {
+        world.restores.begin(dice);
       } else {
         world.time.after(startUs, this::want);
       }
@@ -76,6 +79,12 @@ public final class Replacements {
       carelessUntilUs = dice.hits(0.4) ? world.time.nowUs() + CARELESS_US : 0;
       step();
     }
+  }
+
+  /** A restore has moved its member's data aside in vain, which the operator repairs by hand. */
+  void repair() {
+    isWanted = true;
+    step();
   }
 
   /** After the faults have ended. */
@@ -92,7 +101,8 @@ public final class Replacements {
   /** Whether the operator takes care that this host keeps its data. */
   boolean protects(Host host) {
     return attempt.filter(it -> it.change().holders().contains(host.id)).isPresent()
-        || world.upgrades.protects(host);
+        || world.upgrades.protects(host)
+        || world.restores.protects(host);
   }
 
   /** Whether the agents may not have observed the new data yet, and would start it if resumed. */

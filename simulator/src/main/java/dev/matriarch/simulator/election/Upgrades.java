@@ -3,14 +3,19 @@ package dev.matriarch.simulator.election;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.operator.request.UpgradeRequest;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.PreparedUpgrade;
 import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.record.SyncSet;
+import dev.matriarch.protocol.upgrade.UpgradePlan;
+import dev.matriarch.protocol.upgrade.UpgradePolicy;
 import dev.matriarch.simulator.basis.Dice;
 import dev.matriarch.simulator.basis.NotWell;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.ReplacementMark;
+import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.world.Host;
 import dev.matriarch.simulator.world.Postgres;
 import dev.matriarch.simulator.world.Supervisor;
@@ -20,6 +25,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Runs {@code matriarch upgrade} again and again in the middle of the faults, with a crash of its
@@ -31,8 +37,13 @@ public final class Upgrades {
   private static final long SETTLED_WITHIN_US = 5_000_000;
   private static final Duration LIMIT = Duration.ofSeconds(3);
 
+  private static final UpgradeRequest.Options OPTIONS =
+      new UpgradeRequest.Options(
+          99, Optional.of(UpgradeRequest.Options.KEEP_NONE), LIMIT.toSeconds(), false);
+
   /** An upgrade that may have been proposed, and the end of the WAL that it has converted. */
-  private record Proposal(RecordChange.Replace change, Wal converted) {}
+  private record Proposal(
+      UpgradePlan plan, RecordChange.Replace change, Wal converted, int copies) {}
 
   private final ElectionWorld world;
   private final List<Proposal> proposals = new ArrayList<>();
@@ -91,14 +102,17 @@ public final class Upgrades {
     }
     world.time.after(dice.between(1_000_000, 12_000_000), this::attempt);
     world.hosts().stream()
-        .filter(it -> it.agent.isUp() && it.lease().isPresent() && it.tags().mayLead())
-        .filter(it ->
-            it.disk.record().flatMap(ClusterRecord::systemIdentifier).isPresent()
-                && unsettled().isEmpty())
+        .filter(it -> it.lease().isPresent() && unsettled().isEmpty())
         .findFirst()
         .ifPresent(leader -> {
-          leader.note(() -> "*** an operator upgrades the cluster");
           var supervisor = leader.agent.supervisor();
+          var view = supervisor.view();
+          if (UpgradePolicy.obstacle(view, OPTIONS.to()).isPresent()) {
+            return;
+          }
+          // Members that do not replicate are no reason to refuse here, which makes harder cases.
+          var plan = UpgradePolicy.plan(view, OPTIONS, world.nextId(), "");
+          leader.note(() -> "*** an operator upgrades the cluster");
           supervisor.beginOutage(
               LIMIT,
               answer -> {
@@ -106,7 +120,7 @@ public final class Upgrades {
                   world.marks.reached(ReplacementMark.UPGRADE_ABORTED);
                 }
               });
-          leader.agent.later(EVERY_US, () -> awaitStop(leader, supervisor));
+          leader.agent.later(EVERY_US, () -> awaitStop(leader, supervisor, plan));
           if (dice.hits(0.15)) {
             supervisor.later(
                 dice.between(0, 1_500_000), now -> new NodeInput.OutageCanceled(now, "--abort"));
@@ -114,37 +128,47 @@ public final class Upgrades {
         });
   }
 
-  private void awaitStop(ElectionHost leader, Supervisor supervisor) {
+  private void awaitStop(ElectionHost leader, Supervisor supervisor, UpgradePlan plan) {
     if (supervisor.node().upgrade().outage().isEmpty()) {
       return;
     }
     if (supervisor.node().postgres().shutDownAt().isEmpty()
         || leader.postgres.runs()
         || leader.postgres.wal.isEmpty()) {
-      leader.agent.later(EVERY_US, () -> awaitStop(leader, supervisor));
+      leader.agent.later(EVERY_US, () -> awaitStop(leader, supervisor, plan));
       return;
     }
     var converted = leader.postgres.wal.get();
     var checkpoint = leader.postgres.checkpoint();
     // The conversion does not notice at once if the outage ends.
-    leader.agent.later(dice.between(10_000, 1_000_000), () -> link(leader, converted, checkpoint));
+    leader.agent.later(
+        dice.between(10_000, 1_000_000), () -> link(leader, plan, converted, checkpoint));
   }
 
-  private void link(ElectionHost leader, Wal converted, Position checkpoint) {
+  private void link(ElectionHost leader, UpgradePlan plan, Wal converted, Position checkpoint) {
     if (unsettled().isPresent() || !leader.postgres.wal.equals(Optional.of(converted))) {
       return;
     }
-    var holders =
-        world.hosts().stream()
-            .filter(it -> it.agent.isUp() && it.postgres.wal.equals(Optional.of(converted)))
-            .filter(it -> it == leader || dice.hits(0.7))
-            .toList();
-    var id = world.nextId();
-    var change =
-        new RecordChange.Replace(
-            id, "upgraded@" + id, 0, 1, holders.stream().map(it -> it.id).toList());
+    var members = Stream.concat(Stream.of(leader.id), plan.linked().stream()).toList();
+    var change = new RecordChange.Replace(plan.id(), "upgraded@" + plan.id(), 0, 1, members);
     var upgrade = new PreparedUpgrade(change, checkpoint);
-    proposals.add(new Proposal(change, converted));
+    var linked =
+        plan.linked().stream()
+            .map(world::host)
+            .filter(it -> it.agent.isUp() && it.converted.fits(upgrade) && dice.hits(0.8))
+            .toList();
+    var supervisor = leader.agent.supervisor();
+    var hasEnough =
+        world.mutation == Mutation.UPGRADED_WITHOUT_STANDBYS
+            || linked.size() >= UpgradePolicy.linksNeeded(supervisor.view(), plan);
+    if (!hasEnough) {
+      supervisor.later(0, now -> new NodeInput.OutageCanceled(now, "too few standbys"));
+    }
+    var holders = Stream.concat(Stream.of(leader).filter(_ -> hasEnough), linked.stream()).toList();
+    if (holders.isEmpty()) {
+      return;
+    }
+    proposals.add(new Proposal(plan, change, converted, holders.size()));
     for (var host : holders) {
       host.tag("nofailover", false); // the command requires holders that can lead
       host.converted.prepare(upgrade, converted);
@@ -164,6 +188,14 @@ public final class Upgrades {
     }
   }
 
+  private void requireCopies(Proposal proposal) {
+    var set = world.referee.firstChosen(proposal.change()).flatMap(ClusterRecord::sync);
+    var promised = Math.max(2, set.map(SyncSet::copies).orElse(0));
+    Violation.require(
+        proposal.plan().linked().isEmpty() || proposal.copies() >= promised,
+        () -> "%d members have the upgraded data, not %d".formatted(proposal.copies(), promised));
+  }
+
   /** In every mode, a chosen upgrade has all that any primary of the old data has written. */
   void written(Postgres primary) {
     var wal = primary.wal.orElseThrow();
@@ -177,6 +209,7 @@ public final class Upgrades {
         Violation.require(
             written.getOrDefault(proposal.converted().systemIdentifier(), end).compareTo(end) <= 0,
             () -> "the upgraded data lacks WAL that was written after " + end);
+        requireCopies(proposal);
         world.marks.reached(ReplacementMark.UPGRADED_BY_THE_AGENTS);
       }
     }

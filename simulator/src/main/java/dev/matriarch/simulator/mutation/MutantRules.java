@@ -89,6 +89,12 @@ public final class MutantRules {
         var other = new ElectionInput.LocalChanged(now, MutantVoter.fencedFor(local, wanted));
         yield after(state, other, machine.step(before(state, other), other));
       }
+      case ElectionInput.Propose(var now, var id, RecordChange.Upgrade upgrade)
+          when mutation == Mutation.UPGRADED_AFTER_AN_ELECTION -> {
+        var term = state.voter().record().orElseThrow().term();
+        var current = new RecordChange.Upgrade(upgrade.replace(), term);
+        yield machine.step(state, new ElectionInput.Propose(now, id, current));
+      }
       case ElectionInput.Tick _,
           ElectionInput.Probed _,
           ElectionInput.LocalChanged _,

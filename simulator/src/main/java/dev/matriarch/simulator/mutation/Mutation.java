@@ -409,7 +409,37 @@ public enum Mutation {
       Needs.REPLACEMENTS,
       Shows.VIOLATION,
       "last-leader",
-      "the data is replaced only if the last leader reports that it is not a primary");
+      "the data is replaced only if the last leader reports that it is not a primary"),
+  ADOPTED_BEFORE_CHOSEN(
+      Needs.UPGRADES,
+      Shows.VIOLATION,
+      "upgrade-chosen",
+      "a member switches to upgraded data only after the upgrade is chosen"),
+  LINKED_WITHOUT_THE_CHECKPOINT(
+      Needs.UPGRADES,
+      Shows.VIOLATION,
+      "upgrade-checkpoint",
+      "a member links its table files only at the leader's shutdown checkpoint"),
+  UPGRADED_WITHOUT_STANDBYS(
+      Needs.UPGRADES,
+      Shows.VIOLATION,
+      "upgrade-copies",
+      "an upgrade is aborted unless enough standbys have the new data"),
+  UPGRADED_AFTER_AN_ELECTION(
+      Needs.UPGRADES,
+      Shows.RARELY,
+      "upgrade-term",
+      "an upgrade is refused after any election since the primary was stopped"),
+  RESTORED_ON_A_USED_TIMELINE(
+      Needs.RESTORES,
+      Shows.VIOLATION,
+      "restore-timeline",
+      "restored data is accepted only on a timeline that the cluster has not used"),
+  BACKLOG_NOT_ARCHIVED(
+      Needs.EITHER,
+      Shows.VIOLATION,
+      "archive-backlog",
+      "a new primary archives the WAL that its predecessor has not archived");
 
   private enum Needs {
     EITHER,
@@ -419,8 +449,10 @@ public enum Mutation {
     SLOTS,
     /** In synchronous mode. */
     CLIENTS,
-    /** In either mode. */
+    /** In either mode, like the next two. */
     REPLACEMENTS,
+    UPGRADES,
+    RESTORES,
     DISTURBANCES
   }
 
@@ -459,7 +491,7 @@ public enum Mutation {
 
   /** Which mode shows that the rule is off; empty: there is no mutation. */
   public Optional<Boolean> needsSynchronousMode() {
-    return needs == Needs.EITHER || needs == Needs.REPLACEMENTS
+    return needs == Needs.EITHER || needsReplacements()
         ? Optional.empty()
         : Optional.of(needs != Needs.ASYNCHRONOUS);
   }
@@ -476,7 +508,17 @@ public enum Mutation {
 
   /** Whether only a run in which the data is replaced shows that the rule is off. */
   public boolean needsReplacements() {
-    return needs == Needs.REPLACEMENTS;
+    return needs == Needs.REPLACEMENTS || needsUpgrades() || needsRestores();
+  }
+
+  /** Whether the agents must upgrade the data in that run. */
+  public boolean needsUpgrades() {
+    return needs == Needs.UPGRADES;
+  }
+
+  /** Whether an agent must restore the data in that run. */
+  public boolean needsRestores() {
+    return needs == Needs.RESTORES;
   }
 
   /** Whether its absence shows as a failover in a cluster where nothing has failed. */

@@ -48,6 +48,9 @@ public record Surroundings(
     if (mutation == Mutation.FULL_REPLAY_NOT_AWAITED) {
       return new Surroundings(Optional.empty(), REPLAY_MAX_US, false, false, false, false, false);
     }
+    if (mutation == Mutation.BACKLOG_NOT_ARCHIVED) {
+      return new Surroundings(Optional.empty(), 0, true, false, false, false, false);
+    }
     if (mutation == Mutation.HAND_PROMOTED_DATA_COUNT) {
       return new Surroundings(Optional.empty(), 0, false, true, false, false, false);
     }

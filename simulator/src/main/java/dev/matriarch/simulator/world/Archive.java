@@ -1,9 +1,11 @@
 package dev.matriarch.simulator.world;
 
 import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.Mark;
+import dev.matriarch.simulator.mutation.Mutation;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -22,12 +24,33 @@ final class Archive {
   /** By timeline, its beginning included. */
   private final SortedMap<Integer, Wal> kept = new TreeMap<>();
 
+  private final ArchivedSegments segments = new ArchivedSegments(SEGMENT_BYTES);
+
   Archive(World<?> world) {
     this.world = world;
   }
 
   private boolean isUsed() {
     return world.conditions.archive();
+  }
+
+  /** What the agent of this host reports. */
+  Optional<ArchiveBacklog> backlog(Host host) {
+    return host.postgres
+        .wal
+        .filter(_ -> isUsed() && host.postgres.phase == Postgres.Phase.PRIMARY)
+        .map(segments::backlog);
+  }
+
+  void promoted(Host host, Wal before) {
+    if (isUsed() && world.numbersTimelines()) {
+      segments.promoted(
+          before,
+          host.postgres.wal.orElseThrow(),
+          world.mutation == Mutation.BACKLOG_NOT_ARCHIVED
+              ? Optional.of(segments.end(before))
+              : host.postgres.inherited);
+    }
   }
 
   /** The archiver of a primary, as long as this primary runs. */
@@ -44,6 +67,7 @@ final class Archive {
           if (host.postgres.run() == run && host.postgres.phase == Postgres.Phase.PRIMARY) {
             var wal = host.postgres.wal.orElseThrow();
             put(wal.upTo(wal.end() / SEGMENT_BYTES * SEGMENT_BYTES));
+            segments.archive(wal);
             archive(host, run);
           }
         });

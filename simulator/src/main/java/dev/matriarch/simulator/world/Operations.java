@@ -13,6 +13,7 @@ import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.sync.IncarnationName;
 import dev.matriarch.protocol.sync.StandbyNames;
+import dev.matriarch.protocol.timeline.TimelineOwnership;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.mutation.Mutation;
@@ -77,12 +78,7 @@ final class Operations {
       case Decision.Initialise _ ->
           current.after(400_000, () -> initialize(StandbyProvisions.standbyNames(node)));
       case Decision.StartPrimary(var timeline, _) ->
-          current.after(
-              20_000,
-              () ->
-                  startPrimary(
-                      timeline,
-                      StandbyProvisions.atRestart(node).apply(replication.inForce.names())));
+          current.after(20_000, () -> restartPrimary(timeline, node));
       case Decision.Promote(_, var timeline, _) ->
           current.in(
               world.delayUs(3_000, world.conditions.lateLines(), 1_500_000),
@@ -139,6 +135,20 @@ final class Operations {
     startPrimary(1, names);
   }
 
+  private void restartPrimary(int timeline, NodeState node) {
+    if (postgres
+        .wal
+        .filter(it ->
+            !TimelineOwnership.mayStart(
+                timeline, it.systemIdentifier(), it.timeline(), node.record()))
+        .isPresent()) {
+      host.note(() -> "the data directory has been replaced");
+      current.end(false);
+    } else {
+      startPrimary(timeline, StandbyProvisions.atRestart(node).apply(replication.inForce.names()));
+    }
+  }
+
   private void startPrimary(int timeline, StandbyNames names) {
     if (postgres.phase == Postgres.Phase.STOPPED && guardian.startsPrimary(leaseUntil())) {
       if (current.operation() == Operation.START_PRIMARY) {
@@ -162,6 +172,7 @@ final class Operations {
       return;
     }
     postgres.promotedTo = Optional.of(timeline);
+    postgres.inherited = supervisor.archiveBacklog();
     postgres.promote(
         timeline,
         world.mutation == Mutation.PROMOTED_WITHOUT_THE_SETTING

@@ -4,6 +4,7 @@ import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.record.Generation;
+import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mutation.Mutation;
@@ -44,6 +45,9 @@ public final class Postgres {
 
   /** The generation ID in the data directory. */
   public long generation;
+
+  /** What the agent knew of the previous primary's archiving when it promoted this server. */
+  Optional<ArchiveBacklog> inherited = Optional.empty();
 
   Runnable onExit = () -> {};
 
@@ -244,6 +248,7 @@ public final class Postgres {
             if (before.timeline() != timeline) {
               wal = Optional.of(before.promoted(timeline, world.nextId()));
               world.promoted(host, before);
+              world.archive.promoted(host, before);
             }
             foreign = false;
             becomePrimary();

@@ -115,7 +115,7 @@ final class Probe {
     var record = supervisor.node().record();
     postgres.disowned &=
         !TimelineOwnership.isAccepted(
-            postgres.generation, postgres.timeline(), Optional.empty(), record);
+            postgres.generation, postgres.timeline(), supervisor.proposedGeneration, record);
     postgres.disowned |=
         world.mutation != Mutation.HAND_PROMOTED_DATA_COUNT
             && postgres

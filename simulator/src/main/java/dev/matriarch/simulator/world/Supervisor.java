@@ -16,8 +16,14 @@ import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.record.Version;
+import dev.matriarch.protocol.status.ArchiveBacklog;
+import dev.matriarch.protocol.status.FailoverLog;
+import dev.matriarch.protocol.status.InstanceDetail;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.status.Rebuilding;
+import dev.matriarch.protocol.status.WritePathStatus;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.simulator.basis.Program;
 import dev.matriarch.simulator.basis.Violation;
@@ -34,6 +40,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -42,6 +49,9 @@ import java.util.function.UnaryOperator;
 public final class Supervisor {
   private static final FormationView.Life LIFE =
       new FormationView.Life("pekko://matriarch@simulated:7400#1", Set.of());
+
+  /** The ID with which this agent is having its data accepted. */
+  public Optional<Long> proposedGeneration = Optional.empty();
 
   private final Host host;
   private final World<?> world;
@@ -60,6 +70,7 @@ public final class Supervisor {
   /** Inputs that arrived while this supervisor hung before a line to the guardian. */
   private final Deque<Function<Duration, NodeInput>> backlog = new ArrayDeque<>();
 
+  private Optional<ArchiveBacklog> archiveBacklog = Optional.empty();
   private boolean hangs;
   private boolean stopped;
   private NodeState node;
@@ -108,6 +119,35 @@ public final class Supervisor {
 
   public NodeState node() {
     return node;
+  }
+
+  Optional<ArchiveBacklog> archiveBacklog() {
+    return archiveBacklog;
+  }
+
+  /** What the requests of an operator are checked against. */
+  public NodeView view() {
+    var status = status();
+    var members = new TreeMap<>(node.members().all());
+    members.put(host.id, status);
+    return new NodeView(
+        "simulated",
+        status,
+        InstanceDetail.NONE,
+        node.holdsLease(),
+        Duration.ZERO,
+        node.leader(),
+        Optional.empty(),
+        members,
+        new TreeMap<>(),
+        world.hosts().stream().map(it -> it.id).toList(),
+        node.record(),
+        Optional.empty(),
+        node.dynamic(),
+        Duration.ZERO,
+        "",
+        WritePathStatus.WELL,
+        FailoverLog.EMPTY);
   }
 
   public void show(ElectionView whole) {
@@ -302,8 +342,16 @@ public final class Supervisor {
         }
         toElection.send(() -> syncChange = leadership.propose(new RecordChange.Synchronise(set)));
       }
-      case NodeEffect.ProposeUpgrade(var change) ->
-          toElection.send(() -> upgradeChange = leadership.propose(change));
+      case NodeEffect.ProposeUpgrade(var change) -> {
+        toElection.send(() -> upgradeChange = leadership.propose(change));
+        if (world.mutation == Mutation.ADOPTED_BEFORE_CHOSEN) {
+          later(
+              0,
+              now ->
+                  new NodeInput.UpgradeDecided(
+                      now, new ElectionEffect.Verdict.Chosen(Version.NONE)));
+        }
+      }
       case NodeEffect.ReleaseLease made -> {
         made.because().ifPresent(_ -> world.marks.reached(Mark.LEFT_UNABLE_TO_COMMIT));
         var sent = release.apply(made);
@@ -326,6 +374,15 @@ public final class Supervisor {
       return;
     }
     published = basis;
+    archiveBacklog =
+        world
+            .archive
+            .backlog(host)
+            .or(() -> ArchiveBacklog.remembered(archiveBacklog, node.leaderStatus()));
+    leadership.publish(status());
+  }
+
+  private MemberStatus status() {
     // The checkpoint after a promotion, and the slots of a successor, take no time here.
     var ready =
         node.postgres().primary().isPresent()
@@ -344,9 +401,9 @@ public final class Supervisor {
             Optional.empty(),
             Optional.empty(),
             List.of(),
-            Optional.empty(),
+            archiveBacklog,
             Optional.empty());
-    leadership.publish(MemberReport.of(node, details, host.now()));
+    return MemberReport.of(node, details, host.now());
   }
 
   private void pollWithin(Duration pollIn) {

@@ -21,6 +21,7 @@ import dev.matriarch.protocol.record.BootstrapConfig;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.record.Incarnation;
+import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.Version;
@@ -346,6 +347,27 @@ class MutationSceneTest {
     assertThat(scene.asks(newer).reports(Optional.of(newer)).promisesFenced()).isTrue();
     scene.takes(new ElectionMessage.Accepted(C, store(C), new Version(ballot, 1)));
     return scene.state.standing() instanceof ElectionRole.Leading;
+  }
+
+  @Test
+  void dataThatWasConvertedBeforeAnElectionIsNotProposed() {
+    assertThat(proposesAnUpgrade(Mutation.NONE, 0)).isTrue();
+    assertThat(proposesAnUpgrade(Mutation.NONE, 2)).isFalse();
+    assertThat(proposesAnUpgrade(Mutation.UPGRADED_AFTER_AN_ELECTION, 2)).isTrue();
+  }
+
+  /** The member leads again when its request of an earlier term arrives. */
+  private static boolean proposesAnUpgrade(Mutation mutation, int termsAgo) {
+    var scene = new Scene(mutation);
+    var won = scene.stands();
+    scene.isPromised(won, new Incarnation(C, 1));
+    scene.takes(new ElectionMessage.Accepted(C, store(C), new Version(won, 1)));
+    var replace = new RecordChange.Replace(1, "7002", 18, 1, List.of(A, C));
+    var upgrade = new RecordChange.Upgrade(replace, won.term() - termsAgo);
+    scene.takes(new ElectionInput.Propose(scene.now, 1, upgrade));
+    var ballot = ((ElectionRole.Preparing) scene.state.standing()).ballot();
+    scene.reports(Optional.of(ballot)).isPromised(ballot, new Incarnation(C, 1));
+    return scene.state.voter().record().filter(replace::isIn).isPresent();
   }
 
   /** {@link ScenarioTest} plays the same files with all rules. */

@@ -1,0 +1,189 @@
+package dev.matriarch.simulator.election;
+
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.restore.RestorePlan;
+import dev.matriarch.protocol.restore.RestoreState;
+import dev.matriarch.protocol.restore.RestoreState.Step;
+import dev.matriarch.simulator.basis.Dice;
+import dev.matriarch.simulator.basis.NotWell;
+import dev.matriarch.simulator.basis.Violation;
+import dev.matriarch.simulator.mark.ReplacementMark;
+import dev.matriarch.simulator.mutation.Mutation;
+import dev.matriarch.simulator.world.Host;
+import dev.matriarch.simulator.world.Postgres;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * An operator runs {@code matriarch restore} again and again in the middle of the faults, with a
+ * crash of its own in the outage. If the restore stops, the operator does what its message says.
+ */
+final class Restores {
+  private static final long EVERY_US = 50_000;
+  private static final long WITHIN_US = 40_000_000;
+  private static final RestoreState.Consent CONSENT = new RestoreState.Consent(true);
+
+  /** Much less than the agent's gap, so that the cluster often reaches the restored timeline. */
+  private static final int TIMELINE_GAP_MAX = 5;
+
+  private final ElectionWorld world;
+  private final List<RestoreWork> all = new ArrayList<>();
+  private Optional<RestoreWork> current = Optional.empty();
+  private Dice dice = new Dice(0);
+
+  Restores(ElectionWorld world) {
+    this.world = world;
+  }
+
+  /** Whether the run of this seed has them, if it has {@link Replacements} but no upgrades. */
+  static boolean areIn(long seed) {
+    return new Dice(Long.rotateLeft(seed, 41)).hits(0.5);
+  }
+
+  void begin(Dice own) {
+    dice = own;
+    world.time.after(dice.between(3_000_000, 15_000_000), this::attempt);
+  }
+
+  /** Whether the operator takes care that this host keeps its data. */
+  boolean protects(Host host) {
+    var generation = host.postgres.generation;
+    return current.filter(it -> it.host == host && it.state.step().isOutage()).isPresent()
+        || (all.stream().anyMatch(it -> it.ids.contains(generation))
+            && world.referee.newestChosen().filter(ClusterRecord::awaitsFirstLeader).isPresent());
+  }
+
+  /** After the faults have ended. */
+  void awaited(Recovery recovery) {
+    recovery
+        .awaited(WITHIN_US, () -> current.map(it -> "the restore does not end: " + it.state))
+        .ifPresent(it -> {
+          throw new NotWell(it);
+        });
+  }
+
+  private void attempt() {
+    var host = dice.of(world.hosts());
+    var record = host.disk.record().filter(it -> it.systemIdentifier().isPresent());
+    // The archive is assumed to have all that a member has.
+    var archived =
+        world.hosts().stream()
+            .filter(it -> !it.postgres.foreign)
+            .flatMap(it -> it.postgres.wal.stream())
+            .filter(it ->
+                record
+                    .flatMap(ClusterRecord::systemIdentifier)
+                    .equals(Optional.of(it.systemIdentifier())))
+            .filter(it -> it.timeline() <= record.orElseThrow().timeline())
+            .findFirst();
+    if (!world.hostile) {
+      return;
+    }
+    if (host.witness || !host.agent.isUp() || archived.isEmpty()) {
+      world.time.after(dice.between(0, 2_000_000), this::attempt);
+      return;
+    }
+    var timeline = record.orElseThrow().timeline() + (int) dice.between(2, TIMELINE_GAP_MAX);
+    var target = archived.get().upTo(dice.between(100, Math.max(100, archived.get().end())));
+    var planned =
+        world.mutation == Mutation.RESTORED_ON_A_USED_TIMELINE ? Integer.MAX_VALUE : timeline;
+    var plan = new RestorePlan("", "", 1, "", target.timeline(), planned, 0, "", Map.of());
+    var state = RestoreState.begun(plan, Optional.of(CONSENT).filter(_ -> dice.hits(0.5)));
+    var work = new RestoreWork(host, target.promoted(timeline, world.nextId()), state);
+    host.note(() -> "*** an operator restores onto timeline " + timeline);
+    all.add(work);
+    current = Optional.of(work);
+    watch(work);
+  }
+
+  private void watch(RestoreWork work) {
+    var wasOutage = work.state.step().isOutage();
+    if (!world.hostile && !wasOutage && work.ids.isEmpty()) {
+      current = Optional.empty(); // the operator aborts it
+      return;
+    }
+    if (work.advance() && !work.state.isRunning() && dice.hits(0.1) && !goesOn(work)) {
+      current = Optional.empty();
+      return;
+    }
+    if (!wasOutage && work.state.step().isOutage() && dice.hits(0.5)) {
+      world.time.after(dice.between(0, 2_000_000), () -> strike(work.host));
+    }
+    world.time.after(EVERY_US, () -> watch(work));
+  }
+
+  private void strike(ElectionHost host) {
+    if (!world.hostile || !host.on) {
+      return;
+    }
+    host.note(() -> "*** a crash during the restore");
+    if (dice.hits(0.5)) {
+      host.crash(dice.between(100_000, 5_000_000));
+    } else {
+      host.restartAgent(dice.between(100_000, 5_000_000));
+    }
+  }
+
+  /** The restore waits for the operator. Returns false if it has ended. */
+  private boolean goesOn(RestoreWork work) {
+    var step = work.state.step();
+    if (step.isOutage() || step == Step.READY) {
+      removeObstacles(work);
+      work.state = work.state.confirmed(CONSENT);
+      return true;
+    }
+    world.marks.reached(
+        step == Step.DONE
+            ? ReplacementMark.RESTORED_BY_THE_AGENT
+            : ReplacementMark.RESTORE_GIVEN_UP);
+    if (step == Step.FAILED && !work.ids.isEmpty()) {
+      world.replacements.repair();
+    } else {
+      world.time.after(dice.between(0, 10_000_000), this::attempt);
+    }
+    return false;
+  }
+
+  private void removeObstacles(RestoreWork work) {
+    work.host.tag("nofailover", false);
+    if (work.node().startsDespitePause(work.host.now())) {
+      work.host.restartAgent(EVERY_US);
+    }
+    var record = work.node().record().orElseThrow();
+    if (!work.state.step().isOutage() || !record.isPaused()) {
+      return;
+    }
+    var newest =
+        world.hosts().stream().max(Comparator.comparing(it -> it.disk.version())).orElseThrow();
+    if (!world.pauses.isKnownTo(newest)) {
+      // Somebody has resumed the cluster, and the member has not heard of it.
+      newest.agent.ask(world.change(true, world.setup.ttlMs()));
+      return;
+    }
+    // Somebody has resumed the cluster, and paused it again.
+    if (!work.ids.isEmpty() && !work.ids.contains(work.host.postgres.generation)) {
+      work.setPause(false);
+    }
+    world.hosts().stream()
+        .filter(it -> it == work.host || it.postgres.primaryOn().isPresent())
+        .forEach(it -> it.postgres.stop(true));
+  }
+
+  /** Restored data has nothing from after its target, and a timeline number of its own. */
+  void written(Postgres primary) {
+    for (var work : all) {
+      if (work.ids.contains(primary.generation)) {
+        Violation.require(
+            work.data.isPrefixOf(primary.wal.orElseThrow()),
+            () -> "the primary does not continue the restored data");
+        // A failover that is forced during the outage may take the last free number.
+        Violation.require(
+            world.surroundings.lastResorts() || !world.referee.isCreated(work.data.timeline()),
+            () -> "timeline %d is also that of restored data".formatted(work.data.timeline()));
+      }
+    }
+  }
+}

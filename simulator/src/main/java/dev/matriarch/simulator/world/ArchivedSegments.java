@@ -1,0 +1,70 @@
+package dev.matriarch.simulator.world;
+
+import dev.matriarch.protocol.status.ArchiveBacklog;
+import dev.matriarch.simulator.basis.Violation;
+import dev.matriarch.simulator.basis.Wal;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.LongStream;
+
+/**
+ * Which WAL segments have reached the archive. A standby takes all WAL that it receives for
+ * archived, so there is a hole unless a new primary takes over the backlog of its predecessor.
+ */
+final class ArchivedSegments {
+  private static final HexFormat HEX = HexFormat.of().withUpperCase();
+
+  private final long segmentBytes;
+  private final Set<String> stored = new HashSet<>();
+
+  /** The number of the segment that the primary of a timeline archives next. */
+  private final Map<Wal.Branch, Long> next = new HashMap<>();
+
+  ArchivedSegments(long segmentBytes) {
+    this.segmentBytes = segmentBytes;
+  }
+
+  /** The primary archives all its complete segments. */
+  void archive(Wal wal) {
+    var end = wal.end() / segmentBytes;
+    LongStream.range(next(wal), end).forEach(it -> stored.add(name(wal, it)));
+    next.put(wal.branches().getLast(), end);
+  }
+
+  ArchiveBacklog backlog(Wal wal) {
+    return new ArchiveBacklog(name(wal, next(wal)), List.of());
+  }
+
+  /** The backlog of a primary that has archived all of {@code wal}. */
+  ArchiveBacklog end(Wal wal) {
+    return new ArchiveBacklog(name(wal, wal.end() / segmentBytes), List.of());
+  }
+
+  /** A standby with {@code before} has been promoted, and now has {@code wal}. */
+  void promoted(Wal before, Wal wal, Optional<ArchiveBacklog> backlog) {
+    var complete = before.end() / segmentBytes;
+    var segments = LongStream.rangeClosed(0, complete).mapToObj(it -> name(before, it)).toList();
+    var first =
+        Math.min(complete, segments.size() - ArchiveBacklog.inherited(backlog, segments).size());
+    next.put(wal.branches().getLast(), first);
+    for (var segment : segments.subList(0, (int) first)) {
+      Violation.require(
+          stored.contains(segment), () -> "no primary will archive the segment " + segment);
+    }
+  }
+
+  private long next(Wal wal) {
+    return next.getOrDefault(wal.branches().getLast(), 0L);
+  }
+
+  /** The segment in which a timeline begins has the name of the new timeline. */
+  private String name(Wal wal, long number) {
+    var timeline = wal.upTo((number + 1) * segmentBytes - 1).timeline();
+    return HEX.toHexDigits(timeline) + HEX.toHexDigits(number);
+  }
+}

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.PgBouncers;
 import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.fault.SmallDisk;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.io.IOException;
@@ -156,6 +157,28 @@ class UpgradeFaultsTest {
     }
     upgraded.requireIntact(15);
     assertThat(pgUpgrade(leader)).isEmpty();
+  }
+
+  @Test
+  void aFullDiskDuringPgUpgradeLeavesTheOldVersion() throws IOException {
+    create("upgrade-full", "15", "17");
+    var disks = SmallDisk.underAll(cluster);
+    var leader = upgraded.start();
+    var disk = disks.get(cluster.nodes().indexOf(leader));
+    upgraded.beginWrites();
+
+    begin(leader, 17);
+    awaitActivity(leader, "pg_upgrade");
+    disk.fill();
+    cluster.await(
+        "the end of the upgrade",
+        TestCluster.PATIENCE,
+        () -> leader.log().stream().anyMatch(it -> it.contains("to PostgreSQL 17 has stopped")));
+
+    disk.makeRoom();
+
+    requireFailure(leader, "No space left on device");
+    upgraded.requireIntact(15);
   }
 
   @Test

@@ -2,7 +2,6 @@ package dev.matriarch.simulator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.simulator.election.MutationSceneTest;
 import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.mutation.Rulebook;
 import java.util.EnumMap;

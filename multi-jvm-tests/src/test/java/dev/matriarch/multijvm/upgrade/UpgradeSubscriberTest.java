@@ -44,7 +44,7 @@ class UpgradeSubscriberTest {
       UnaryOperator<String> onPublisher =
           sql -> upgraded.asOwner(programs.path("psql"), "-XAtqc", sql, publisher).strip();
       // Without a key, a row that is applied twice stays.
-      onPublisher.apply("CREATE TABLE t (n bigserial); CREATE PUBLICATION p FOR TABLE t");
+      var _ = onPublisher.apply("CREATE TABLE t (n bigserial); CREATE PUBLICATION p FOR TABLE t");
       leader.execute("CREATE TABLE t (n bigint)");
       leader.execute("CREATE SUBSCRIPTION s CONNECTION '%s' PUBLICATION p".formatted(publisher));
       cluster.await(
@@ -67,7 +67,7 @@ class UpgradeSubscriberTest {
             TestCluster.PATIENCE,
             () -> leader.tryQuery("SELECT count(*) > 0 FROM t").equals(Optional.of("t")));
         assertThat(leader.operate("upgrade", "--to", "18", "--force")).contains("Success");
-        onPublisher.apply("CREATE TABLE ended ()");
+        var _ = onPublisher.apply("CREATE TABLE ended ()");
         upgraded.requireIntact(18);
       }
 

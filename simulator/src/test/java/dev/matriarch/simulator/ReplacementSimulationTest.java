@@ -19,7 +19,7 @@ class ReplacementSimulationTest {
     var marks = new Marks();
     LongStream.iterate(Slots.FIRST_SEED, it -> it + 1)
         .filter(Replacements::areIn)
-        .limit(Long.getLong("sim.replacements", 140))
+        .limit(Long.getLong("sim.replacements", 210))
         .mapToObj(seed -> Walk.report(seed, Mutation.NONE, Optional.empty()))
         .forEach(it -> {
           assertThat(it.failure()).as("seed %d", it.seed()).isEmpty();

@@ -364,8 +364,10 @@ class LifecycleTest {
     Files.copy(instance.dataDir.resolve("postmaster.pid"), copy.resolve("postmaster.pid"));
     assertThat(RunningPostmaster.beforeStart(copy)).isEmpty();
     guardian.postmaster().signal(PosixCalls.SIGQUIT);
+    assertThat(RunningPostmaster.beforeStart(instance.dataDir))
+        .as("processes that are exiting are waited for")
+        .isEmpty();
     TestInstance.awaitEnd(guardian.process());
-    assertThat(RunningPostmaster.beforeStart(instance.dataDir)).isEmpty();
   }
 
   private Guardian startedAs(String name) throws IOException {

@@ -48,6 +48,7 @@ public final class ServerProcesses {
           Pattern.DOTALL);
 
   private static final Duration END_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration DETACH_TIMEOUT = Duration.ofSeconds(2);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   /** One that ends passes through the kernel too, and a slow disk is no hanging one. */
@@ -244,7 +245,17 @@ public final class ServerProcesses {
   public static Optional<String> end(Path dataDir) {
     try {
       killOrphans(dataDir);
-      return RunningPostmaster.attached(dataDir);
+      // A process that is exiting has no title, and is attached until its memory is released.
+      var deadline = System.nanoTime() + DETACH_TIMEOUT.toNanos();
+      while (true) {
+        var attached = RunningPostmaster.attached(dataDir);
+        if (attached.isEmpty()
+            || System.nanoTime() - deadline > 0
+            || Thread.currentThread().isInterrupted()) {
+          return attached;
+        }
+        LockSupport.parkNanos(POLL_NANOS);
+      }
     } catch (IllegalStateException e) {
       return Optional.of(String.valueOf(e.getMessage()));
     }

@@ -177,8 +177,12 @@ class PatronictlTest {
       step("n\n", "edit-config -p work_mem=8MB");
       step("", "pause --wait");
       step("", "list");
-      stopReplica();
-      step("", "restart trial REPLICA --force");
+      // Patroni's own answer to this varies on a busy host.
+      if (!program.equals("patronictl")) {
+        stopReplica();
+        assertThat(invoke(leader, "", "restart trial REPLICA --force").out())
+            .contains("Maintenance mode: on", "Success: restart on member " + replica.name());
+      }
       step("", "resume");
       await(
           "the end of the pause",

@@ -367,7 +367,7 @@ final class Referee {
   }
 
   /** Another cluster's primary is never stopped, and its member does not vote while it runs. */
-  private boolean runsAnotherCluster(ElectionHost host) {
+  boolean runsAnotherCluster(ElectionHost host) {
     return host.postgres.foreign
         && host.postgres.runs()
         && !host.postgres

@@ -159,11 +159,11 @@ final class Restores {
     var newest =
         world.hosts().stream().max(Comparator.comparing(it -> it.disk.version())).orElseThrow();
     if (!world.pauses.isKnownTo(newest)) {
-      // Somebody has resumed the cluster, and the member has not heard of it.
+      // An operator has resumed the cluster, and the member has not heard of it.
       newest.agent.ask(world.change(true, world.setup.ttlMs()));
       return;
     }
-    // Somebody has resumed the cluster, and paused it again.
+    // An operator has resumed the cluster, and paused it again.
     if (!work.ids.isEmpty() && !work.ids.contains(work.host.postgres.generation)) {
       work.setPause(false);
     }

@@ -2,8 +2,6 @@ package dev.matriarch.simulator.world;
 
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionView;
-import dev.matriarch.protocol.formation.FormationView;
-import dev.matriarch.protocol.lifecycle.MemberReport;
 import dev.matriarch.protocol.lifecycle.NodeMachine;
 import dev.matriarch.protocol.lifecycle.state.LocalMember;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
@@ -18,12 +16,8 @@ import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.Version;
 import dev.matriarch.protocol.status.ArchiveBacklog;
-import dev.matriarch.protocol.status.FailoverLog;
-import dev.matriarch.protocol.status.InstanceDetail;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
-import dev.matriarch.protocol.status.Rebuilding;
-import dev.matriarch.protocol.status.WritePathStatus;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.simulator.basis.Program;
 import dev.matriarch.simulator.basis.Violation;
@@ -40,16 +34,12 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /** Runs the agent's {@link NodeMachine} on a simulated host, and decides nothing itself. */
 public final class Supervisor {
-  private static final FormationView.Life LIFE =
-      new FormationView.Life("pekko://matriarch@simulated:7400#1", Set.of());
-
   /** The ID with which this agent is having its data accepted. */
   public Optional<Long> proposedGeneration = Optional.empty();
 
@@ -61,6 +51,7 @@ public final class Supervisor {
   private final Mailbox fromElection;
   private final GuardianLink guardian;
   private final Probe probe;
+  private final StatusReport status;
   private final Operations operations;
   private final SyncSettingWork sync;
   private final Optional<AddressKeeper> address;
@@ -70,7 +61,6 @@ public final class Supervisor {
   /** Inputs that arrived while this supervisor hung before a line to the guardian. */
   private final Deque<Function<Duration, NodeInput>> backlog = new ArrayDeque<>();
 
-  private Optional<ArchiveBacklog> archiveBacklog = Optional.empty();
   private boolean hangs;
   private boolean stopped;
   private NodeState node;
@@ -79,7 +69,6 @@ public final class Supervisor {
   private long pollAtUs = Long.MAX_VALUE;
   private long syncChange;
   private long upgradeChange;
-  private List<?> published = List.of();
   private Runnable afterStop = () -> {};
   private UnaryOperator<NodeEffect.ReleaseLease> release = UnaryOperator.identity();
 
@@ -96,6 +85,7 @@ public final class Supervisor {
             new LocalMember(host.id, host.witness, members, world.founding(), address.isPresent()));
     guardian = new GuardianLink(host, node.dynamic().ttl());
     probe = new Probe(host, this);
+    status = new StatusReport(host, probe);
     operations = new Operations(host, this, guardian);
     sync = new SyncSettingWork(host, this);
     host.postgres.onExit =
@@ -122,32 +112,12 @@ public final class Supervisor {
   }
 
   Optional<ArchiveBacklog> archiveBacklog() {
-    return archiveBacklog;
+    return status.archiveBacklog();
   }
 
   /** What the requests of an operator are checked against. */
   public NodeView view() {
-    var status = status();
-    var members = new TreeMap<>(node.members().all());
-    members.put(host.id, status);
-    return new NodeView(
-        "simulated",
-        status,
-        InstanceDetail.NONE,
-        node.holdsLease(),
-        Duration.ZERO,
-        node.leader(),
-        Optional.empty(),
-        members,
-        new TreeMap<>(),
-        world.hosts().stream().map(it -> it.id).toList(),
-        node.record(),
-        Optional.empty(),
-        node.dynamic(),
-        Duration.ZERO,
-        "",
-        WritePathStatus.WELL,
-        FailoverLog.EMPTY);
+    return status.view(node);
   }
 
   public void show(ElectionView whole) {
@@ -229,7 +199,7 @@ public final class Supervisor {
       case NodeEffect.Observe(var epoch) -> probe.observe(epoch);
       case NodeEffect.Decided(var decision, _) -> note(decision);
       case NodeEffect.Publish(_, var pollIn) -> {
-        publish();
+        status.due(node).ifPresent(leadership::publish);
         world.slots.keep(host, node);
         pollWithin(pollIn);
       }
@@ -360,50 +330,6 @@ public final class Supervisor {
       case NodeEffect.Resign() -> toElection.send(leadership::resign);
       case NodeEffect.ForceElection(var reason) -> toElection.send(() -> leadership.force(reason));
     }
-  }
-
-  private void publish() {
-    // Building the status at every decision would take a tenth of a run.
-    var basis =
-        List.of(
-            host.witness ? world.time.nowUs() : probe.count(),
-            node.reported(),
-            node.stop(),
-            node.clients());
-    if (basis.equals(published)) {
-      return;
-    }
-    published = basis;
-    archiveBacklog =
-        world
-            .archive
-            .backlog(host)
-            .or(() -> ArchiveBacklog.remembered(archiveBacklog, node.leaderStatus()));
-    leadership.publish(status());
-  }
-
-  private MemberStatus status() {
-    // The checkpoint after a promotion, and the slots of a successor, take no time here.
-    var ready =
-        node.postgres().primary().isPresent()
-            || (node.postgres().standby().isPresent()
-                && (node.isNamedSuccessor() || node.ownSource().isPresent()));
-    var address = Optional.of(host.address).filter(_ -> !host.witness);
-    var details =
-        new MemberReport.Agent(
-            "simulated",
-            host.id.value(),
-            address,
-            LIFE,
-            ready,
-            Rebuilding.Amount.UNKNOWN,
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
-            List.of(),
-            archiveBacklog,
-            Optional.empty());
-    return MemberReport.of(node, details, host.now());
   }
 
   private void pollWithin(Duration pollIn) {

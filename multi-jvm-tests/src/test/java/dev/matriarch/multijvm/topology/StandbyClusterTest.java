@@ -91,12 +91,15 @@ class StandbyClusterTest {
     try (var east = TestCluster.onLoopback("source-east", 3, ASYNCHRONOUS);
         var west = TestCluster.onLoopback("source-west", 3, following(ASYNCHRONOUS, east));
         var other = TestCluster.onLoopback("source-other", 1, ASYNCHRONOUS)) {
-      List.of(east, west, other).forEach(TestCluster::startAll);
+      // One after the other: seven agents that start at once starve each other.
+      east.startAll();
       var primary = east.awaitWhole();
+      west.startAll();
       primary.execute("CREATE TABLE t AS SELECT 1 AS n");
       awaitSum(east, "1");
       awaitSum(west, "1");
       var leader = awaitStandby(west, west.nodes());
+      other.startAll();
       other.awaitWhole();
       assertRefused(leader, section(other), "belongs to another cluster");
 

@@ -318,6 +318,11 @@ public final class Network implements AutoCloseable {
         hub, "wirefilter", "--daemon", "-d", Double.toString(ms), "-v", String.join(":", sockets));
   }
 
+  /** Ends the {@link #delay} of a node. */
+  public void endDelay(int node) {
+    ip("-n", prefix + "sw", "link", "set", port(node), "master", "br0");
+  }
+
   private static void background(String namespace, String... command) {
     new Launch(List.of(command)).inside(Optional.of(namespace)).start(Path.of("/dev/null"));
   }

@@ -107,6 +107,8 @@ class SitesTest {
         System.out.printf(
             "round trip %d ms: no commit for %d ms%n",
             roundTripMs, trial.writes().longestGapSince(fault).toMillis());
+        // A rewind copies 64 MB of WAL, which takes over a minute through these links.
+        cluster.nodes().forEach(it -> cluster.network().endDelay(cluster.number(it)));
         cluster.network().plug(cluster.number(leader));
         leader.start();
         trial.judge();

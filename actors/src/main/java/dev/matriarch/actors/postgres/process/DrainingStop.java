@@ -26,7 +26,8 @@ import java.util.function.Supplier;
  * @param state what the control file says; empty: it cannot be read
  * @param dispensable the process IDs of WAL senders that are ended at once
  * @param sent whether {@code written} waits until all that stream from here have all WAL; if not,
- *     what is left of the server keeps still for a moment from then on ({@link Attempt#keepStill})
+ *     what is left of the server keeps still for a moment from then on ({@link Attempt#keepStill}).
+ *     It also waits if the shutdown has switched to a new WAL segment
  * @param written is told once that it has written its last WAL, mostly while its last processes
  *     still end; not at all where that cannot be seen
  */
@@ -56,6 +57,12 @@ public record DrainingStop(
    */
   private static final Duration STILL = Duration.ofMillis(200);
 
+  /** How long the successor may take to receive the rest of a segment and to create the next. */
+  private static final Duration SEGMENT_TIMEOUT = Duration.ofSeconds(5);
+
+  private static final long MIN_SEGMENT_BYTES = 1 << 20;
+  private static final long SEGMENT_HEADER_BYTES = 40;
+
   /** As {@link PgStop#run}. */
   public Outcome run() {
     var running = RunningPostmaster.find(dataDir);
@@ -81,6 +88,9 @@ public record DrainingStop(
     private boolean cut;
     private boolean checkpointed;
     private boolean told;
+
+    /** The successor was close behind, but must now receive the padding of a segment. */
+    private boolean switchedSegment;
 
     /** One that takes long is not waited for like this again. */
     private boolean heldForCheckpoint;
@@ -118,11 +128,15 @@ public record DrainingStop(
           nextLook = System.nanoTime() + LOOK_EVERY.toNanos();
         }
       }
+      if (!checkpointed) {
+        return ended(
+            PgStop.Mode.IMMEDIATE,
+            "stopped (immediate) because the shutdown checkpoint took too long");
+      }
+      var isLacking = cut || ServerProcesses.isSending(postmaster);
       return ended(
           PgStop.Mode.IMMEDIATE,
-          checkpointed
-              ? "stopped; " + LACKING
-              : "stopped (immediate) because the shutdown checkpoint took too long");
+          "stopped; " + (isLacking ? LACKING : "the archiver or another process had not exited"));
     }
 
     /**
@@ -136,14 +150,24 @@ public record DrainingStop(
       var control = ControlFile.read(dataDir);
       unreadable = control.isEmpty();
       var isWritten = isIn(ControlData.State.SHUT_DOWN, control);
-      if (sent && isWritten && !ServerProcesses.isSending(postmaster)) {
-        told = true;
-        written.accept(control.get());
-      } else if (!sent
-          && (isWritten
-              || (!heldForCheckpoint && isIn(ControlData.State.SHUTTING_DOWN, control)))) {
+      if (sent || switchedSegment) {
+        if (isWritten && !ServerProcesses.isSending(postmaster)) {
+          tell(control.get());
+        }
+      } else if (isWritten
+          || (!heldForCheckpoint && isIn(ControlData.State.SHUTTING_DOWN, control))) {
         keepStill(control);
       }
+    }
+
+    private void tell(ControlData control) {
+      told = true;
+      written.accept(control);
+    }
+
+    /** A server that archives switches segments before this checkpoint (xlog.c, ShutdownXLOG). */
+    private static boolean beginsSegment(ControlData control) {
+      return control.checkpoint().lsn().bytes() % MIN_SEGMENT_BYTES == SEGMENT_HEADER_BYTES;
     }
 
     private static boolean isIn(ControlData.State state, Optional<ControlData> control) {
@@ -167,21 +191,25 @@ public record DrainingStop(
           control = ControlFile.read(dataDir);
         }
         if (isIn(ControlData.State.SHUT_DOWN, control)) {
-          told = true;
-          written.accept(control.get());
-          ProcessExit.await(exit, STILL);
+          switchedSegment = beginsSegment(control.get());
+          if (!switchedSegment) {
+            tell(control.get());
+            ProcessExit.await(exit, STILL);
+          }
         }
       } finally {
         postmaster.signal(PosixCalls.SIGCONT);
       }
     }
 
-    private void look() {
+    private void look() throws InterruptedException {
       ArchiveCommands.cancelAtShutdown(dataDir, postmaster);
       var seen = checkpointed ? Optional.<ControlData.State>empty() : state.get();
       if (seen.equals(Optional.of(ControlData.State.SHUT_DOWN))) {
         checkpointed = true;
-        ends = Math.min(ends, System.nanoTime() + drain.toNanos());
+        tellOnceWritten(); // it may have been written since the last slice
+        var limit = switchedSegment && !told ? SEGMENT_TIMEOUT : drain;
+        ends = Math.min(ends, System.nanoTime() + limit.toNanos());
       } else if (seen.equals(Optional.of(ControlData.State.IN_PRODUCTION))
           && ShutdownBlockers.areAllThatIsLeft(postmaster)) {
         unblock();

@@ -94,6 +94,29 @@ class DrainingStopTest {
     assertThat(detail(stop.join())).endsWith("had received all WAL");
   }
 
+  /** The shutdown of a server that archives pads its WAL segment, which takes time to send. */
+  @Test
+  void aServerThatArchivesReportsItsShutdownOnceTheSuccessorHasAllWal() throws Exception {
+    var primary = postgres.primary("primary");
+    primary.stop();
+    primary.configure("archive_mode = on", "archive_command = 'true'");
+    primary.start();
+    var standby = postgres.standby("standby", primary);
+    freeze(standby.query("SELECT pid FROM pg_stat_wal_receiver"));
+    primary.execute("CREATE TABLE t AS SELECT 1 AS x");
+    var told = new CompletableFuture<ControlData>();
+    var stop = CompletableFuture.supplyAsync(() -> stop(primary, false, told::complete));
+
+    PgFixture.eventually(() -> control(primary).state() == ControlData.State.SHUT_DOWN);
+    assertThat(told).as("the standby lacks the checkpoint").isNotDone();
+    stopped.forEach(it -> it.signal(PosixCalls.SIGCONT));
+
+    var control = told.get(PgFixture.PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+    assertThat(Lsn.parse(standby.query("SELECT pg_last_wal_receive_lsn()")))
+        .isGreaterThan(control.checkpoint().lsn());
+    assertThat(detail(stop.join())).startsWith("stopped (fast)").doesNotContain("not every");
+  }
+
   /** Its server would look for another stream, in vain, and be promoted only after that. */
   @Test
   void whoTakesOverKeepsItsStreamMeanwhile() throws Exception {

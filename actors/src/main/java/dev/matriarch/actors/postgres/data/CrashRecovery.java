@@ -27,7 +27,7 @@ public record CrashRecovery(PgBinaries binaries, OsUser user, Path dataDir, Dura
     } catch (IllegalStateException e) {
       return new Outcome.Failed(String.valueOf(e.getMessage()));
     }
-    var running = RunningPostmaster.in(dataDir);
+    var running = RunningPostmaster.beforeStart(dataDir);
     if (running.isPresent()) {
       return new Outcome.Failed(running.get() + "; crash recovery requires a stopped server");
     }

@@ -287,14 +287,28 @@ public final class TestCluster implements AutoCloseable {
 
   /** Waits until every node agrees that all stream from one leader, in one Pekko cluster. */
   public JvmNode awaitWhole() {
+    awaitServers(nodes);
     await("one leader, and all others streaming from it", PATIENCE, () -> isWhole(nodes));
     return leader();
   }
 
   /** As {@link #awaitWhole} without the nodes that are down. */
   public JvmNode awaitWhole(List<JvmNode> living) {
+    awaitServers(living);
     await("%s as one cluster".formatted(living), PATIENCE, () -> isWhole(living));
     return primary(living).orElseThrow();
+  }
+
+  /** Members start and clone on the CPUs of one host, so the time grows with their number. */
+  private void awaitServers(List<JvmNode> living) {
+    var servers = living.stream().filter(it -> !it.isWitness()).toList();
+    for (var count = 1; count <= servers.size(); count++) {
+      var expected = count;
+      await(
+          "%d running servers among %s".formatted(expected, servers),
+          PATIENCE,
+          () -> servers.stream().filter(it -> it.rest().get("/health").ok()).count() >= expected);
+    }
   }
 
   public boolean isWhole(List<JvmNode> living) {

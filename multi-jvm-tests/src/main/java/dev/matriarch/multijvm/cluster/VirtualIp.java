@@ -80,8 +80,7 @@ public final class VirtualIp {
       node.edit("0.0.0.0:5432", "'*:5432'");
       node.edit(
           "  pg_hba:\n", "  pg_hba:\n    - host all all %s/128 trust\n".formatted(CLIENTS_IPV6));
-      // MATRIARCH_JAVA_OPTIONS would make the agent start without the AOT cache, three times
-      // slower.
+      // MATRIARCH_JAVA_OPTIONS would make the agent start without the AOT cache.
       node.setEnvironment(
           "JDK_JAVA_OPTIONS",
           "-Dmatriarch.address.directory=" + pipes(cluster.folder(), cluster.number(node)));

@@ -89,6 +89,9 @@ public record Heartbeats(
       return this;
     }
     // After a change to a shorter lease, its end stands still although heartbeats are answered.
+    if (until.minus(now).toMillis() > record.ttlMs()) {
+      return new Heartbeats(gaps, cleared, Optional.empty(), Optional.empty(), Optional.empty());
+    }
     var last =
         renewal.filter(it ->
             it.record().timeline() == record.timeline()

@@ -42,10 +42,13 @@ class HeartbeatsTest {
   }
 
   private void renewsAt(long ms) {
+    leadsAt(ms, ms + 9_900);
+  }
+
+  private void leadsAt(long ms, long until) {
     at(
         ms,
-        new LeaseView.Mine(
-            new Ballot(5, A, store(A)), Duration.ofMillis(ms + 9_900), record(5, A, 3)));
+        new LeaseView.Mine(new Ballot(5, A, store(A)), Duration.ofMillis(until), record(5, A, 3)));
   }
 
   @Test
@@ -97,6 +100,16 @@ class HeartbeatsTest {
     at(19_900, VACANT);
     at(30_000, C_LEADS);
     assertThat(seen.replacedAlive().orElseThrow()).contains("suspicion: 22 with ttl: 24");
+  }
+
+  @Test
+  void aLeaseThatWasShortenedDoesNotLookLikeLostContact() {
+    leadsAt(1_000, 30_900);
+    leadsAt(9_000, 30_900);
+    at(9_300, VACANT);
+    at(9_600, C_LEADS);
+
+    assertThat(seen.replacedAlive()).isEmpty();
   }
 
   @Test

@@ -70,24 +70,25 @@ record FenceInPlace(RunningPostmaster running, FenceSessions sessions) {
   Attempt run(Duration limit) {
     var began = System.nanoTime();
     var untilNanos = began + limit.toNanos();
-    var proofUntil = began + limit.multipliedBy(PROOF_FACTOR).toNanos();
+    var patience = limit.multipliedBy(PROOF_FACTOR);
+    var proofUntil = began + patience.toNanos();
     try {
-      return attempt(untilNanos, proofUntil);
+      return attempt(untilNanos, proofUntil, patience);
     } catch (SQLException e) {
       // One that was kept open may have died with an earlier server; a second error is the
       // server's.
       sessions.close();
     }
     try {
-      return attempt(untilNanos, proofUntil);
+      return attempt(untilNanos, proofUntil, patience);
     } catch (SQLException e) {
       sessions.close();
       return notShut(Objects.requireNonNullElse(e.getMessage(), e.toString()));
     }
   }
 
-  private Attempt attempt(long untilNanos, long proofUntil) throws SQLException {
-    sessions.open(Duration.ofNanos(proofUntil - System.nanoTime()));
+  private Attempt attempt(long untilNanos, long proofUntil, Duration patience) throws SQLException {
+    sessions.open(Duration.ofNanos(proofUntil - System.nanoTime()), patience);
     var before = sessions.state();
     if (!before.inRecovery()) {
       return notShut("PostgreSQL is running as primary");
@@ -108,8 +109,7 @@ record FenceInPlace(RunningPostmaster running, FenceSessions sessions) {
     return awaitShut(before, replayUntil, Math.max(replayUntil, proofUntil));
   }
 
-  private Attempt awaitShut(State before, long replayUntil, long receiverUntil)
-      throws SQLException {
+  private Attempt awaitShut(State before, long replayUntil, long slowUntil) throws SQLException {
     var ended = new HashSet<ProcessId>();
     var woken = Optional.<ProcessId>empty();
     var replay = new Standstill<Optional<Lsn>>(MOVES_WITHIN);
@@ -131,7 +131,7 @@ record FenceInPlace(RunningPostmaster running, FenceSessions sessions) {
           woken = state.startup().filter(it -> it.signal(PosixCalls.SIGHUP));
         }
       }
-      if (receivers > 0 && System.nanoTime() >= receiverUntil) {
+      if (receivers > 0 && System.nanoTime() >= slowUntil) {
         return notShut("the WAL receiver did not exit");
       }
       replay.saw(state.replayed(), System.nanoTime());
@@ -143,7 +143,9 @@ record FenceInPlace(RunningPostmaster running, FenceSessions sessions) {
         }
       }
       // Paused is paused; a delay or a conflict may be over soon.
-      if (receivers == 0 && (state.replayIsPaused() || isLate)) {
+      // Replay that only lacks CPU or disk time gets longer: a restart needs much more of both.
+      var givesUp = state.replayIsBlocked() ? isLate : System.nanoTime() >= slowUntil;
+      if (receivers == 0 && (state.replayIsPaused() || givesUp)) {
         var why = "WAL replay did not finish; it is waiting for " + waiting(state);
         return new Attempt.NotShut(why, noted(before));
       }

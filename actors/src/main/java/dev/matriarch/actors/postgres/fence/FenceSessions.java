@@ -78,6 +78,13 @@ final class FenceSessions implements AutoCloseable {
     private static final String IDLE = "RecoveryRetrieveRetryInterval";
     private static final String PAUSED = "RecoveryPause";
     private static final Set<String> HELD = Set.of("RecoveryApplyDelay", PAUSED);
+    private static final Set<String> BLOCKED =
+        Set.of(
+            "RecoveryConflictSnapshot",
+            "RecoveryConflictTablespace",
+            "BufferPin",
+            "relation",
+            "RestoreCommand");
 
     /** Replay is at the end of what is on disk, and waits before it looks for more. */
     boolean startupIsIdle() {
@@ -97,6 +104,11 @@ final class FenceSessions implements AutoCloseable {
     /** Replay waits for something that need not come soon: a delay, or an operator. */
     boolean replayIsHeld() {
       return startupWait.filter(HELD::contains).isPresent();
+    }
+
+    /** Replay is held, or waits for a conflicting query or for the archive. */
+    boolean replayIsBlocked() {
+      return replayIsHeld() || startupWait.filter(BLOCKED::contains).isPresent();
     }
   }
 

@@ -30,6 +30,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Shuts the local PostgreSQL off from all write-ahead log, and says how much it holds.
@@ -45,6 +47,7 @@ import org.jspecify.annotations.Nullable;
  * <p>For one operation at a time.
  */
 public final class StandbyFence implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(StandbyFence.class);
   private static final Duration CONNECT_TIMEOUT = Duration.ofMillis(500);
 
   /** Nobody writes to a server that has just started: it is better to wait than to ask anew. */
@@ -267,6 +270,7 @@ public final class StandbyFence implements AutoCloseable {
       case Attempt.Shut(var end) ->
           rebuilding ? noData(began) : fenced(end, How.IN_PLACE, "", began);
       case Attempt.NotShut(var why, var noted) -> {
+        LOG.warn("stopping PostgreSQL, because it could not be fenced while running: {}", why);
         sessions.close();
         var stop = new PgStop(place.dataDir, PgStop.Mode.IMMEDIATE, limits.stop).run();
         if (stop instanceof Outcome.Failed(var reason)) {

@@ -8,6 +8,7 @@ import dev.matriarch.actors.postgres.PgFixture;
 import dev.matriarch.actors.postgres.PgFixture.Node;
 import dev.matriarch.actors.postgres.ServerLogsOnFailure;
 import dev.matriarch.actors.postgres.fence.StandbyFence.How;
+import dev.matriarch.actors.postgres.fence.StandbyFence.Limits;
 import dev.matriarch.actors.postgres.fence.StandbyFence.Result.Fenced;
 import dev.matriarch.actors.postgres.os.PosixCalls;
 import dev.matriarch.actors.postgres.os.ProcessId;
@@ -21,6 +22,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
@@ -165,6 +167,30 @@ class StandbyFenceTest {
     assertThat(fenced.position().lsn()).isGreaterThanOrEqualTo(end);
     a.execute("SET synchronous_commit = local; CREATE TABLE more (n int)");
     b.assertStays(fenced.position());
+  }
+
+  /** A restart would take much longer on a host that is so busy. */
+  @Test
+  void aStartupProcessThatGetsNoCpuForAMomentIsWaitedFor() throws Exception {
+    var startup =
+        ProcessId.of(
+                Integer.parseInt(
+                    b.node.query(
+                        "SELECT pid FROM pg_stat_activity WHERE backend_type = 'startup'")))
+            .orElseThrow();
+    var limits = new Limits(Duration.ofSeconds(1), Duration.ofSeconds(2), PgFixture.PATIENCE);
+    try (var writer = new SyncWriter(a, "b")) {
+      writer.awaitMore(5);
+      assertThat(b.fence.prepare()).isTrue();
+      startup.signal(PosixCalls.SIGSTOP);
+      CompletableFuture.delayedExecutor(2, TimeUnit.SECONDS)
+          .execute(() -> startup.signal(PosixCalls.SIGCONT));
+
+      var fenced = FencedNode.fenced(b.fence.fence(limits));
+
+      assertThat(fenced.how()).as(fenced.detail()).isEqualTo(How.IN_PLACE);
+      writer.assertNothingLost(fenced.position(), b.node);
+    }
   }
 
   @Test

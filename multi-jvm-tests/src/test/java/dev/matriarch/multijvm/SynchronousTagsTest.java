@@ -41,6 +41,9 @@ class SynchronousTagsTest {
 
   private static final long LAG_MAX = 1 << 20;
 
+  /** The narrow link needs more than {@link #LONG} for it, even if the other standby stalls. */
+  private static final long BACKLOG = 14 * LAG_MAX;
+
   @Test
   void commitsWaitForBothOfTwoAndNeverForOneThatMustNotBeSynchronous() throws Exception {
     var settings =
@@ -105,7 +108,11 @@ class SynchronousTagsTest {
         var other = cluster.others(leader).getFirst();
         awaitSet(cluster, leader, List.of(preferred));
         cluster.network().narrow(cluster.number(preferred));
-        try (var _ = Backlog.of(leader, preferred, 2 * LAG_MAX)) {
+        try (var _ = Backlog.of(leader, preferred, BACKLOG + 2 * LAG_MAX)) {
+          cluster.await(
+              "the backlog",
+              TestCluster.PATIENCE,
+              () -> flushed(leader, other) - flushed(leader, preferred) > BACKLOG);
           awaitSet(cluster, leader, List.of(other));
           var behind = System.nanoTime();
           var answered = answer(leader, preferred);
@@ -154,6 +161,10 @@ class SynchronousTagsTest {
 
   private static boolean streams(JvmNode leader, JvmNode standby) {
     return replication(leader, standby, "state").equals(List.of("streaming"));
+  }
+
+  private static long flushed(JvmNode leader, JvmNode standby) {
+    return Long.parseLong(replication(leader, standby, "flush_lsn - '0/0'").getFirst());
   }
 
   /** When the standby has sent its last answer, by its own clock. */

@@ -178,9 +178,11 @@ class SwitchoverHazardsTest {
         OsProcess.signal("STOP", subscriber.pid());
         // More than the sockets between them hold: its sender cannot even send it all.
         // Nor is it vacuumed: the candidate would lack the WAL of that for a moment.
-        old.execute(
-            "CREATE TABLE much WITH (autovacuum_enabled = false) AS"
-                + " SELECT generate_series(1, 500000) AS x");
+        old.execute("CREATE TABLE much (x text) WITH (autovacuum_enabled = false)");
+        // In batches, because the connections of the test kit are meant for short statements.
+        for (var batch = 0; batch < 20; batch++) {
+          old.execute("INSERT INTO much SELECT repeat('x', 1000) FROM generate_series(1, 1000)");
+        }
         var end = old.query("SELECT pg_current_wal_lsn()").getFirst();
         CLUSTER.await(
             "a candidate that has it all",

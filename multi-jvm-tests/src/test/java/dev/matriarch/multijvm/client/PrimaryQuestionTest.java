@@ -7,6 +7,7 @@ import dev.matriarch.multijvm.cluster.Place;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.Optional;
@@ -52,6 +53,20 @@ class PrimaryQuestionTest {
           exchange.close();
         });
     server.start();
+    warmUp(server);
     return server;
+  }
+
+  /**
+   * For its first answer the JDK's server loads classes and locale data, which on a busy host takes
+   * longer than the question waits.
+   */
+  private static void warmUp(HttpServer server) throws IOException {
+    server.createContext("/ready", exchange -> exchange.sendResponseHeaders(204, -1));
+    try (var socket = new Socket(InetAddress.getLoopbackAddress(), server.getAddress().getPort())) {
+      var request = "GET /ready HTTP/1.1\r\nHost: test\r\nConnection: close\r\n\r\n";
+      socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
+      assertThat(socket.getInputStream().readAllBytes()).asString().startsWith("HTTP/1.1 204");
+    }
   }
 }

@@ -46,12 +46,13 @@ program_run() {
 program() {
   local class=$1 packages=$2
   shift 2
+  case " $* " in
+    # HelpTest keeps these files equal to what the programs print.
+    *' --help '* | *' -h '*) exec cat "$module/help/${class##*.}.txt" ;;
+  esac
+  ((EUID == 0)) || die "this runs as root, which makes network namespaces: sudo $0 …" 2
   java25=$(prerequisites_java25 javac)
   export PATH=$PATH:/usr/sbin:/sbin
-  case " $* " in
-    *' --help '* | *' -h '*) [[ ! -d $module/target/lib ]] || program_run "$class" --help ;;
-    *) ((EUID == 0)) || die "this runs as root, which makes network namespaces: sudo $0 …" 2 ;;
-  esac
   # shellcheck disable=SC2086 # Several words.
   prerequisites_install $packages
   if program_is_outdated; then

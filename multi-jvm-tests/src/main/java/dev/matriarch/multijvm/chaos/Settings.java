@@ -79,8 +79,8 @@ public record Settings(
         .map(it -> Duration.ofMillis(Math.round(Double.parseDouble(it) * 1000)));
   }
 
-  /** The same without the rounds before {@code first}. */
-  Settings from(int first) {
+  /** The same with at most this many rounds, from number {@code first}. */
+  Settings withRounds(int first, int rounds) {
     return new Settings(seed, mode, members, time, first, rounds, overlap, kinds, set);
   }
 

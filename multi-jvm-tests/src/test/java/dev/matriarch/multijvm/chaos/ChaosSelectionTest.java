@@ -11,18 +11,19 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * A selection of chaos with a fixed seed: {@code -Dchaos.seconds} says how long, {@code
- * -Dchaos.seed} another one; {@code multi-jvm-tests/chaos} does it for as long as one likes.
+ * A fixed number of chaos rounds from a fixed seed, so that every host meets the same faults.
+ * {@code -Dchaos.seed} chooses another seed, and {@code -Dchaos.seconds} a duration instead.
  */
+@Tag("chaos")
 class ChaosSelectionTest {
-  /** Of faults and recovery, in all clusters together; to begin and to end them takes the rest. */
-  private static final long SECONDS = 40;
-
+  private static final int ROUNDS = 22;
+  private static final Duration UNLIMITED = Duration.ofDays(1);
   private static final int CLUSTERS = 2;
   private static final long SEED = 1;
 
@@ -32,12 +33,13 @@ class ChaosSelectionTest {
   void afterEveryFaultTheClusterIsWholeAndAllThatClientsWereToldIsSo(
       Mode mode, int witnesses, int first) throws IOException {
     assumeTrue(Network.isPossible(), "network namespaces need root and iproute2");
-    var time = Duration.ofSeconds(Long.getLong("chaos.seconds", SECONDS)).dividedBy(CLUSTERS);
+    var seconds = Long.getLong("chaos.seconds");
+    var time = seconds == null ? UNLIMITED : Duration.ofSeconds(seconds).dividedBy(CLUSTERS);
     var settings =
         Settings.of(Long.getLong("chaos.seed", SEED), mode, new Members(3, witnesses), time)
             .only(Stream.of(FaultKind.values()).filter(it -> !it.isShort()).toList())
-            .from(first);
-    assertThat(roundsWithoutProblem(settings)).isPositive();
+            .withRounds(first, seconds == null ? ROUNDS : Integer.MAX_VALUE);
+    assertThat(roundsWithoutProblem(settings)).isGreaterThanOrEqualTo(seconds == null ? ROUNDS : 1);
   }
 
   @Test
@@ -49,7 +51,7 @@ class ChaosSelectionTest {
             SEED,
             Mode.QUORUM,
             new Members(3, 0),
-            Duration.ofMinutes(5),
+            UNLIMITED,
             1,
             kinds.size(),
             1,

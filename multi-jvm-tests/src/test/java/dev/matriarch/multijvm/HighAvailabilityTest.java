@@ -1,0 +1,139 @@
+package dev.matriarch.multijvm;
+
+import static dev.matriarch.multijvm.cluster.TestCluster.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.multijvm.cluster.ClusterSettings;
+import dev.matriarch.multijvm.cluster.Initialized;
+import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.Network;
+import dev.matriarch.multijvm.cluster.Router;
+import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.os.OsProcess;
+import dev.matriarch.multijvm.store.EtcdServers;
+import dev.matriarch.multijvm.trial.Trial;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.function.BiConsumer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * The two clusters of every build. The assertions concern order and cause, so they also hold on a
+ * slow host.
+ */
+@Tag("cluster")
+class HighAvailabilityTest {
+  @Test
+  void aClusterFromInitSurvivesASwitchoverAnAgentRestartAPowerLossAndAPartition() {
+    try (var cluster = TestCluster.initialized("availability", Network.Family.IPV4)) {
+      cluster.startAll();
+      cluster.awaitWhole();
+      try (var router = Router.start(cluster, Initialized.haproxy(cluster))) {
+        var steps = new Steps(cluster, router);
+        steps.underWrites("switchover", (leader, _) -> steps.switchOver(leader));
+        steps.underWrites("agent restart", steps::restartAgent);
+        steps.underWrites("power loss", steps::cutPower);
+        steps.underWrites("partition", steps::partition);
+      }
+    }
+  }
+
+  @Test
+  void aClusterWithEtcdSurvivesAPowerLoss() {
+    // With etcd, a failover waits for the whole lease.
+    var settings =
+        ClusterSettings.defaults()
+            .with("ttl", "12")
+            .with("loop_wait", "1")
+            .with("retry_timeout", "5");
+    try (var cluster = TestCluster.atSwitch("availability-etcd", 3, settings)) {
+      var etcd = EtcdServers.start(List.of(4), cluster.network()::join, cluster.folder());
+      cluster.leaveLeaseTo(etcd.hosts());
+      cluster.startAll();
+      cluster.awaitWhole();
+      try (var router = Router.start(cluster)) {
+        var steps = new Steps(cluster, router);
+        steps.underWrites("power loss with etcd", steps::cutPower);
+      }
+    }
+  }
+
+  private record Steps(TestCluster cluster, Router router) {
+    /** Requires one writer at a time, all acknowledged rows, and all members back afterward. */
+    void underWrites(String name, BiConsumer<JvmNode, Trial> step) {
+      System.out.println("step: " + name);
+      var leader = cluster.awaitWhole();
+      cluster.awaitQuorum(leader, 2);
+      try (var trial = Trial.on(cluster)) {
+        step.accept(leader, trial);
+        awaitService(cluster.awaitWhole(), trial);
+        trial.judge();
+      }
+    }
+
+    void switchOver(JvmNode leader) {
+      var candidate = cluster.others(leader).getFirst();
+      leader.operate("switchover", "--candidate", candidate.name(), "--force");
+      assertThat(cluster.awaitWhole()).isEqualTo(candidate);
+    }
+
+    void restartAgent(JvmNode leader, Trial trial) {
+      var postmaster = leader.guarded().orElseThrow().postmaster();
+      var timeline = cluster.timeline();
+      var mark = leader.logMark();
+      leader.operate("restart-agent", leader.name(), "--force");
+      assertThat(cluster.awaitWhole()).isEqualTo(leader);
+      trial.awaitRow();
+      assertThat(leader.logSince(mark)).anyMatch(it -> it.contains("starting matriarch "));
+      assertThat(leader.guarded().orElseThrow().postmaster()).isEqualTo(postmaster);
+      assertThat(cluster.timeline()).isEqualTo(timeline);
+    }
+
+    void cutPower(JvmNode leader, Trial trial) {
+      cluster.network().unplug(cluster.number(leader));
+      leader.crash();
+      var successor = awaitSuccessor(leader, trial);
+      cluster.network().plug(cluster.number(leader));
+      leader.start();
+      assertThat(cluster.awaitWhole()).isEqualTo(successor);
+    }
+
+    void partition(JvmNode leader, Trial trial) {
+      var postmaster = leader.guarded().orElseThrow().postmaster();
+      cluster.network().unplug(cluster.number(leader));
+      var successor = awaitSuccessor(leader, trial);
+      cluster.await("the isolated primary to stop", PATIENCE, () -> !OsProcess.lives(postmaster));
+      cluster.network().plug(cluster.number(leader));
+      assertThat(cluster.awaitWhole()).isEqualTo(successor);
+    }
+
+    private JvmNode awaitSuccessor(JvmNode leader, Trial trial) {
+      var successor = cluster.awaitPrimary(cluster.others(leader), PATIENCE);
+      awaitService(successor, trial);
+      return successor;
+    }
+
+    private void awaitService(JvmNode primary, Trial trial) {
+      var since = System.nanoTime();
+      cluster.await(
+          "a commit on " + primary,
+          PATIENCE,
+          () -> trial.writes().firstSince(List.of(primary), since).isPresent());
+      cluster.await("HAProxy to route to " + primary, PATIENCE, () -> isRoutedTo(primary));
+    }
+
+    private boolean isRoutedTo(JvmNode primary) {
+      var frontend = router.primary();
+      // Only a primary assigns transaction IDs.
+      var sql = "SELECT host(inet_server_addr()), pg_current_xact_id()";
+      try (var connection = frontend.connect(frontend.namespace());
+          var statement = connection.createStatement();
+          var row = statement.executeQuery(sql)) {
+        return row.next() && row.getString(1).equals(primary.place().host());
+      } catch (SQLException _) {
+        return false;
+      }
+    }
+  }
+}

@@ -288,4 +288,19 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- Unless a test is named, Maven runs only the tests without a tag. deploy/verify selects the others with -Dgroups. -->
+      <id>pure-tests</id>
+      <activation>
+        <property>
+          <name>!test</name>
+        </property>
+      </activation>
+      <properties>
+        <groups>none()</groups>
+      </properties>
+    </profile>
+  </profiles>
 </project>

@@ -12,8 +12,6 @@
   <name>Matriarch: Node, Election, Supervisor and PostgreSQL</name>
 
   <properties>
-    <!-- Most tests wait for a PostgreSQL of their own. -->
-    <forkCount>2</forkCount>
     <!-- So the longest ones come early, and none of them is waited for in the end. -->
     <surefire.runOrder>reversealphabetical</surefire.runOrder>
   </properties>
@@ -72,33 +70,4 @@
     </dependency>
   </dependencies>
 
-  <build>
-    <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>default-test</id>
-            <configuration>
-              <excludedGroups>alone</excludedGroups>
-            </configuration>
-          </execution>
-          <execution>
-            <!-- Those that would keep tests in another process from being in time. -->
-            <id>alone</id>
-            <phase>test</phase>
-            <goals>
-              <goal>test</goal>
-            </goals>
-            <configuration>
-              <groups>alone</groups>
-              <forkCount>1</forkCount>
-              <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
 </project>

@@ -12,10 +12,6 @@
   <name>Matriarch: real JVMs, real PostgreSQL</name>
 
   <properties>
-    <!-- A cluster needs about one CPU. With more clusters than CPUs, the tests that measure time would fail. -->
-    <forkCount>2</forkCount>
-    <!-- The long verification excludes none. -->
-    <tests.excluded>long</tests.excluded>
     <!-- The CPUs of a virtual machine may be half as fast as usual. -->
     <tests.hang.seconds>3600</tests.hang.seconds>
     <!-- The same order on every machine. -->
@@ -86,28 +82,16 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <systemPropertyVariables>
+            <tests.memory>true</tests.memory>
+          </systemPropertyVariables>
+        </configuration>
         <executions>
           <execution>
             <!-- They start the distribution, which there is only after the phase package. -->
             <id>default-test</id>
             <phase>integration-test</phase>
-            <configuration>
-              <excludedGroups>${tests.excluded},alone</excludedGroups>
-            </configuration>
-          </execution>
-          <execution>
-            <!-- These compare times, which a second cluster would distort. -->
-            <id>alone</id>
-            <phase>integration-test</phase>
-            <goals>
-              <goal>test</goal>
-            </goals>
-            <configuration>
-              <groups>alone</groups>
-              <excludedGroups>${tests.excluded}</excludedGroups>
-              <forkCount>1</forkCount>
-              <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
-            </configuration>
           </execution>
         </executions>
       </plugin>

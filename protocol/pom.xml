@@ -12,7 +12,6 @@
   <name>Matriarch: vocabulary, election machine, policy</name>
 
   <properties>
-    <forkCount>2</forkCount>
     <!-- Some tests enumerate millions of cases. -->
     <tests.compiler>-XX:+TieredCompilation</tests.compiler>
   </properties>

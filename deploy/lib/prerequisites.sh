@@ -94,6 +94,7 @@ prerequisites_install() {
       chromium) prerequisites_on_path chromium || packages+=(chromium fonts-liberation) ;;
       promtool) prerequisites_on_path promtool || packages+=(prometheus) ;;
       shellcheck) prerequisites_on_path shellcheck || packages+=(shellcheck) ;;
+      git) prerequisites_on_path git || packages+=(git) ;;
       java) prerequisites_on_path java || packages+=(default-jdk-headless) ;;
       *) die "prerequisites_install: unknown name $name" ;;
     esac

@@ -25,9 +25,11 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The agents' access to a real PostgreSQL cannot be configured away, and corrections arrive. */
+@Tag("postgres")
 class AccessTest {
   private static final String REJECT_ALL =
       "local all,replication all reject\nhost all,replication all all reject";

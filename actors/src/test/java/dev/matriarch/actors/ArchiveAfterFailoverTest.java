@@ -16,9 +16,11 @@ import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Real servers share an archive, with the command from PostgreSQL's manual. */
+@Tag("postgres")
 class ArchiveAfterFailoverTest {
   private static final NodeId A = new NodeId("a");
   private static final NodeId B = new NodeId("b");

@@ -16,11 +16,13 @@ import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A standby with the {@code nostream} tag. */
+@Tag("postgres")
 class ArchiveOnlyStandbyTest {
   private static final NodeId A = new NodeId("a");
   private static final NodeId B = new NodeId("b");

@@ -22,6 +22,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.Test;
  * commits wait for. It confirms none before it has it: whatever was confirmed is there after the
  * new leader is gone.
  */
+@Tag("postgres")
 class DivergedFollowerTest {
   private static final NodeId A = new NodeId("a");
   private static final NodeId B = new NodeId("b");

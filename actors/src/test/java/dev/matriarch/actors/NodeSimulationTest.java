@@ -10,12 +10,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * What a node does about its PostgreSQL, decision after decision: what chaos has found on real
  * processes, and walks through whatever may happen to a server and its disk.
  */
+@Tag("simulation")
 class NodeSimulationTest {
   private static final Duration COMMIT_TIMEOUT = Duration.ofSeconds(10);
 

@@ -20,9 +20,11 @@ import java.util.Set;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A primary that was superseded, and that fills the archive from which standbys restore. */
+@Tag("postgres")
 class OldPrimaryArchivesTest {
   private static final NodeId A = new NodeId("a");
   private static final NodeId B = new NodeId("b");

@@ -14,9 +14,11 @@ import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The agent tells its own promotion from a manual one, even if it was down in between. */
+@Tag("postgres")
 class PromotionTest {
   private static final NodeId A = new NodeId("a");
   private static final NodeId B = new NodeId("b");

@@ -24,12 +24,14 @@ import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The failover rehearsal on a real standby, {@code b}, that streams from {@code a}, as {@code c}
  * does.
  */
+@Tag("postgres")
 class RehearsalTest {
   private static final NodeId A = new NodeId("a");
 

@@ -12,9 +12,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Permanent slots on a real primary and its standby; the test plays the election. */
+@Tag("postgres")
 class SlotsTest {
   private static final NodeId A = new NodeId("a");
   private static final NodeId B = new NodeId("b");

@@ -20,9 +20,11 @@ import java.util.Set;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The whole circle of one or two nodes on real PostgreSQL, under leases that the test gives. */
+@Tag("postgres")
 class SupervisorTest {
   private static final NodeId A = new NodeId("a");
   private static final NodeId B = new NodeId("b");
@@ -50,6 +52,7 @@ class SupervisorTest {
     hostB.close();
   }
 
+  @Tag("timing")
   @Test
   void aClusterIsMadeCrashesFailsOverAndTheOldPrimaryFollows() throws Exception {
     var identifier = bootstrap();

@@ -20,9 +20,11 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A leader that is told to hand over, on real PostgreSQL, and what makes it keep the lease. */
+@Tag("postgres")
 class SwitchoverStopTest {
   private static final NodeId A = new NodeId("a");
   private static final NodeId B = new NodeId("b");

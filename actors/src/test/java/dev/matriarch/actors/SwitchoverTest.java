@@ -25,12 +25,14 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * A switchover as the leader's agent carries it out on real PostgreSQL: what comes before clients
  * notice anything, and what is answered when somebody else leads in the end than was meant.
  */
+@Tag("postgres")
 class SwitchoverTest {
   private static final NodeId A = new NodeId("a");
   private static final NodeId B = new NodeId("b");

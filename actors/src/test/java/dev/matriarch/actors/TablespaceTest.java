@@ -15,9 +15,11 @@ import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Data outside of the data directory are copied, copied anew and rewound with the rest. */
+@Tag("postgres")
 class TablespaceTest {
   private static final NodeId A = new NodeId("a");
   private static final NodeId B = new NodeId("b");

@@ -22,9 +22,11 @@ import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A leader whose PostgreSQL runs and does not commit, on real PostgreSQL and real disks. */
+@Tag("postgres")
 class WritePathTest {
   private static final NodeId A = new NodeId("a");
   private static final NodeId B = new NodeId("b");
@@ -129,6 +131,7 @@ class WritePathTest {
   }
 
   /** What was killed and cannot go away writes and answers no more, so nobody waits for it. */
+  @Tag("timing")
   @Test
   void aHungDiskIsHandedOverAlthoughItsProcessesDoNotGoAway() throws Exception {
     withStandby();

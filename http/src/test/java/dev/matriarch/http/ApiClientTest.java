@@ -7,6 +7,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ApiClientTest {
@@ -38,6 +39,7 @@ class ApiClientTest {
     }
   }
 
+  @Tag("timing")
   @Test
   void aServerThatAcceptsAndIsSilentIsGivenUp() throws Exception {
     try (var socket = new ServerSocket(0, 5, LOOPBACK);

@@ -23,6 +23,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A real HAProxy, whose checks decide where its connections go. */
 @EnabledIf("isInstalled")
+@Tag("clients")
 class HaproxyTest {
   private static final Path HAPROXY = Path.of("/usr/sbin/haproxy");
   private static final Path SHIPPED = Path.of("../deploy/src/main/dist/haproxy/haproxy.cfg");

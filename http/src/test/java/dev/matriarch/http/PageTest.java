@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -87,6 +88,7 @@ class PageTest {
     }
   }
 
+  @Tag("timing")
   @Test
   void readersThatAreStuckDelayNoHealthCheckAndAreLimited() throws IOException {
     var stuck = new ArrayList<LiveServer.Connection>();

@@ -28,6 +28,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -289,6 +290,7 @@ class RestServerTest {
   }
 
   /** Half of them have begun a request that does not end. */
+  @Tag("timing")
   @Test
   void aThousandSilentConnectionsDelayNoHealthCheck() throws Exception {
     var silent = new ArrayDeque<LiveServer.Connection>();

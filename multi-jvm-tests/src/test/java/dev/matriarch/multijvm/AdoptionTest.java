@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** An agent is put beside a PostgreSQL that was there before. */
+@Tag("operations")
 class AdoptionTest {
   private final TestCluster cluster = TestCluster.inQuorumMode("adoption", 3);
 
@@ -74,7 +75,6 @@ class AdoptionTest {
     assertThat(cluster.awaitWhole()).isEqualTo(next);
   }
 
-  @Tag("long")
   @Test
   void stoppedDataAreAdoptedAndARunningPrimaryOfAnotherClusterGoesOnUntouched() throws IOException {
     var last = cluster.node(3);

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
  * Killed agents that come back while the lease lasts find PostgreSQL running and leave it alone.
  * The lease is long, so that also a busy machine starts an agent within it.
  */
+@Tag("operations")
 class AgentRestartTest {
   private static final Duration ANSWER = Duration.ofSeconds(60);
   private static final TestCluster CLUSTER =
@@ -32,16 +33,19 @@ class AgentRestartTest {
     CLUSTER.close();
   }
 
+  @Tag("timing-cluster")
   @Test
   void theLeadersAgentGoesOnWithoutAnInterruption() {
     goesOnAfterTheDeathOf(List.of(CLUSTER.awaitWhole()));
   }
 
+  @Tag("timing-cluster")
   @Test
   void allAgentsAtOnceGoOnWithoutAnInterruptionAsOneCluster() {
     goesOnAfterTheDeathOf(CLUSTER.nodes());
   }
 
+  @Tag("timing-cluster")
   @Test
   void restartAgentKeepsThePrimaryAlsoIfAFailoverWouldStartFirst() {
     var leader = CLUSTER.awaitWhole();
@@ -79,7 +83,6 @@ class AgentRestartTest {
     }
   }
 
-  @Tag("long")
   @Test
   void aStopInTheFirstMomentOfAnAgentStopsThePostgresThatItFinds() {
     var leader = CLUSTER.awaitWhole();

@@ -15,9 +15,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A cluster whose WAL archive hangs, and that is given settings with which no server starts. */
+@Tag("operations")
 class BrokenSettingsTest {
   /** Without the cancellation each step takes {@link JvmNode#PG_CTL_TIMEOUT}, or forever. */
   private static final Duration PROMPT = JvmNode.PG_CTL_TIMEOUT.dividedBy(2);

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Nodes in networks of their own, whose cables are pulled. */
+@Tag("failover")
 class CutLinksTest {
   private static final Duration LONG_CUT = Duration.ofSeconds(16);
   private static final Duration AFTER_HEALING = Duration.ofSeconds(10);
@@ -66,7 +67,6 @@ class CutLinksTest {
     }
   }
 
-  @Tag("long")
   @Test
   void aNodeThatRestartsWhileCutOffJoinsTheOthersAfterHealing() {
     var cluster = cluster();
@@ -89,7 +89,6 @@ class CutLinksTest {
   }
 
   /** The kernels' own attempts get rarer the longer a cut lasts. */
-  @Tag("long")
   @Test
   void afterALongCutItTakesNoLongerToBeHeardAgain() {
     var cluster = cluster();
@@ -114,7 +113,6 @@ class CutLinksTest {
   }
 
   /** The primary's sender would hold the slot until its kernel has given up. */
-  @Tag("long")
   @Test
   void aStandbyThatWasCutOffStreamsAgainSoonAfterHealing() {
     var cluster = cluster();
@@ -136,7 +134,6 @@ class CutLinksTest {
     assertThat(cluster.awaitWhole()).isEqualTo(leader);
   }
 
-  @Tag("long")
   @Test
   void allNodesThatRestartWithoutALinkBecomeOneClusterAfterHealing() {
     var cluster = cluster();
@@ -161,7 +158,6 @@ class CutLinksTest {
     cluster.awaitWhole();
   }
 
-  @Tag("long")
   @Test
   void aLeaderThatIsNotHeardByTheOthersIsReplacedAndNeverTwoLead() {
     var cluster = cluster();

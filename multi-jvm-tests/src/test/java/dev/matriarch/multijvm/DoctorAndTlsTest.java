@@ -20,9 +20,11 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code doctor} and {@code apply-tls} on one running cluster. */
+@Tag("operations")
 class DoctorAndTlsTest {
   private static final Duration ANSWER = Duration.ofSeconds(60);
   private static final TestCluster CLUSTER =

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The leader's PostgreSQL or its agent is lost, hangs, or is stopped in order; or all are lost. */
+@Tag("failover")
 class FailoverTest {
   private static final Duration TTL = Duration.ofSeconds(5);
   private static final Duration ONE_CLUSTER = Duration.ofSeconds(10);
@@ -38,6 +39,7 @@ class FailoverTest {
     CLUSTER.close();
   }
 
+  @Tag("timing-cluster")
   @Test
   void aKilledPostgresStartsAgainOnTheLeaderWithoutANewTimeline() {
     try (var trial = Trial.on(CLUSTER)) {
@@ -61,7 +63,6 @@ class FailoverTest {
     }
   }
 
-  @Tag("long")
   @Test
   void aPostgresThatDiesAgainAndAgainCostsItsNodeTheLeadership() {
     try (var trial = Trial.on(CLUSTER)) {
@@ -80,6 +81,7 @@ class FailoverTest {
     }
   }
 
+  @Tag("timing-cluster")
   @Test
   void anAgentThatIsStoppedStopsPostgresAndHandsTheLeadershipOver() {
     try (var trial = Trial.on(CLUSTER)) {
@@ -138,6 +140,7 @@ class FailoverTest {
     }
   }
 
+  @Tag("timing-cluster")
   @Test
   void anAgentThatIsFrozenForMomentsKeepsItsLeadership() {
     try (var trial = Trial.on(CLUSTER)) {
@@ -154,11 +157,13 @@ class FailoverTest {
     }
   }
 
+  @Tag("timing-cluster")
   @Test
   void aKilledGuardianIsReplacedAndPostgresGoesOn() {
     replacesTheGuardianAfter("KILL", Duration.ofSeconds(2));
   }
 
+  @Tag("timing-cluster")
   @Test
   void aFrozenGuardianIsReplacedAndPostgresGoesOn() {
     replacesTheGuardianAfter("STOP", Duration.ofSeconds(4));
@@ -186,7 +191,6 @@ class FailoverTest {
     }
   }
 
-  @Tag("long")
   @Test
   void anAgentThatHardlyGetsToRunLeavesNoSecondPrimary() throws InterruptedException {
     try (var trial = Trial.on(CLUSTER);
@@ -215,6 +219,7 @@ class FailoverTest {
 
   // --- all of them ------------------------------------------------------------------------------
 
+  @Tag("timing-cluster")
   @Test
   void afterAPowerFailureOfAllTheyAreOneCluster() {
     CLUSTER.awaitWhole();
@@ -227,7 +232,7 @@ class FailoverTest {
   }
 
   /** The others follow one by one: the first by name, who would found a cluster, comes last. */
-  @Tag("long")
+  @Tag("timing-cluster")
   @Test
   void aNodeThatStartsAloneNeitherLeadsNorMakesAClusterOfItsOwn() {
     var alone = CLUSTER.node(3);

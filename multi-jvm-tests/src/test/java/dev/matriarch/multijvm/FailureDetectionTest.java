@@ -16,9 +16,11 @@ import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Each kind of evidence, with the default timeouts, on hosts with networks of their own. */
+@Tag("failover")
 class FailureDetectionTest {
   private static final Duration SUSPICION = Duration.ofSeconds(2);
 
@@ -74,6 +76,7 @@ class FailureDetectionTest {
     }
   }
 
+  @Tag("timing-cluster")
   @Test
   void processesThatAreGoneAreReplacedWithoutWaitingForSuspicion() {
     try (var trial = Trial.on(cluster())) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** In asynchronous mode the only standby lacks more than may be lost. */
-@Tag("long")
+@Tag("failover")
 class LaggingStandbyTest {
   private static final Duration TTL = Duration.ofSeconds(3);
 

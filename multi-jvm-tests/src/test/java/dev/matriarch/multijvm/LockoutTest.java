@@ -10,9 +10,11 @@ import dev.matriarch.multijvm.cluster.NodeFile;
 import dev.matriarch.multijvm.cluster.Rest;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Three hosts with passwords, and settings that would lock the agents out. */
+@Tag("operations")
 class LockoutTest {
   /** Of the first release's example: no replication from 127.0.0.1. */
   private static final String OLD_EXAMPLE =

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
  * Former primaries with WAL that the cluster has left behind, a standby that was left behind, and
  * data of somebody else.
  */
+@Tag("failover")
 class RejoinTest {
   private static final Duration TTL = Duration.ofSeconds(5);
   private static final TestCluster CLUSTER = TestCluster.onLoopback("rejoin", 3);
@@ -66,6 +67,7 @@ class RejoinTest {
     CLUSTER.close();
   }
 
+  @Tag("timing-cluster")
   @Test
   void whenTheLeaderIsLostAnotherNodeLeadsAndTheOldOneWithWalOfItsOwnIsRewound() {
     try (var trial = Trial.on(CLUSTER)) {
@@ -144,7 +146,6 @@ class RejoinTest {
   }
 
   /** While it refuses them, the leader removes the WAL that its own would need next. */
-  @Tag("long")
   @Test
   void dataOfAnotherClusterAreRefusedAndOwnOnesThatWereLeftBehindAreCopiedAnew()
       throws IOException {

@@ -11,6 +11,7 @@ import dev.matriarch.multijvm.cluster.Place;
 import dev.matriarch.multijvm.cluster.Router;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import java.sql.SQLException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Three hosts with what {@code matriarch init} makes of the shipped examples: default timing, TLS
  * between the agents, a REST login, and a client behind HAProxy.
  */
+@Tag("clients")
 class ShippedExampleTest {
   @ParameterizedTest
   @EnumSource

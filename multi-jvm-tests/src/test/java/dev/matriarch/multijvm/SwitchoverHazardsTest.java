@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * What may go wrong while an operator lets another node lead; in synchronous mode, with writers.
  */
+@Tag("operations")
 class SwitchoverHazardsTest {
   private static final Duration ANSWER = Duration.ofSeconds(60);
 
@@ -53,7 +54,6 @@ class SwitchoverHazardsTest {
   // --- the candidate ----------------------------------------------------------------------------
 
   /** As soon as PostgreSQL is to stop, so that it cannot take what is handed to it. */
-  @Tag("long")
   @ParameterizedTest(name = "PostgreSQL dies as well: {0}")
   @ValueSource(booleans = {false, true})
   void aCandidateThatDiesLeavesTheOldPrimaryInCharge(boolean withPostgres) throws Exception {
@@ -89,7 +89,6 @@ class SwitchoverHazardsTest {
     }
   }
 
-  @Tag("long")
   @Test
   void aCandidateThatDoesNotAnswerIsNotHandedTo() throws Exception {
     try (var trial = Trial.on(CLUSTER)) {
@@ -139,7 +138,7 @@ class SwitchoverHazardsTest {
 
   // --- the drain --------------------------------------------------------------------------------
 
-  @Tag("long")
+  @Tag("timing-cluster")
   @Test
   void aStandbyWhoseWalReceiverHangsDoesNotHoldItUp() throws Exception {
     try (var trial = Trial.on(CLUSTER)) {
@@ -166,7 +165,7 @@ class SwitchoverHazardsTest {
     }
   }
 
-  @Tag("long")
+  @Tag("timing-cluster")
   @Test
   void aLogicalSubscriberThatHangsDoesNotHoldItUp() throws Exception {
     try (var trial = Trial.on(CLUSTER)) {

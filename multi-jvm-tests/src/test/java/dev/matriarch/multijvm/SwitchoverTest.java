@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** An operator lets another node lead, or makes it; in synchronous mode, with writers. */
+@Tag("operations")
 class SwitchoverTest {
   private static final Duration ANSWER = Duration.ofSeconds(60);
   private static final String ADMIN_SHUTDOWN = "57P01";
@@ -172,7 +173,6 @@ class SwitchoverTest {
   }
 
   /** One holder of the newest commits is dead, and the other one has lost its data. */
-  @Tag("long")
   @Test
   void whereNobodyMayLeadTheNamedNodeDoesAndTheLossIsWrittenDown() throws Exception {
     var dead = CLUSTER.leader();

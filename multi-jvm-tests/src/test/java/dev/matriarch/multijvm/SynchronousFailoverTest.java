@@ -36,6 +36,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @ParameterizedClass
 @EnumSource(SynchronousFailoverTest.Mode.class)
+@Tag("timing-cluster")
 class SynchronousFailoverTest {
   private static final Duration LEASE = Duration.ofSeconds(20);
 
@@ -259,7 +260,6 @@ class SynchronousFailoverTest {
   }
 
   /** PostgreSQL ends all its sessions when one of them was killed, and recovers by itself. */
-  @Tag("long")
   @Test
   void aPrimaryWhoseServerBeginsAnewWithinItselfGoesOn() {
     try (var trial = Trial.on(cluster())) {

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.postgresql.PGConnection;
 
 /** In {@code synchronous_mode: on}: for how many standbys commits wait, and for which. */
-@Tag("long")
+@Tag("failover")
 class SynchronousTagsTest {
   private static final String ROLE = "sync_standby";
 

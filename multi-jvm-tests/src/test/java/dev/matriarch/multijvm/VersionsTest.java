@@ -1,8 +1,6 @@
 package dev.matriarch.multijvm;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.abort;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.PostgresPrograms;
@@ -10,21 +8,20 @@ import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.trial.Trial;
 import java.time.Duration;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** What a cluster lives through, on each PostgreSQL; all other tests run on one version. */
-@Tag("long")
+@Tag("upgrade")
 class VersionsTest {
   private static final Duration ANSWER = Duration.ofSeconds(60);
 
   @ParameterizedTest(name = "PostgreSQL {0}")
-  @ValueSource(ints = {13, 14, 16, 17, 18})
+  @MethodSource("otherVersions")
   void aClusterIsFoundedFailsOverTakesItsOldLeaderBackAndSwitchesOver(int version) {
-    assumeFalse(
-        PostgresPrograms.usual().version().startsWith(version + "."), "all other tests run on it");
-    var programs = programs(version);
+    var programs = PostgresPrograms.of(version);
     try (var cluster = TestCluster.inQuorumMode("postgresql-" + version, 3)) {
       cluster.nodes().forEach(it -> it.setPrograms(programs));
       cluster.startAll();
@@ -62,15 +59,10 @@ class VersionsTest {
     }
   }
 
-  private static PostgresPrograms programs(int version) {
-    try {
-      return PostgresPrograms.of(version);
-    } catch (IllegalStateException e) {
-      if ("true".equals(System.getenv("CI"))) {
-        throw e;
-      }
-      return abort(String.valueOf(e.getMessage()));
-    }
+  /** All other tests run on the usual version. */
+  static IntStream otherVersions() {
+    var usual = PostgresPrograms.usual().version();
+    return IntStream.of(13, 14, 16, 17, 18).filter(it -> !usual.startsWith(it + "."));
   }
 
   /** Its senders stand still while it commits for itself alone. */

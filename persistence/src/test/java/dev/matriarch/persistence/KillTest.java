@@ -14,10 +14,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real processes, each killed while it writes. */
+@Tag("postgres")
 final class KillTest {
   private static final int ROUNDS = 10;
   private static final int SAVES_MAX = 60;

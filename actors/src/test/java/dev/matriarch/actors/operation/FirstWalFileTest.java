@@ -24,9 +24,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** When a standby makes WAL files without filling them. Here no server runs that would read it. */
+@Tag("postgres")
 class FirstWalFileTest {
   private static final Duration FOLLOWED = Duration.ofMinutes(1);
   private static final Duration EARLY = FOLLOWED.plusMillis(9_900);

@@ -21,9 +21,11 @@ import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Programs of the operator that are asked, or have to end, before PostgreSQL is touched. */
+@Tag("postgres")
 class ScriptsTest {
   private static final NodeId A = new NodeId("a");
 

@@ -16,9 +16,11 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A new cluster out of a backup and an archive of another one. */
+@Tag("postgres")
 class FoundingTest {
   private final List<TestHost> hosts = new ArrayList<>();
   private Path shared = Path.of("");

@@ -36,8 +36,10 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("postgres")
 class LifecycleTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
@@ -64,6 +66,7 @@ class LifecycleTest {
     return ProcessId.of((int) process.pid()).orElseThrow();
   }
 
+  @Tag("server")
   @Test
   void aFastStopLeavesACleanControlFile() throws SQLException {
     var guardian = instance.primary();
@@ -125,6 +128,7 @@ class LifecycleTest {
             Outcome.Failed.class, failed -> assertThat(failed.reason()).contains("backup_label"));
   }
 
+  @Tag("server")
   @Test
   void aCrashedPrimaryStartsAgainInPlace() throws Exception {
     var crashed = instance.primary();
@@ -258,6 +262,7 @@ class LifecycleTest {
     assertThat(instance.query("SHOW cluster_name")).isEqualTo("it's a \"name\" with = and spaces");
   }
 
+  @Tag("server")
   @Test
   void aReloadIsSeenByNewConnections() throws Exception {
     assertThat(new PgReload(instance.dataDir).run()).isInstanceOf(Outcome.Failed.class);

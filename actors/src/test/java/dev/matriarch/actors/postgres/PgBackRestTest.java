@@ -13,9 +13,11 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A new cluster out of a repository of pgBackRest, which itself says how to recover. */
+@Tag("postgres")
 class PgBackRestTest {
   private static final Path PROGRAM = Path.of("/usr/bin/pgbackrest");
 

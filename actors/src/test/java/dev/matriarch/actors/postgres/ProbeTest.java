@@ -31,9 +31,11 @@ import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What is seen of a real PostgreSQL through its life. */
+@Tag("postgres")
 class ProbeTest {
   private ActorTestKit kit;
   private TestHost host;

@@ -14,11 +14,13 @@ import java.nio.file.Files;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** What a standby tells that has lost its stream, or gets none. */
 @ExtendWith(ServerLogsOnFailure.class)
+@Tag("postgres")
 class StandbyTimelineTest {
   private PgFixture fixture;
 

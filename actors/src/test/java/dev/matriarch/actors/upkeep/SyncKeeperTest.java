@@ -25,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -33,6 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * In which order PostgreSQL and the record are changed, and what has to be proven in between, on a
  * real primary and its standby.
  */
+@Tag("postgres")
 class SyncKeeperTest {
   private static final Map<String, Object> OFF = Map.of();
   private static final Map<String, Object> IN_ORDER = Map.of("synchronous_mode", true);

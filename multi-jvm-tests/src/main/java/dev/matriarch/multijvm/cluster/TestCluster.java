@@ -154,7 +154,7 @@ public final class TestCluster implements AutoCloseable {
       int witnesses) {
     Distribution.program();
     try {
-      var folder = Files.createTempDirectory("matriarch-trial");
+      var folder = ClusterDirectory.create();
       Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
       var logs = Path.of(System.getProperty("basedir", ""), "target/cluster-logs", name);
       Files.createDirectories(logs);

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 
 /** Clients reach the primary through a virtual IP address, which is never on two hosts. */
+@Tag("clients")
 class VirtualIpTest {
   private TestCluster cluster;
   private VirtualIp ip;
@@ -54,7 +55,6 @@ class VirtualIpTest {
     withKeepers(this::switchOverAndPowerOff);
   }
 
-  @Tag("long")
   @Test
   void followsTheLeaseInEtcd() {
     assumeTrue(EtcdServers.isPossible(), "there is no etcd here: apt-get install etcd-server");
@@ -63,7 +63,6 @@ class VirtualIpTest {
     withKeepers(this::switchOverAndPowerOff);
   }
 
-  @Tag("long")
   @Test
   void vipManagerFollowsASwitchoverAndADeadHost() {
     ip =
@@ -74,7 +73,6 @@ class VirtualIpTest {
     switchOverAndPowerOff();
   }
 
-  @Tag("long")
   @Test
   void leavesALeaderThatIsCutOffOrHasLostItsHostOrAgent() {
     withKeepers(() -> {
@@ -88,7 +86,6 @@ class VirtualIpTest {
     });
   }
 
-  @Tag("long")
   @Test
   void returnsAfterAShortFreezeWithItsSessions() {
     withKeepers(() -> {
@@ -112,7 +109,7 @@ class VirtualIpTest {
     });
   }
 
-  @Tag("long")
+  @Tag("timing-cluster")
   @Test
   void expiresWithoutItsKeeperWhichIsReported() {
     withKeepers(() -> {
@@ -142,7 +139,6 @@ class VirtualIpTest {
     });
   }
 
-  @Tag("long")
   @Test
   void staysInAPausedClusterWithoutTheAgent() {
     withKeepers(() -> {
@@ -161,16 +157,13 @@ class VirtualIpTest {
     });
   }
 
-  @Tag("long")
   @Test
   void givesOnlyTheKeeperNetworkCapabilities() {
-    // The other tests run the agents as root.
-    var program = Distribution.program();
-    assumeTrue(
-        OsProcess.run(
-                List.of("runuser", "-u", "postgres", "--", "stat", "-c", "%F", program.toString()))
-            .startsWith("regular"),
-        "postgres cannot reach the build");
+    // The other tests run the agents as root. The user postgres may be unable to read the build.
+    var copy = cluster.folder().resolve("distribution");
+    var build = Distribution.program().resolve("../..").normalize();
+    OsProcess.require(List.of("cp", "-a", build.toString(), copy.toString()));
+    var program = copy.resolve("bin/matriarch");
     var wrapper = cluster.folder().resolve("as-in-the-unit");
     UncheckedFiles.write(
         wrapper,

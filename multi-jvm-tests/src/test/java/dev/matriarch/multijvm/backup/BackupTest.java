@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Backups on the leader, and the health of repository and archive. */
+@Tag("restore")
 class BackupTest extends WithPgBackRest {
   private static final String HOLE = "matriarch_archive_hole";
   private static final String FAILING = "matriarch_archive_failing_seconds";
@@ -76,7 +77,6 @@ class BackupTest extends WithPgBackRest {
   }
 
   @Test
-  @Tag("long")
   void withEtcdAForeignStanzaIsRefusedAndJobsAreJoinedAndEnded() throws IOException {
     configure("backup", 3);
     assumeTrue(EtcdServers.isPossible(), "there is no etcd here: apt-get install etcd-server");

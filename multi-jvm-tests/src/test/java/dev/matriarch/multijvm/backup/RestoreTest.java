@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code matriarch restore}, after a table was dropped. */
+@Tag("restore")
 class RestoreTest extends WithPgBackRest {
   private static final String ROWS = "SELECT string_agg(n::text, ',' ORDER BY n) FROM t";
 
@@ -51,7 +52,6 @@ class RestoreTest extends WithPgBackRest {
   }
 
   @Test
-  @Tag("long")
   void restoresCrossAFailoverAndEachOther() throws IOException {
     var first = start("restore-twice", 3);
     first.execute("CREATE TABLE t AS SELECT 1 AS n");
@@ -92,7 +92,6 @@ class RestoreTest extends WithPgBackRest {
   }
 
   @Test
-  @Tag("long")
   void theLatestDataReturnsAfterAllDataDirectoriesAreLost() throws IOException {
     var leader = start("restore-latest", 3);
     leader.execute("CREATE TABLE t AS SELECT 1 AS n");
@@ -116,7 +115,6 @@ class RestoreTest extends WithPgBackRest {
   }
 
   @Test
-  @Tag("long")
   void aHostThatFailsInEachStepCompletesTheRestore() throws IOException {
     var first = start("restore-crashes", 3);
     first.execute("CREATE TABLE t AS SELECT 1 AS n");
@@ -147,7 +145,6 @@ class RestoreTest extends WithPgBackRest {
 
   /** One member, because those of a test would share the path of the tablespace. */
   @Test
-  @Tag("long")
   void aTablespaceAndAWalDirectoryKeepTheirPaths() throws IOException {
     var node = start("restore-tablespace", 1);
     var wal = node.folder().resolve("wal");

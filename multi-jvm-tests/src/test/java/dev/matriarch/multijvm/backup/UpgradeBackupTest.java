@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code matriarch upgrade} in a cluster that archives with pgBackRest. */
-@Tag("long")
+@Tag("upgrade")
 class UpgradeBackupTest extends WithPgBackRest {
   @Test
   void theStanzaFollowsTheUpgrade() throws IOException {

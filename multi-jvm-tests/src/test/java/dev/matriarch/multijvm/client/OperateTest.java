@@ -18,9 +18,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** An operator's day: change a setting and a file, roll it out, copy a member anew. */
+@Tag("operations")
 class OperateTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final Duration BETWEEN_REQUESTS = Duration.ofMillis(20);

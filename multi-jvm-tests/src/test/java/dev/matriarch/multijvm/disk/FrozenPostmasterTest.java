@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The leader's agent is well, and its PostgreSQL runs, but lets no newcomers in. */
+@Tag("failover")
 class FrozenPostmasterTest {
   private static final TestCluster CLUSTER =
       TestCluster.inQuorumMode("frozen-postmaster", 3, "commit_timeout", "2");
@@ -66,14 +67,13 @@ class FrozenPostmasterTest {
   }
 
   /** Its disk does not answer, and with it neither does any commit. */
-  @Tag("long")
+  @Tag("timing-cluster")
   @Test
   void aHungDiskCostsItsNodeTheLeadershipSoonAfterTheTimeout() {
     HungDiskTest.hang(CLUSTER, DISKS, "quorum");
   }
 
   /** SIGTERM to a postmaster: nobody is let in any more, and who is there may stay. */
-  @Tag("long")
   @Test
   void aServerThatWaitsForItsClientsToGoCostsItsNodeTheLeadershipAndNobodyARow() {
     try (var trial = Trial.on(CLUSTER)) {
@@ -104,7 +104,6 @@ class FrozenPostmasterTest {
   }
 
   /** The postmaster lives on, and begins its recovery again each time. */
-  @Tag("long")
   @Test
   void aServerThatCrashesInEachOfItsRecoveriesCostsItsNodeTheLeadershipAndNobodyARow()
       throws IOException {

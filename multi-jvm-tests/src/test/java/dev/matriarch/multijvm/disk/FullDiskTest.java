@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
  * The disk of the leader's WAL is full, and a slot whose client is gone keeps what could be reused:
  * PostgreSQL crashes, and cannot go on after its restart. The others have room.
  */
-@Tag("long")
+@Tag("failover")
 class FullDiskTest {
   /** The smallest that can be set. */
   private static final Duration LEADS_AT_LEAST = Duration.ofSeconds(10);
@@ -36,6 +36,7 @@ class FullDiskTest {
   /** More than a server keeps for reuse. */
   private static final int SEGMENTS = 40;
 
+  @Tag("timing-cluster")
   @Test
   void aNewLeaderStaysOnAFullDiskForAWhileAndThenHandsOverToWhoHasRoom() throws Exception {
     try (var cluster = cluster("hand_over")) {

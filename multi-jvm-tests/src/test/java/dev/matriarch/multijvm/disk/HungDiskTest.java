@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
  * The disk of the leader takes no writes any more: its PostgreSQL can be killed, and does not go
  * away.
  */
-@Tag("long")
+@Tag("timing-cluster")
 class HungDiskTest {
   private static final Duration COMMIT_TIMEOUT = Duration.ofSeconds(2);
 

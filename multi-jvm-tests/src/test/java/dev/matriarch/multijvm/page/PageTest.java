@@ -11,9 +11,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What somebody sees who has the page open while the leader dies, and orders something there. */
+@Tag("operations")
 class PageTest {
   private static final String HEADLINE = "#wellbeing h1";
 

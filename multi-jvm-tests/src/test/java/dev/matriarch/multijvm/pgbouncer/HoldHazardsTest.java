@@ -20,8 +20,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** PgBouncer is never left paused, and a long transaction does not hold up the other clients. */
-@Tag("long")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("clients")
 class HoldHazardsTest {
   private final PooledCluster pooled =
       PooledCluster.of(TestCluster.inQuorumMode("pgbouncer-hazards", 3));
@@ -48,6 +48,7 @@ class HoldHazardsTest {
     return link;
   }
 
+  @Tag("timing-cluster")
   @Test
   void aLongTransactionRefusesTheSwitchoverAndIsNamed() throws SQLException {
     try (var report = inTransaction()) {

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The minor version upgrade of docs/operation/upgrades.md, with two real versions. */
-@Tag("long")
+@Tag("clients")
 class MinorUpgradeTest {
   private static final String OLD = "16.10";
   private static final String NEW = "16.14";

@@ -21,12 +21,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Planned work costs no client of PgBouncer an error. */
+@Tag("clients")
 class PgBouncerTest {
   private static final String[] LIGHT = {"-c", "4", "-R", "40"};
 
   /** Far less than the deadline of a pause, so the agents have resumed it themselves. */
   private static final Duration SHORT = Duration.ofSeconds(10);
 
+  @Tag("timing-cluster")
   @Test
   void aSwitchoverARestartAndTheStopOfTheLeaderCostNoError() {
     try (var pooled = PooledCluster.of(TestCluster.inQuorumMode("pgbouncer", 3))) {
@@ -46,8 +48,8 @@ class PgBouncerTest {
     assertThat(pooled.poolers().isPaused(leader)).isFalse();
   }
 
+  @Tag("timing-cluster")
   @Test
-  @Tag("long")
   void withEtcd() {
     try (var pooled = PooledCluster.of(TestCluster.inQuorumMode("pgbouncer-etcd", 3))) {
       pooled.cluster().useOwnEtcd();
@@ -58,7 +60,6 @@ class PgBouncerTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"1.18", "1.24", "newest"})
-  @Tag("long")
   void withTlsAndEachKindOfClientAndAfterADeadHost(String version) throws SQLException {
     var program =
         OsProcess.require(List.of("../deploy/lib/pgbouncer.sh", version))

@@ -3,8 +3,10 @@ package dev.matriarch.multijvm.real;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import java.sql.SQLException;
 import java.sql.Statement;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("operations")
 class PasswordsTest {
   /** The sessions that had logged in with the old ones, but for the test's own. */
   private static final String END_SESSIONS =

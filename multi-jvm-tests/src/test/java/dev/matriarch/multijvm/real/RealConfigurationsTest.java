@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Clusters of one node, founded from files that people run Patroni with. The agent runs as
  * PostgreSQL's user, as theirs does.
  */
+@Tag("patroni")
 class RealConfigurationsTest {
   private static final Path FILES = Path.of("src/test/resources/patroni");
 
@@ -37,7 +38,6 @@ class RealConfigurationsTest {
     founds(file, name, question, answer, call);
   }
 
-  @Tag("long")
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

@@ -3,6 +3,7 @@ package dev.matriarch.multijvm.slot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.PostgresPrograms;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.trial.Trial;
@@ -14,14 +15,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a logical consumer adds to the time from a crash of the leader to the next commit. */
-@Tag("long")
-@Tag("alone")
+@Tag("timing-cluster")
 class FailoverTimeTest {
   private static final int ROUNDS = 7;
 
   @Test
   void aSubscriberDelaysAFailoverByAtMostAFifthOfASecond() {
-    var programs = SlotCluster.programs(18);
+    var programs = PostgresPrograms.of(18);
     try (var cluster = SlotCluster.of("failover-time-with-slot", programs)) {
       SlotCluster.start(cluster);
       try (var trial = Trial.on(cluster)) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.PostgresPrograms;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.OsProcess;
@@ -16,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A real subscriber reads numbered rows while the leader changes. */
-@Tag("long")
+@Tag("slots")
 class LogicalSlotsTest {
   private static final String SLOT = Subscriber.SLOT;
   private static final String DEFINITION =
@@ -27,7 +28,7 @@ class LogicalSlotsTest {
   @ParameterizedTest(name = "PostgreSQL {0}")
   @ValueSource(ints = {17, 18})
   void aSubscriberGetsExactlyTheRowsThatSurviveTenChangesOfTheLeader(int version) {
-    var programs = SlotCluster.programs(version);
+    var programs = PostgresPrograms.of(version);
     try (var cluster = SlotCluster.of("failover-slot-" + version, programs)) {
       SlotCluster.start(cluster);
       try (var trial = Trial.on(cluster)) {
@@ -48,7 +49,7 @@ class LogicalSlotsTest {
 
   @Test
   void aFrozenPrimaryDoesNotKeepASynchronizingStandbyFromBeingPromoted() {
-    var programs = SlotCluster.programs(18);
+    var programs = PostgresPrograms.of(18);
     try (var cluster = SlotCluster.of("slot-of-frozen-primary", programs)) {
       SlotCluster.start(cluster);
       try (var trial = Trial.on(cluster)) {
@@ -98,7 +99,7 @@ class LogicalSlotsTest {
   @ParameterizedTest(name = "PostgreSQL {0}")
   @ValueSource(ints = {13, 16, 18})
   void aSlotWithoutTheFailoverOptionIsCopiedAndSurvivesDdlAndVacuum(int version) {
-    var programs = SlotCluster.programs(version);
+    var programs = PostgresPrograms.of(version);
     try (var cluster = SlotCluster.of("copied-slot-" + version, programs)) {
       SlotCluster.start(cluster);
       try (var trial = Trial.on(cluster)) {
@@ -128,7 +129,7 @@ class LogicalSlotsTest {
   @Test
   void aPermanentSlotSurvivesWithEtcdAndASilentSubscriberDoesNotDelayASwitchover() {
     assumeTrue(EtcdServers.isPossible(), "there is no etcd here: apt-get install etcd-server");
-    var programs = SlotCluster.programs(17);
+    var programs = PostgresPrograms.of(17);
     try (var cluster = SlotCluster.of("slot-with-etcd", programs)) {
       cluster.useOwnEtcd();
       SlotCluster.start(cluster);
@@ -160,7 +161,7 @@ class LogicalSlotsTest {
 
   @Test
   void theStandbyWithTheSlotIsPromotedAndALostSlotIsNotRecreated() {
-    var programs = SlotCluster.programs(18);
+    var programs = PostgresPrograms.of(18);
     try (var cluster = SlotCluster.of("slot-on-one-standby", programs)) {
       SlotCluster.start(cluster);
       var first = cluster.leader();

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** WAL that absent consumers need is still there after a failover. */
-@Tag("long")
+@Tag("slots")
 class PhysicalSlotsTest {
   private static final int SEGMENTS = 8;
 

@@ -1,7 +1,6 @@
 package dev.matriarch.multijvm.slot;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
@@ -20,17 +19,6 @@ import java.util.List;
 /** What the tests of replication slots do to a cluster of three in quorum mode. */
 final class SlotCluster {
   private SlotCluster() {}
-
-  static PostgresPrograms programs(int version) {
-    try {
-      return PostgresPrograms.of(version);
-    } catch (IllegalStateException e) {
-      if ("true".equals(System.getenv("CI"))) {
-        throw e;
-      }
-      return abort(String.valueOf(e.getMessage()));
-    }
-  }
 
   /** Not started. */
   static TestCluster of(String name, PostgresPrograms programs) {

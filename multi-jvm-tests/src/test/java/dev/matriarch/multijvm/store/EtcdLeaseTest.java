@@ -23,6 +23,7 @@ import org.junit.jupiter.api.TestInstance;
 
 /** Three agents whose lease an etcd of three keeps, each on a host of its own. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("etcd")
 class EtcdLeaseTest {
   private static final Duration TTL = Duration.ofSeconds(5);
   private static final Duration ANSWER = Duration.ofSeconds(60);
@@ -108,7 +109,6 @@ class EtcdLeaseTest {
   }
 
   /** With a longer lease: an agent needs seconds to start. */
-  @Tag("long")
   @Test
   void aLeaderWhoseAgentIsBackInTimeGoesOn() {
     setLease(TTL.multipliedBy(6));
@@ -136,7 +136,7 @@ class EtcdLeaseTest {
   }
 
   /** Whoever could take the leader's place agrees to wait. */
-  @Tag("long")
+  @Tag("timing-cluster")
   @Test
   void inFailsafeModeWritesGoOnWithoutEtcd() {
     configure("{\"failsafe_mode\": true}");
@@ -169,7 +169,6 @@ class EtcdLeaseTest {
     }
   }
 
-  @Tag("long")
   @Test
   void inAPauseThePrimaryOutlivesEtcdAndIsFollowedAfterwards() {
     try (var trial = Trial.on(cluster)) {
@@ -238,7 +237,6 @@ class EtcdLeaseTest {
     return cluster.nodes().stream().allMatch(it -> members.contains("\"" + it.name() + "\""));
   }
 
-  @Tag("long")
   @Test
   void aFrozenLeaderOfEtcdCostsNothing() {
     try (var trial = Trial.on(cluster)) {
@@ -259,7 +257,6 @@ class EtcdLeaseTest {
     }
   }
 
-  @Tag("long")
   @Test
   void withoutEtcdNobodyIsPrimaryAndAfterwardsTheyAreOneCluster() {
     try (var trial = Trial.on(cluster)) {

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A cluster whose lease etcd keeps moves to the election of its agents, while rows are written. */
+@Tag("etcd")
 class LeaveEtcdTest {
   /** All three agents begin anew at once, on one machine, and the leader's within its lease. */
   private static final Duration LEASE = Duration.ofSeconds(20);
@@ -44,7 +45,6 @@ class LeaveEtcdTest {
   }
 
   /** Commits wait for standbys all the while, and none is lost when the primary dies afterwards. */
-  @Tag("long")
   @Test
   void thePrimaryGoesOnAndNeedsNoEtcdAnyMore() {
     commitsWait();
@@ -101,7 +101,6 @@ class LeaveEtcdTest {
   }
 
   /** As long as one agent hangs the cluster cannot leave, and the leader dies before it has. */
-  @Tag("long")
   @Test
   void aLeaderThatDiesOnTheWayOutLeavesTheLeaseToEtcdAndOneThatDiesAfterwardsToTheMembers() {
     try (var trial = Trial.on(cluster)) {
@@ -125,7 +124,6 @@ class LeaveEtcdTest {
   }
 
   /** It votes, cannot read etcd any more, and dies before it knows that the others have left. */
-  @Tag("long")
   @Test
   void aReplicaThatMissedTheMarkReadsItWhenItIsBack() {
     try (var trial = Trial.on(cluster)) {
@@ -148,7 +146,6 @@ class LeaveEtcdTest {
     }
   }
 
-  @Tag("long")
   @Test
   void aMemberThatWasDownWhenTheOthersLeftSaysWhatToWriteIntoItsFile() {
     var leader = cluster.awaitWhole();

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
  * Agents of both kinds in a cluster whose commits wait for one standby: that one alone takes over,
  * whichever kind leads, and nothing acknowledged is lost.
  */
-@Tag("long")
+@Tag("patroni")
 class MixedFailoverTest {
   private static final ClusterSettings SETTINGS =
       ClusterSettings.small(Duration.ofSeconds(8))

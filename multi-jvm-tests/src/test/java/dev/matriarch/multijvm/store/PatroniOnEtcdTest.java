@@ -30,9 +30,11 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What stands in etcd is written by a real Patroni, and read by ours. */
+@Tag("patroni")
 class PatroniOnEtcdTest {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final List<Integer> ETCD = List.of(4, 5, 6);

@@ -26,12 +26,14 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * One script, given to Patroni's {@code patronictl} on a Patroni cluster and then to ours on our
  * cluster. Exit statuses, prompts and messages must be equal; tables and diffs are left out.
  */
+@Tag("patroni")
 class PatronictlTest {
   private static final ClusterSettings SETTINGS =
       ClusterSettings.small(PatroniMember.TTL_MIN).with("retry_timeout", "5");

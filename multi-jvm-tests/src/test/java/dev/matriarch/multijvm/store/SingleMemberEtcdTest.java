@@ -11,11 +11,13 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /** One agent in quorum mode with a long lease, and one etcd. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("etcd")
 class SingleMemberEtcdTest {
   private static final Duration TTL = Duration.ofSeconds(20);
   private static final int HOST = 2;

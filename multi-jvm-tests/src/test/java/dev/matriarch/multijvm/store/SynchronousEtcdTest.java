@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Where etcd keeps the lease, and commits wait for standbys: no row that was acknowledged is lost.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("etcd")
 class SynchronousEtcdTest {
   private static final Duration ANSWER = Duration.ofSeconds(60);
   private static final Duration PATIENCE = Duration.ofSeconds(40);
@@ -114,7 +115,6 @@ class SynchronousEtcdTest {
     }
   }
 
-  @Tag("long")
   @ParameterizedTest
   @EnumSource
   void aSwitchoverLosesNothing(Mode mode) {
@@ -138,7 +138,6 @@ class SynchronousEtcdTest {
     }
   }
 
-  @Tag("long")
   @Test
   void aLeaderWithoutItsAgentIsReplacedAndNothingAcknowledgedIsLost() {
     var old = begin(Mode.QUORUM);
@@ -152,7 +151,6 @@ class SynchronousEtcdTest {
     }
   }
 
-  @Tag("long")
   @Test
   void inStrictModeWritesWaitForAStandbyWhoeverLeads() {
     var old = begin(Mode.ON, true);

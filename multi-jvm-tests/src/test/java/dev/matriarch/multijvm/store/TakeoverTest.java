@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.matriarch.multijvm.cluster.Network;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Agents of both kinds in one cluster. */
+@Tag("patroni")
 class TakeoverTest {
   @Test
   void eachKindLeadsTheOthersFollowAndNothingIsLost() {

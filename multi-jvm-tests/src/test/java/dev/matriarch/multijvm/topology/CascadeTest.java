@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A chain of three members in strict mode loses each of them in turn. */
+@Tag("topology")
 class CascadeTest {
   private static final ClusterSettings STRICT =
       TestCluster.quorumMode().with("synchronous_mode_strict", "true");
@@ -28,7 +29,6 @@ class CascadeTest {
   }
 
   @Test
-  @Tag("long")
   void theSameHoldsWithEtcd() {
     assumeTrue(Network.isPossible() && EtcdServers.isPossible(), "needs root, iproute2 and etcd");
     try (var cluster = TestCluster.atSwitch("cascade-etcd", 3, STRICT)) {

@@ -10,8 +10,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("topology")
 class DelayedReplicaTest {
   private static final String PARAMETERS = "  parameters:\n    unix_socket_directories";
   private static final String DELAYED =

@@ -19,6 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Whole sites fail, with their disks, while clients write. */
+@Tag("topology")
 class SitesTest {
   private static final ClusterSettings STRICT =
       TestCluster.quorumMode()
@@ -78,7 +79,6 @@ class SitesTest {
   /** Prints the time from the leader's loss of power to the next commit, with default timeouts. */
   @ParameterizedTest
   @ValueSource(ints = {0, 30, 80})
-  @Tag("long")
   void threeSitesFailOverThroughSlowLinks(int roundTripMs) {
     var shipped =
         ClusterSettings.defaults()

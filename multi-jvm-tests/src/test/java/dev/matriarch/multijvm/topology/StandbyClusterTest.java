@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A cluster that replicates another one. */
+@Tag("topology")
 class StandbyClusterTest {
   private static final ClusterSettings STRICT =
       TestCluster.quorumMode().with("synchronous_mode_strict", "true");
@@ -86,7 +87,6 @@ class StandbyClusterTest {
   }
 
   @Test
-  @Tag("long")
   void itSurvivesFailoversOfTheSourceAndItsOwn() {
     try (var east = TestCluster.onLoopback("source-east", 3, ASYNCHRONOUS);
         var west = TestCluster.onLoopback("source-west", 3, following(ASYNCHRONOUS, east));
@@ -140,7 +140,6 @@ class StandbyClusterTest {
   }
 
   @Test
-  @Tag("long")
   void twoClustersSwapByTheirArchivesAlone() {
     try (var east = TestCluster.onLoopback("archive-east", 1, ASYNCHRONOUS);
         var west = TestCluster.onLoopback("archive-west", 2, ASYNCHRONOUS)) {
@@ -203,7 +202,6 @@ class StandbyClusterTest {
   }
 
   @Test
-  @Tag("long")
   void withEtcdItSharesAStandbyClusterWithPatroni() {
     assumeTrue(EtcdServers.isPossible() && PatroniMember.isPossible(), "needs etcd and Patroni");
     var slow = ClusterSettings.small(Duration.ofSeconds(8)).with("retry_timeout", "3");

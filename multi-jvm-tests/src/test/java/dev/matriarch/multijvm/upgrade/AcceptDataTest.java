@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Older data replaces the cluster's, although other members have more WAL. */
+@Tag("restore")
 class AcceptDataTest {
   private static final String ROWS = "SELECT string_agg(n::text, ',' ORDER BY n) FROM t";
 
@@ -78,7 +79,6 @@ class AcceptDataTest {
     }
   }
 
-  @Tag("long")
   @Test
   void aFurtherMemberWithIdenticalDataIsNotCloned() {
     try (var cluster = TestCluster.onLoopback("accept-data-twice", 3)) {

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs the commands of the manual's page, from PostgreSQL 15 to 17 and back. */
-@Tag("long")
+@Tag("upgrade")
 class MajorUpgradeTest {
   private static final Path PAGE =
       Path.of(System.getProperty("basedir", ""))

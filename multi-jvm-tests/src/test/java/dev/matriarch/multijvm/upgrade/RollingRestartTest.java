@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code multi-jvm-tests/upgrade} does the same with agents of another build, or PostgreSQL. */
-@Tag("long")
+@Tag("upgrade")
 class RollingRestartTest {
   @Test
   void clientsNoticeNothingButTheLeaderThatHandsOver() throws IOException {

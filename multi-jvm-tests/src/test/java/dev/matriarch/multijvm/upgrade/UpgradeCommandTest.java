@@ -21,6 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code matriarch upgrade} under writes, in strict synchronous mode. */
+@Tag("upgrade")
 class UpgradeCommandTest {
   private static final String FILE = "SELECT pg_relation_filepath('t')";
 
@@ -67,7 +68,6 @@ class UpgradeCommandTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"13", UpgradedCluster.UPGRADABLE_17})
-  @Tag("long")
   void otherVersionsAreUpgradedAndReverted(String version) throws IOException {
     var from = UpgradedCluster.major(version);
     var to = 18;
@@ -120,7 +120,6 @@ class UpgradeCommandTest {
   }
 
   @Test
-  @Tag("long")
   void theCheckNamesEveryProblemAndChangesNothing() throws IOException {
     var settings =
         TestCluster.quorumMode()
@@ -171,7 +170,6 @@ class UpgradeCommandTest {
 
   /** Prints the figures of the benchmarks page. The default size gives a table of two segments. */
   @Test
-  @Tag("long")
   void aThousandTablesAndALargeOneAreLinked() throws IOException {
     var megabytes = Integer.getInteger("upgrade.megabytes", 1100);
     var settings =
@@ -213,7 +211,6 @@ class UpgradeCommandTest {
 
   /** One member, because those of a test would share the path of the tablespace. */
   @Test
-  @Tag("long")
   void aTablespaceAndALogicalSlotAreKept() throws IOException {
     var settings = TestCluster.quorumMode().with("postgresql.parameters.wal_level", "logical");
     try (var upgraded =

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Agents and hosts die in each step of an upgrade. Nobody repairs anything. */
-@Tag("long")
 @SuppressWarnings("NullAway.Init")
+@Tag("upgrade-faults")
 class UpgradeFaultsTest {
   private UpgradedCluster upgraded;
   private TestCluster cluster;

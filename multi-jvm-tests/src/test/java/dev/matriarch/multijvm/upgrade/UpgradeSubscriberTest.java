@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The cluster subscribes to another server, so a background worker writes throughout. */
-@Tag("long")
+@Tag("upgrade")
 class UpgradeSubscriberTest {
   private static final String ROWS = "SELECT count(*) || ' ' || sum(n) FROM t";
 

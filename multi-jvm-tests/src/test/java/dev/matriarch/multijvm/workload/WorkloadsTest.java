@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Two nodes are enough to show that each client does its work, before and after a crash. */
-@Tag("long")
+@Tag("chaos")
 class WorkloadsTest {
   private static final ClusterSettings SMALL =
       ClusterSettings.defaults()

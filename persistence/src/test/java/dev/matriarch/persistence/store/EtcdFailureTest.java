@@ -21,9 +21,11 @@ import java.util.Set;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Three members of etcd, of which one is away, frozen, or behind a bad connection. */
+@Tag("etcd")
 class EtcdFailureTest {
   private static final StoreWrite REPORT =
       new StoreWrite(
@@ -53,6 +55,7 @@ class EtcdFailureTest {
     return order;
   }
 
+  @Tag("timing")
   @Test
   void aFrozenLeaderOfEtcdCostsSecondsAndNoLease() throws StoreException {
     var leader = servers().leader();

@@ -27,9 +27,11 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** One real etcd, and what the lease of a cluster needs of it. */
+@Tag("etcd")
 class EtcdStoreTest {
   private static final NodeId N1 = new NodeId("n1");
   private static final Duration TTL = Duration.ofSeconds(30);

@@ -17,9 +17,11 @@ import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** An etcd that has users. */
+@Tag("etcd")
 class EtcdUsersTest {
   private static final StoreWrite WRITE =
       new StoreWrite(List.of(), List.of(new StoreChange.Initialize("")));

@@ -22,9 +22,11 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What holds of every explanation, over all combinations of what a member may be. */
+@Tag("simulation")
 class ExplanationSpaceTest {
   private static final long LAG_MAX = 100;
 

@@ -8,9 +8,11 @@ import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.record.ClusterRecord;
 import java.util.EnumSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The rules that no row of the policy may break, over the whole space. */
+@Tag("simulation")
 class HaPolicyRulesTest extends HaPolicySpace {
   @Test
   void onlyTheHolderOfTheLeaseBecomesPrimary() {

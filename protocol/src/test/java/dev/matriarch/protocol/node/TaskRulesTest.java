@@ -11,9 +11,11 @@ import dev.matriarch.protocol.node.state.HaView;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.postgres.Instance;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What an operator wants never comes before what the cluster needs. */
+@Tag("simulation")
 class TaskRulesTest extends HaPolicySpace {
   private static final Instance PRIMARY =
       new Instance.Primary(OURS, new Position(TIMELINE, new Lsn(100)));

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -71,6 +72,7 @@ class SitePlanTest extends SyncViews {
   }
 
   /** Members come and go, get new data and take over, after any step of a change. */
+  @Tag("simulation")
   @Test
   void theStrictFormNeverAllowsACommitOnOneSiteAndAlwaysSettles() {
     var settled = 0;

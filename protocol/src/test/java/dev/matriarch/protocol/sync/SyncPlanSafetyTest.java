@@ -10,9 +10,11 @@ import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Whatever happens between two steps, no acknowledged commit is lost, and the plan arrives. */
+@Tag("simulation")
 class SyncPlanSafetyTest {
   private static final List<SyncPolicy> POLICIES =
       List.of(

@@ -14,12 +14,14 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 @ExtendWith(ServerLogsOnFailure.class)
+@Tag("postgres")
 class CrashSyncMethodTest {
   /** With its value; 13 has none. */
   static final Map<String, String> OF_THIS_VERSION =

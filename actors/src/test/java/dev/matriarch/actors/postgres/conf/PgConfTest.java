@@ -24,8 +24,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("postgres")
 class PgConfTest {
   private static final String NASTY = "a'b\\c \"d\" #e\ttab\nline\r''\\'\\\\ $1 é ✓ \\n \\x41";
 

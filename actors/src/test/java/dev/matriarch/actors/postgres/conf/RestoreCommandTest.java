@@ -8,11 +8,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Timeline 10 may come up to 2/A5000010, and 12 up to 3/0. */
+@Tag("postgres")
 class RestoreCommandTest {
   private static final int SEGMENT_BYTES = 16 << 20;
   private static final int DONE = 7;

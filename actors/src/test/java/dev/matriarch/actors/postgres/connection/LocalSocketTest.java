@@ -13,9 +13,11 @@ import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** With a server that asks for a password by TCP, and by its socket for none. */
+@Tag("postgres")
 class LocalSocketTest {
   private static final Duration PATIENCE = PgFixture.PATIENCE;
   private static PgFixture fixture;
@@ -109,6 +111,7 @@ class LocalSocketTest {
     }
   }
 
+  @Tag("timing")
   @Test
   void anAnswerIsNotWaitedForForEver() throws Exception {
     try (var connection = as(Optional.empty()).open("test", PATIENCE);

@@ -13,8 +13,10 @@ import java.util.Optional;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("postgres")
 class LoginKeysTest {
   private static final String ALGORITHM = "PBKDF2WithHmacSHA256";
 

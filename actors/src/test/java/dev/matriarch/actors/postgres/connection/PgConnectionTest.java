@@ -25,11 +25,13 @@ import java.util.TimeZone;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.postgresql.util.PasswordUtil;
 
+@Tag("postgres")
 class PgConnectionTest {
   private static PgFixture fixture;
   private static Node primary;

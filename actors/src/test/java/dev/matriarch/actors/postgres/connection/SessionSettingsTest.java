@@ -15,9 +15,11 @@ import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** With defaults of server, database and role that would each break a session of the agent. */
+@Tag("postgres")
 class SessionSettingsTest {
   private static final List<String> HOSTILE =
       List.of(

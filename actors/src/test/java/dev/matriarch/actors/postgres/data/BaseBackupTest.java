@@ -30,10 +30,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("postgres")
 class BaseBackupTest {
   private static PgFixture fixture;
   private static Node primary;
@@ -50,6 +52,7 @@ class BaseBackupTest {
     fixture.close();
   }
 
+  @Tag("server")
   @Test
   void copyThroughASlotStartsAsAStandbyOfTheSource() throws Exception {
     var node = fixture.node("copied");

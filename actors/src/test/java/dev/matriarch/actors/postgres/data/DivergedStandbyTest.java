@@ -8,6 +8,7 @@ import dev.matriarch.actors.postgres.ServerLogsOnFailure;
 import dev.matriarch.actors.postgres.fence.FencedPair;
 import dev.matriarch.actors.postgres.sync.SyncWriter;
 import dev.matriarch.protocol.model.Lsn;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * What PostgreSQL does by itself, and why a standby is not told to follow before it is measured.
  */
 @ExtendWith(ServerLogsOnFailure.class)
+@Tag("postgres")
 class DivergedStandbyTest {
   @Test
   void aStandbyAheadOfTheForkConfirmsCommitsThatItCannotHave() throws Exception {

@@ -30,10 +30,12 @@ import java.util.Optional;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("postgres")
 class InitDbTest {
   private static PgFixture fixture;
 
@@ -47,6 +49,7 @@ class InitDbTest {
     fixture.close();
   }
 
+  @Tag("server")
   @Test
   void newClusterHasChecksumsUtf8AndAPasswordAndTheAgentsRoles() throws Exception {
     var node = fixture.node("fresh");

@@ -9,9 +9,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.LocalDateTime;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("postgres")
 class MoveAsideTest {
   private static final LocalDateTime NOW = LocalDateTime.of(2031, 2, 3, 4, 5, 6);
   private static final String SUFFIX = ".20310203T040506.diverged";

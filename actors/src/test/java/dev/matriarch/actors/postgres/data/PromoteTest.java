@@ -28,10 +28,12 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 @ExtendWith(ServerLogsOnFailure.class)
+@Tag("postgres")
 class PromoteTest {
   private static final Duration LONG = Duration.ofSeconds(20);
 
@@ -51,6 +53,7 @@ class PromoteTest {
     fixture.close();
   }
 
+  @Tag("server")
   @Test
   void promotionTakesTheReservedNumberAndStandbysFollowByReload() throws Exception {
     var c = fixture.standby("c", a);
@@ -90,6 +93,7 @@ class PromoteTest {
   }
 
   /** The order arrives when replay has asked for a WAL receiver that has not started yet. */
+  @Tag("timing")
   @Test
   void promotionDoesNotSitOutThePauseBetweenTwoLooksForAnUpstream() throws Exception {
     b.configure("wal_retrieve_retry_interval = '4s'");

@@ -23,8 +23,10 @@ import java.util.ArrayList;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("postgres")
 class RewindTest {
   private PgFixture fixture;
   private Node a;
@@ -59,6 +61,7 @@ class RewindTest {
     Files.write(killed.dataDir().resolve(PidFile.NAME), lines);
   }
 
+  @Tag("server")
   @Test
   void crashedAndDivergedPrimaryIsRewoundAndFollows() throws Exception {
     promote(4);

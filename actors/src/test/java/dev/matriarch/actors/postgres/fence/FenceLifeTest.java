@@ -33,11 +33,13 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A fence over stops, starts, demotions and cancelled operations. */
 @ExtendWith(ServerLogsOnFailure.class)
+@Tag("postgres")
 class FenceLifeTest {
   private static final Duration A_WHILE = Duration.ofMillis(400);
 
@@ -153,6 +155,7 @@ class FenceLifeTest {
     System.out.printf("fence by start with %d MB unreplayed: %s%n", unreplayed / 1_000_000, fenced);
   }
 
+  @Tag("server")
   @Test
   void aPrimaryIsStoppedAndBecomesAFencedStandby() throws Exception {
     try (var primary = new FencedNode(a);

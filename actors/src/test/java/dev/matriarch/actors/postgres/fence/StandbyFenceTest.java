@@ -31,11 +31,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** No commit is acknowledged behind a fence: a client writes while each of them goes up. */
 @ExtendWith(ServerLogsOnFailure.class)
+@Tag("postgres")
 class StandbyFenceTest {
   private FencedPair pair;
   private Node a;
@@ -53,6 +55,7 @@ class StandbyFenceTest {
     pair.close();
   }
 
+  @Tag("server")
   @Test
   void aStreamingStandbyIsFencedInPlaceAndFollowsAgain() throws Exception {
     try (var writer = new SyncWriter(a, "b")) {
@@ -95,6 +98,7 @@ class StandbyFenceTest {
     }
   }
 
+  @Tag("timing")
   @Test
   void aFenceInPlaceIsFast() throws Exception {
     try (var writer = new SyncWriter(a, "b")) {
@@ -170,6 +174,7 @@ class StandbyFenceTest {
   }
 
   /** A restart would take much longer on a host that is so busy. */
+  @Tag("timing")
   @Test
   void aStartupProcessThatGetsNoCpuForAMomentIsWaitedFor() throws Exception {
     var startup =

@@ -15,9 +15,11 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A lease ends in time where the guardian's clock is another one than the agent's. */
+@Tag("timing")
 class GuardianClockTest {
   /** Half a second of it must be left when the postmaster starts. */
   private static final Duration LEASE = Duration.ofSeconds(2);

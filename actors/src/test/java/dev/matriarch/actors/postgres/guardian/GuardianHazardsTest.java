@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What must not keep the guardian from ending a primary in time. */
+@Tag("timing")
 class GuardianHazardsTest {
   private static final int WRITERS = 4;
 
@@ -262,7 +263,6 @@ class GuardianHazardsTest {
   }
 
   @Test
-  @Tag("alone")
   void aGuardianWhoseCpuOthersKeepBusyIsInTime() throws Exception {
     Assumptions.assumeTrue(Runtime.getRuntime().availableProcessors() > 1, "one for the others");
     try (var instance = TestInstance.create()) {

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.actors.postgres.TestInstance;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What is said to the guardian is a deadline sooner or later: half a one would be another one. */
+@Tag("timing")
 class GuardianLinesTest {
   /**
    * Has thousands of lines come about when the guardian's waiting for them ends, and keeps it from

@@ -18,9 +18,11 @@ import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The supervisor's hand on a real guardian; a process that sleeps is its postmaster. */
+@Tag("timing")
 class GuardianLinkTest {
   private static final Duration TTL = Duration.ofSeconds(10);
   private static final Path PROGRAM =

@@ -20,8 +20,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("timing")
 class GuardianTest {
   private static final long STOP_MARGIN_MS = 500;
   private static final long EARLIEST_MS = STOP_MARGIN_MS + 100;
@@ -39,6 +41,15 @@ class GuardianTest {
 
   private static void assertGoneAt(Guardian guardian, long deadline) throws Exception {
     assertThat(TestInstance.endOf(guardian)).isBetween(deadline - EARLIEST_MS, deadline);
+  }
+
+  @Tag("server")
+  @Test
+  void aPrimaryWhoseLeaseIsNotRenewedIsStopped() throws Exception {
+    var guardian = instance.primary();
+    var deadline = TestInstance.in(Duration.ofSeconds(3));
+    assertThat(guardian.setDeadline(deadline)).isEqualTo(Guardian.Told.DELIVERED);
+    assertThat(TestInstance.endOf(guardian)).isGreaterThanOrEqualTo(deadline - EARLIEST_MS);
   }
 
   @Test

@@ -9,9 +9,11 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A guardian of the first protocol, which lives on while the agent above it is upgraded. */
+@Tag("timing")
 class GuardianUpgradeTest {
   private final TestInstance instance;
 

@@ -18,9 +18,11 @@ import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A file stands in for the device; what a driver would get is what is in it. */
+@Tag("timing")
 class WatchdogTest {
   private static final Duration TTL = Duration.ofSeconds(4);
   private static final Duration HALF = Duration.ofSeconds(-1);

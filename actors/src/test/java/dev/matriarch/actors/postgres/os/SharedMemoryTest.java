@@ -7,9 +7,11 @@ import dev.matriarch.actors.postgres.file.PidFile;
 import dev.matriarch.actors.postgres.process.RunningPostmaster;
 import dev.matriarch.actors.postgres.process.ServerProcesses;
 import java.util.OptionalLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What the kernel tells of a server's processes. */
+@Tag("postgres")
 class SharedMemoryTest {
   @Test
   void aBackendThatOutlivesItsPostmasterIsCounted() throws Exception {

@@ -19,10 +19,12 @@ import java.time.Duration;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 @ExtendWith(ServerLogsOnFailure.class)
+@Tag("postgres")
 class ArchiveCommandsTest {
   private PgFixture fixture;
   private Node a;

@@ -9,9 +9,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** It says what pg_controldata does, or nothing. */
+@Tag("postgres")
 class ControlFileTest {
   private final TestInstance instance;
 

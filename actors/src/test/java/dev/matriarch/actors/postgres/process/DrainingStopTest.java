@@ -28,6 +28,7 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,6 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A primary is stopped while a client of its WAL senders takes nothing any more. */
 @ExtendWith(ServerLogsOnFailure.class)
+@Tag("postgres")
 class DrainingStopTest {
   private static final Duration DRAIN = Duration.ofSeconds(1);
 
@@ -152,6 +154,7 @@ class DrainingStopTest {
     assertThat(detail(stop.join())).startsWith("stopped (fast)").doesNotContain("not every");
   }
 
+  @Tag("timing")
   @Test
   void aWalReceiverThatHangsDoesNotHoldTheStopUp() throws Exception {
     var primary = postgres.primary("primary");
@@ -162,6 +165,7 @@ class DrainingStopTest {
         .endsWith("not every standby or subscriber had received all WAL");
   }
 
+  @Tag("timing")
   @ParameterizedTest(name = "update_process_title = {0}")
   @ValueSource(strings = {"on", "off"})
   void oneThatHasMuchToTakeDoesNotEither(String titles) throws Exception {
@@ -180,6 +184,7 @@ class DrainingStopTest {
         .isGreaterThan(control(primary).checkpoint().lsn());
   }
 
+  @Tag("timing")
   @Test
   void aLogicalSubscriberThatHangsDoesNotHoldTheStopUpWhoeverKnocks() throws Exception {
     var primary = postgres.primary("primary");
@@ -201,6 +206,7 @@ class DrainingStopTest {
   }
 
   /** PostgreSQL waits a minute for what such a client has to say, although it would refuse it. */
+  @Tag("timing")
   @Test
   void clientsThatKnockDoNotHoldTheStopUp() throws Exception {
     var primary = postgres.primary("primary");

@@ -18,9 +18,11 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What is left of a server whose disk hangs once it was killed. */
+@Tag("postgres")
 class HeldProcessTest {
   private static final Duration SOON = Duration.ofMillis(200);
 
@@ -97,6 +99,7 @@ class HeldProcessTest {
     }
   }
 
+  @Tag("timing")
   @Test
   void aServerWhoseDiskHangsIsStoppedThoughItDoesNotGoAwayAndNothingStartsInItsPlace()
       throws Exception {

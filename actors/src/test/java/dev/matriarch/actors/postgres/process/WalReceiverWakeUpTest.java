@@ -10,11 +10,13 @@ import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A standby that would not try again for a day. */
 @ExtendWith(ServerLogsOnFailure.class)
+@Tag("postgres")
 class WalReceiverWakeUpTest {
   private PgFixture fixture;
 

@@ -12,9 +12,11 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A real standby, whose primary is shut down. */
+@Tag("postgres")
 class ArrivingWalTest {
   private PgFixture postgres;
   private final Queue<Position> told = new ConcurrentLinkedQueue<>();

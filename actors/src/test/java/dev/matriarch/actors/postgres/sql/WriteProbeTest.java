@@ -27,9 +27,11 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What one attempt says of a real server. */
+@Tag("postgres")
 class WriteProbeTest {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 

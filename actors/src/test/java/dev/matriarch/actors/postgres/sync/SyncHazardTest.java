@@ -34,11 +34,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** What a change must not do, where PostgreSQL would. */
 @ExtendWith(ServerLogsOnFailure.class)
+@Tag("postgres")
 class SyncHazardTest {
   private static final Incarnation B = incarnation("b", 2);
   private static final Incarnation C = incarnation("c", 3);
@@ -286,6 +288,7 @@ class SyncHazardTest {
   }
 
   /** How long changes take; printed for comparison. */
+  @Tag("timing")
   @Test
   void changesAreQuick() throws Exception {
     cluster.standby("b", B);

@@ -22,11 +22,13 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Values of {@code FIRST}, as they are set for chosen standbys: two of three. */
 @ExtendWith(ServerLogsOnFailure.class)
+@Tag("postgres")
 class SyncInOrderTest {
   private static final Incarnation LEADER = incarnation("a", 1);
   private static final Incarnation B = incarnation("Bob's \"other\", b", 0xBL);

@@ -29,10 +29,12 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 @ExtendWith(ServerLogsOnFailure.class)
+@Tag("postgres")
 class SyncSettingRolloutTest {
   private static final Incarnation LEADER = incarnation("a", 1);
   private static final Incarnation B = incarnation("Bob's \"other\", b", 0xBL);
@@ -65,6 +67,7 @@ class SyncSettingRolloutTest {
     assertThat(probes()).isEqualTo("0");
   }
 
+  @Tag("server")
   @Test
   void fromNobodyToAQuorumAndBackEachStepIsProven() throws Exception {
     var agent = cluster.agent(TIMING);

@@ -23,10 +23,12 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the one hand on PostgreSQL's synchronous setting says, also where it cannot do anything. */
+@Tag("postgres")
 class SyncSettingWriterTest {
   private static SyncScene scene;
   private SyncSettingWriter hand;

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.matriarch.deploy.verify;
+
+import org.jspecify.annotations.NullMarked;

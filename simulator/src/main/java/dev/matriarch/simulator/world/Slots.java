@@ -22,6 +22,7 @@ public final class Slots {
   public static final long FIRST_SEED = 1_000_000;
 
   private static final long TICK_US = 50_000;
+  private static final long REDEFINED_WITHIN_US = 30_000_000;
 
   /** What the consumer has read from one run of a primary. */
   private record Read(long run, long end) {}
@@ -31,6 +32,7 @@ public final class Slots {
   private final Map<Host, Read> read = new HashMap<>();
   private Dice dice = new Dice(0);
   private boolean created;
+  private long missingUs;
 
   Slots(World<?> world) {
     this.world = world;
@@ -112,13 +114,18 @@ public final class Slots {
     if (world.hostile && dice.hits(0.05)) {
       server.dropIdleSlots();
     }
+    if (primary.postgres.foreign) {
+      return; // only a leader marks the slot as created, and the consumer connects to the leader
+    }
     if (server.hasUsableLogical()) {
       created = true;
+      missingUs = 0;
       var end = Math.max(readFrom(primary), limit(primary, server));
       read.put(primary, new Read(primary.postgres.run(), end));
-    } else if (created && dice.hits(0.01)) {
+    } else if (created) {
+      missingUs += TICK_US;
       // The operator defines the slot again, and reinitializes the consumer.
-      created = false;
+      created = !dice.hits(0.01) && missingUs < REDEFINED_WITHIN_US;
     }
   }
 

@@ -1,0 +1,56 @@
+package dev.matriarch.simulator.election;
+
+import dev.matriarch.protocol.election.state.ElectionTiming;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.simulator.mutation.Mutation;
+import dev.matriarch.simulator.stage.Layout;
+import dev.matriarch.simulator.stage.Setup;
+import dev.matriarch.simulator.stage.Stage;
+import dev.matriarch.simulator.stage.Surroundings;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** Three members without random faults, for scenarios that a scenario file cannot express. */
+final class ScriptedCluster {
+  private static final long WITHIN_US = 60_000_000;
+
+  final ElectionWorld world;
+
+  ScriptedCluster(boolean synchronous) {
+    var members = Stream.of("a", "b", "c").map(NodeId::new).toList();
+    var dice = new LoadedDice(Map.of(members.getFirst(), 0.25, members.getLast(), 0.75));
+    var setup =
+        new Setup(
+            3,
+            ElectionTiming.FAST,
+            5_000,
+            10_000,
+            200_000,
+            0,
+            0,
+            0,
+            Long.MAX_VALUE,
+            0,
+            1 << 20,
+            synchronous,
+            false,
+            0,
+            false);
+    var stage =
+        new Stage(dice, setup, Surroundings.PLAIN, Layout.flat(), members, Optional.empty());
+    world = new ElectionWorld(stage, Mutation.NONE, Optional.empty());
+    world.hostile = false;
+    world.network.calm();
+  }
+
+  /** Runs the cluster until a host meets the condition, and returns that host. */
+  ElectionHost await(Predicate<ElectionHost> condition) {
+    var boundUs = world.time.nowUs() + WITHIN_US;
+    while (world.hosts().stream().noneMatch(condition) && world.time.nowUs() < boundUs) {
+      world.time.runUntil(world.time.nowUs() + 1_000, world.referee::check);
+    }
+    return world.hosts().stream().filter(condition).findFirst().orElseThrow();
+  }
+}

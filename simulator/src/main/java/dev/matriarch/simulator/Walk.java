@@ -54,6 +54,8 @@ public final class Walk {
         ? Replacements.areIn(seed)
         : world.mutation.needsReplacements()) {
       world.replacements.begin(seed);
+    } else if (world.mutation == Mutation.NONE) {
+      world.remedies.begin(seed);
     }
     return run(
         seed,

@@ -2,64 +2,61 @@ package dev.matriarch.simulator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.simulator.mark.ClientMark;
+import dev.matriarch.simulator.mark.Feature;
 import dev.matriarch.simulator.mark.Mark;
-import dev.matriarch.simulator.mark.Marks;
+import dev.matriarch.simulator.mark.RemedyMark;
+import dev.matriarch.simulator.mark.ReplacementMark;
+import dev.matriarch.simulator.mark.SlotMark;
 import dev.matriarch.simulator.mutation.Mutation;
-import java.util.EnumSet;
-import java.util.Optional;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.MethodOrderer;
-import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Walks whole clusters through faults, and then lets them recover; see {@code Referee} for what
- * never may happen and {@code Recovery} for what must.
+ * Runs clusters with the built-in election. {@code Referee} has the invariants, and {@code
+ * Recovery} what must follow the faults.
  *
- * <p>{@code -Dsim.seed=N} replays one walk and prints it; {@code -Dsim.seeds=FROM-TO} explores.
+ * <p>{@code -Dsim.seed=N} replays one run with its full trace; {@code -Dsim.seeds=FROM-TO} replaces
+ * the remaining seeds.
  */
-@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ElectionSimulationTest {
-  private static final long FIXED_SEEDS = 600;
+  private static final long LAST_SEED = 1_899;
+  private static final long SEEDS_THAT_REACH_ALL = 600;
 
-  private static final Marks ALL = new Marks();
+  @Test
+  void theFirstSeedsPassAndExerciseEveryFeature() {
+    var marks = Runs.ofFirstSeeds();
 
-  static LongStream seeds() {
-    var only = Long.getLong("sim.seed");
-    if (only != null) {
-      return LongStream.of(only);
-    }
-    var range = System.getProperty("sim.seeds", "0-" + (FIXED_SEEDS - 1)).split("-", 2);
-    return LongStream.rangeClosed(Long.parseLong(range[0]), Long.parseLong(range[1]));
-  }
-
-  @ParameterizedTest
-  @MethodSource("seeds")
-  @Order(1)
-  void oneLeaderAtATimeAndOneOnceTheFaultsEnd(long seed) {
-    var report =
-        Long.getLong("sim.seed") != null
-            ? Walk.traced(seed, Mutation.NONE, System.out::println)
-            : Walk.report(seed, Mutation.NONE, Optional.empty());
-    assertThat(report.failure()).as("seed %d", seed).isEmpty();
-    var marks = report.marks();
-    ALL.add(marks);
-    assertThat(marks.count(Mark.ELECTED)).as("elections in this walk").isPositive();
+    assertThat(Feature.withElection()).allMatch(it -> marks.runsWith(it) > 0);
   }
 
   @Test
-  @Order(2)
-  void theWalksReachEveryDangerousSituation() {
-    if (seeds().count() < FIXED_SEEDS) {
-      return; // somebody looks at a few walks only
+  @Tag("simulation")
+  void theRemainingSeedsPassAndReachEverySituation() {
+    var only = Long.getLong("sim.seed");
+    if (only != null) {
+      assertThat(Walk.traced(only, Mutation.NONE, System.out::println).failure()).isEmpty();
+      return;
     }
-    System.out.println("reached: " + ALL);
-    var missed = EnumSet.allOf(Mark.class);
-    missed.removeIf(it -> ALL.count(it) > 0);
-    assertThat(missed).as("situations that no walk reached").isEmpty();
-    assertThat(ALL.count(Mark.ELECTED)).as("elections").isGreaterThan(5 * seeds().count());
+    var range = System.getProperty("sim.seeds", Runs.FIRST_SEEDS + "-" + LAST_SEED).split("-", 2);
+    var from = Long.parseLong(range[0]);
+    var to = Long.parseLong(range[1]);
+    var count = to - from + 1;
+    assertThat(count).as("the number of seeds in sim.seeds").isPositive();
+
+    var marks = Runs.withElection(LongStream.rangeClosed(from, to));
+
+    System.out.println("reached: " + marks);
+    if (count >= SEEDS_THAT_REACH_ALL) {
+      Runs.assertReached(
+          marks,
+          Mark.values(),
+          SlotMark.values(),
+          ClientMark.values(),
+          ReplacementMark.values(),
+          RemedyMark.values());
+      assertThat(marks.count(Mark.ELECTED)).as("elections").isGreaterThan(5 * count);
+    }
   }
 }

@@ -7,83 +7,102 @@ import dev.matriarch.simulator.mutation.Rulebook;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * A rule whose absence goes unnoticed is either not needed or not tested.
  *
- * <p>Some are noticed by one walk in thousands, so the walk that did so last is tried first; any
- * other of the first {@value #SEEDS} will do. {@link MutationSceneTest} has the rules that walks do
- * not show.
+ * <p>Some rules are needed by one run in thousands, so each has a known seed. {@code
+ * MutationSceneTest} has the rules that random runs do not detect.
  */
+@Tag("simulation")
 class MutationTest {
-  private static final long SEEDS = 20_000;
-
-  private static final Map<Mutation, Long> NOTICED_LAST_BY = new EnumMap<>(Mutation.class);
+  /** Seed 0 detects the rules that are not listed. */
+  private static final Map<Mutation, Long> SEEDS = new EnumMap<>(Mutation.class);
 
   static {
-    NOTICED_LAST_BY.put(Mutation.GUARDIAN_TOLD_WHAT_REMAINS, 222L);
-    NOTICED_LAST_BY.put(Mutation.PROMOTION_WITHOUT_LEAVE, 195L);
-    NOTICED_LAST_BY.put(Mutation.LOST_STORE_KEEPS_ITS_ID, 43L);
-    NOTICED_LAST_BY.put(Mutation.LEASE_FROM_THE_ANSWER, 108L);
-    NOTICED_LAST_BY.put(Mutation.LEASE_FROM_A_MINORITY, 79L);
-    NOTICED_LAST_BY.put(Mutation.BEAT_NUMBERS_REPEAT, 99L);
-    NOTICED_LAST_BY.put(Mutation.LONGER_TTL_BEFORE_CHOSEN, 28L);
-    NOTICED_LAST_BY.put(Mutation.SILENCE_OF_THE_PRESENT_TTL, 26L);
-    NOTICED_LAST_BY.put(Mutation.PROMISED_IN_A_PAUSE, 110L);
-    NOTICED_LAST_BY.put(Mutation.RESUMED_UNGUARDED, 155L);
-    NOTICED_LAST_BY.put(Mutation.RECOVERED_UNHEARD, 26L);
-    NOTICED_LAST_BY.put(Mutation.ACCEPTS_AN_OLDER_BALLOT, 173L);
-    NOTICED_LAST_BY.put(Mutation.OUTGOING_VOTERS_NOT_ASKED, 92L);
-    NOTICED_LAST_BY.put(Mutation.MAXIMUM_LAG_IGNORED, 143L);
-    NOTICED_LAST_BY.put(Mutation.INHERITS_FROM_ONE_THAT_WROTE_NOTHING, 190L);
-    NOTICED_LAST_BY.put(Mutation.GOES_ON_DESPITE_ANOTHER_ELECTION, 136L);
-    NOTICED_LAST_BY.put(Mutation.GRANTS_DESPITE_A_NEWER_PROMISE, 216L);
-    NOTICED_LAST_BY.put(Mutation.BETTER_WAL_NOT_FETCHED, 409L);
-    NOTICED_LAST_BY.put(Mutation.FETCHED_UNDER_A_NEWER_PROMISE, 912L);
-    NOTICED_LAST_BY.put(Mutation.FOLLOWS_UNMEASURED, 51L);
-    NOTICED_LAST_BY.put(Mutation.LOST_STORE_KEEPS_ITS_DATA, 3022L);
-    NOTICED_LAST_BY.put(Mutation.STREAMED_TIMELINE_FORGOTTEN, 27L);
-    NOTICED_LAST_BY.put(Mutation.PROVEN_BEFORE_IN_FORCE, 217L);
-    NOTICED_LAST_BY.put(Mutation.NO_CATCH_UP, 1009L);
-    NOTICED_LAST_BY.put(Mutation.CONSUMERS_DO_NOT_WAIT, 16L);
-    NOTICED_LAST_BY.put(Mutation.AWAITED_SLOT_RESERVES_WAL, 16L);
-    NOTICED_LAST_BY.put(Mutation.SLOT_COPIES_IGNORED, 14L);
-    NOTICED_LAST_BY.put(Mutation.UNFENCED_PROMISE_COUNTS, 50L);
-    NOTICED_LAST_BY.put(Mutation.SECOND_SITE_OPTIONAL, 19L);
-    NOTICED_LAST_BY.put(Mutation.DEMOTED_WITHOUT_WAITING, 12L);
-    NOTICED_LAST_BY.put(Mutation.NO_RESUME_SCRIPT, 75L);
-    NOTICED_LAST_BY.put(Mutation.ADDRESS_FOR_THE_WHOLE_LEASE, 17L);
-    NOTICED_LAST_BY.put(Mutation.RELEASED_WITH_THE_ADDRESS, 8L);
-    NOTICED_LAST_BY.put(Mutation.REPLACED_BESIDE_A_PRIMARY, 10L);
-    NOTICED_LAST_BY.put(Mutation.ADOPTED_BEFORE_CHOSEN, 71L);
-    NOTICED_LAST_BY.put(Mutation.LINKED_WITHOUT_THE_CHECKPOINT, 5L);
-    NOTICED_LAST_BY.put(Mutation.UPGRADED_WITHOUT_STANDBYS, 7L);
+    SEEDS.put(Mutation.GUARDIAN_TOLD_WHAT_REMAINS, 222L);
+    SEEDS.put(Mutation.PROMOTION_WITHOUT_LEAVE, 195L);
+    SEEDS.put(Mutation.LOST_STORE_KEEPS_ITS_ID, 43L);
+    SEEDS.put(Mutation.LEASE_FROM_THE_ANSWER, 108L);
+    SEEDS.put(Mutation.LEASE_FROM_A_MINORITY, 79L);
+    SEEDS.put(Mutation.BEAT_NUMBERS_REPEAT, 99L);
+    SEEDS.put(Mutation.LONGER_TTL_BEFORE_CHOSEN, 28L);
+    SEEDS.put(Mutation.SILENCE_OF_THE_PRESENT_TTL, 41L);
+    SEEDS.put(Mutation.PROMISED_IN_A_PAUSE, 110L);
+    SEEDS.put(Mutation.RESUMED_UNGUARDED, 155L);
+    SEEDS.put(Mutation.RECOVERED_UNHEARD, 45L);
+    SEEDS.put(Mutation.ACCEPTS_AN_OLDER_BALLOT, 173L);
+    SEEDS.put(Mutation.OUTGOING_VOTERS_NOT_ASKED, 92L);
+    SEEDS.put(Mutation.MAXIMUM_LAG_IGNORED, 143L);
+    SEEDS.put(Mutation.INHERITS_FROM_ONE_THAT_WROTE_NOTHING, 190L);
+    SEEDS.put(Mutation.GOES_ON_DESPITE_ANOTHER_ELECTION, 192L);
+    SEEDS.put(Mutation.GRANTS_DESPITE_A_NEWER_PROMISE, 147L);
+    SEEDS.put(Mutation.BETTER_WAL_NOT_FETCHED, 409L);
+    SEEDS.put(Mutation.FETCHED_UNDER_A_NEWER_PROMISE, 912L);
+    SEEDS.put(Mutation.FOLLOWS_UNMEASURED, 51L);
+    SEEDS.put(Mutation.LOST_STORE_KEEPS_ITS_DATA, 3022L);
+    SEEDS.put(Mutation.STREAMED_TIMELINE_FORGOTTEN, 27L);
+    SEEDS.put(Mutation.PROVEN_BEFORE_IN_FORCE, 19L);
+    SEEDS.put(Mutation.NO_CATCH_UP, 1009L);
+    SEEDS.put(Mutation.CONSUMERS_DO_NOT_WAIT, 6L);
+    SEEDS.put(Mutation.AWAITED_SLOT_RESERVES_WAL, 21L);
+    SEEDS.put(Mutation.SLOT_COPIES_IGNORED, 3L);
+    SEEDS.put(Mutation.UNFENCED_PROMISE_COUNTS, 50L);
+    SEEDS.put(Mutation.SECOND_SITE_OPTIONAL, 19L);
+    SEEDS.put(Mutation.DEMOTED_WITHOUT_WAITING, 13L);
+    SEEDS.put(Mutation.NO_RESUME_SCRIPT, 75L);
+    SEEDS.put(Mutation.ADDRESS_FOR_THE_WHOLE_LEASE, 17L);
+    SEEDS.put(Mutation.RELEASED_WITH_THE_ADDRESS, 8L);
+    SEEDS.put(Mutation.REPLACED_BESIDE_A_PRIMARY, 10L);
+    SEEDS.put(Mutation.ADOPTED_BEFORE_CHOSEN, 47L);
+    SEEDS.put(Mutation.LINKED_WITHOUT_THE_CHECKPOINT, 7L);
+    SEEDS.put(Mutation.UPGRADED_WITHOUT_STANDBYS, 7L);
+    SEEDS.put(Mutation.GUARDIAN_WITHOUT_MARGIN, 12L);
+    SEEDS.put(Mutation.RELEASED_BEFORE_STOPPED, 3L);
+    SEEDS.put(Mutation.EVIDENCE_IGNORED, 1L);
+    SEEDS.put(Mutation.SUSPECTS_WHILE_CUT_OFF, 12L);
+    SEEDS.put(Mutation.DRIFT_NOT_SUBTRACTED, 3L);
+    SEEDS.put(Mutation.NO_GRANT_ON_ACCEPT, 2L);
+    SEEDS.put(Mutation.NO_SILENCE_AFTER_RESTART, 3L);
+    SEEDS.put(Mutation.DOES_NOT_STAND_AGAIN, 10L);
+    SEEDS.put(Mutation.FOUNDED_BESIDE_DATA, 10L);
+    SEEDS.put(Mutation.PROMISE_NOT_SAVED, 19L);
+    SEEDS.put(Mutation.OWN_RECORD_ADOPTED, 2L);
+    SEEDS.put(Mutation.TIMELINE_FROM_OWN_DATA, 2L);
+    SEEDS.put(Mutation.INHERITS_WITH_LESS_WAL, 9L);
+    SEEDS.put(Mutation.FENCED_WITHOUT_STOPPING_THE_STREAM, 2L);
+    SEEDS.put(Mutation.READ_QUORUM_ONE_SMALLER, 8L);
+    SEEDS.put(Mutation.BETTER_WAL_IGNORED, 6L);
+    SEEDS.put(Mutation.WINNER_DOES_NOT_JOIN, 8L);
+    SEEDS.put(Mutation.PROMOTED_WITHOUT_THE_SETTING, 48L);
+    SEEDS.put(Mutation.FULL_REPLAY_NOT_AWAITED, 4L);
+    SEEDS.put(Mutation.HAND_PROMOTED_DATA_COUNT, 10L);
+    SEEDS.put(Mutation.CHILD_STAYS_WITH_ITS_PARENT, 1L);
+    SEEDS.put(Mutation.RECORD_BEFORE_POSTGRES, 10L);
+    SEEDS.put(Mutation.POSTGRES_BEFORE_RECORD, 4L);
+    SEEDS.put(Mutation.LOST_SLOT_RECREATED, 2L);
   }
 
-  static Stream<Mutation> mutations() {
-    return Rulebook.all().stream().filter(it -> !it.isRare()).map(Rulebook.Rule::off);
+  static Stream<Rulebook.Rule> rules() {
+    return Rulebook.all().stream().filter(it -> !it.isRare());
   }
 
   @ParameterizedTest
-  @MethodSource("mutations")
-  void walksNoticeThatARuleIsOff(Mutation mutation) {
-    var last = NOTICED_LAST_BY.getOrDefault(mutation, 0L);
-    var noticedBy =
-        LongStream.concat(LongStream.of(last), LongStream.range(0, SEEDS))
-            .filter(seed -> isNoticed(seed, mutation))
-            .findFirst();
-    assertThat(noticedBy).as("a walk that notices " + mutation).isPresent();
-    System.out.printf("%s is noticed by seed %d%n", mutation, noticedBy.getAsLong());
-  }
+  @MethodSource("rules")
+  void aRunDetectsThatARuleIsDisabled(Rulebook.Rule rule) {
+    long seed = SEEDS.getOrDefault(rule.off(), 0L);
 
-  private static boolean isNoticed(long seed, Mutation mutation) {
-    return Walk.report(seed, mutation, Optional.empty())
-        .failure()
-        .filter(it -> mutation.isNoticedBy(it.kind()))
+    var failure = Walk.report(seed, rule.off(), Optional.empty()).failure();
+
+    assertThat(failure.filter(it -> rule.off().isNoticedBy(it.kind())))
+        .withFailMessage(
+            "seed %d no longer detects %s. Find another with: matriarch simulate --without %s"
+                + " --seeds 20000 --jobs 2",
+            seed, rule.off(), rule.name())
         .isPresent();
   }
 }

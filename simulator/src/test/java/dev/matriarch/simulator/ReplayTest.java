@@ -7,9 +7,11 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A seed that somebody tells of is worth something only if it shows the same everywhere. */
+@Tag("simulation")
 class ReplayTest {
   private static final int SEEDS = 12;
 

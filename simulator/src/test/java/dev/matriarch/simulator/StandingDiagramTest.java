@@ -2,11 +2,9 @@ package dev.matriarch.simulator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.simulator.mutation.Mutation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Optional;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
@@ -20,14 +18,10 @@ class StandingDiagramTest {
   private static final Path PAGE = Path.of("../docs/development/election.md");
   private static final String BEGIN = "```mermaid\nstateDiagram-v2\n";
   private static final String END = "```";
-  private static final int WALKS = 120;
 
   @Test
   void thePictureShowsEveryWayThatNodesGo() throws IOException {
-    var ways = new TreeSet<String>();
-    for (var seed = 0; seed < WALKS; seed++) {
-      ways.addAll(Walk.report(seed, Mutation.NONE, Optional.empty()).marks().moves());
-    }
+    var ways = new TreeSet<>(Runs.ofFirstSeeds().moves());
     var page = Files.readString(PAGE);
     var from = page.indexOf(BEGIN) + BEGIN.length();
     var to = page.indexOf(END, from);

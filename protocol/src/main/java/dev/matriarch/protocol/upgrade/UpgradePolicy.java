@@ -96,7 +96,8 @@ public final class UpgradePolicy {
     return problems;
   }
 
-  private static Optional<String> keepProblem(NodeView view, UpgradePlan plan) {
+  /** Why the plan cannot satisfy {@code --keep}. */
+  public static Optional<String> keepProblem(NodeView view, UpgradePlan plan) {
     var keep = plan.options().keep();
     if (keep.equals(Optional.of(UpgradeRequest.Options.KEEP_NONE))) {
       return Optional.empty();

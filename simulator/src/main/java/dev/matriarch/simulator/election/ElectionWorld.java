@@ -43,6 +43,7 @@ public final class ElectionWorld extends World<ElectionHost> {
   private static final long HOSTILE_US = 40_000_000;
 
   public final Replacements replacements = new Replacements(this);
+  public final Remedies remedies = new Remedies(this);
   final Upgrades upgrades = new Upgrades(this);
   final Restores restores = new Restores(this);
   final Setup setup;
@@ -108,6 +109,7 @@ public final class ElectionWorld extends World<ElectionHost> {
     hostile = false;
     cascades.end();
     faults.end();
+    remedies.stopOtherClusters();
     restores.awaited(new Recovery(this));
     replacements.awaited(new Recovery(this));
     new Recovery(this).awaited();

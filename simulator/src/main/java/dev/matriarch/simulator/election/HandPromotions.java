@@ -3,7 +3,6 @@ package dev.matriarch.simulator.election;
 import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.timeline.TimelineOwnership;
-import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.world.Postgres;
 import java.util.List;
@@ -47,28 +46,16 @@ final class HandPromotions {
         });
   }
 
-  /**
-   * Not to a number that the record gave it: that cannot be told from its own promotion. And not
-   * where it alone may hold more than {@code maximum_lag_on_failover}: nobody else would lead then.
-   */
+  /** Not to a timeline that the record gave it: that looks like the agent's own promotion. */
   private boolean mayBe(ElectionHost host) {
-    var isMissed = !world.setup.synchronous() && world.setup.lagMaxBytes() < MISSED_BYTES;
     var history = host.disk.record().map(ClusterRecord::history).orElse(List.of());
-    var ofAnotherCluster =
-        !host.postgres
-            .wal
-            .map(Wal::systemIdentifier)
-            .equals(host.disk.record().flatMap(ClusterRecord::systemIdentifier));
-    return !isMissed
-        && host.postgres.phase == Postgres.Phase.STANDBY
+    return host.postgres.phase == Postgres.Phase.STANDBY
         && !host.postgres.stopping
         && host.postgres.hasReplayed()
         && host.agent.isUp()
         && host.agent.state.standing() instanceof ElectionRole.Idle
         && !TimelineOwnership.isGiven(
             host.id, host.postgres.timeline() + 1, host.postgres.promotedTo, history)
-        // Another cluster's primary is never stopped, and its member does not vote while it runs.
-        && (!ofAnotherCluster || world.referee.canSpareVote(host))
-        && world.referee.canSpareData(host);
+        && world.remedies.mayLoseData(host);
   }
 }

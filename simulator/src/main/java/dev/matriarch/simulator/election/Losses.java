@@ -10,10 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/**
- * What the adversary does to stores and data: never more at once than a cluster can spare, and
- * never one soon after another.
- */
+/** Destroys voter state and data, within the limits of {@link Remedies} and a few seconds apart. */
 final class Losses {
   private static final long APART_US = 4_000_000;
   private static final long FORGOTTEN_MAX = 200;
@@ -52,7 +49,7 @@ final class Losses {
         host.on
             && host.postgres.primaryOn().isEmpty()
             && world.time.nowUs() >= nextAtUs
-            && world.referee.canSpareStore(host);
+            && world.remedies.mayLoseStore(host);
     if (may) {
       nextAtUs = world.time.nowUs() + APART_US;
     }
@@ -118,7 +115,7 @@ final class Losses {
             && host.postgres.wal.isPresent()
             && world.time.nowUs() >= nextAtUs
             && world.setup.synchronous()
-            && world.referee.canSpareData(host);
+            && world.remedies.mayLoseData(host);
     if (may) {
       nextAtUs = world.time.nowUs() + APART_US;
       world.marks.reached(how);

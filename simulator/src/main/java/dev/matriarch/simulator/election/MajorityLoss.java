@@ -39,6 +39,11 @@ final class MajorityLoss {
         host.crash(world.dice.between(10_000_000, 15_000_000));
       }
     }
+    recoverOn(survivor);
+  }
+
+  /** Runs {@code matriarch recover-majority}. */
+  void recoverOn(ElectionHost survivor) {
     world.marks.reached(Mark.MAJORITY_RECOVERED);
     world.trace.note(survivor.id, () -> "*** an operator goes on with it alone");
     survivor.agent.crash();
@@ -60,7 +65,7 @@ final class MajorityLoss {
     return survivor.accepting(new VersionedRecord(new Version(ballot, 1), record)).fenced(false);
   }
 
-  private static boolean canGoOn(ElectionHost host) {
+  static boolean canGoOn(ElectionHost host) {
     return host.on
         && !host.witness
         && host.postgres.wal.isPresent()

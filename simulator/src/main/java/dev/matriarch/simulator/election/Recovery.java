@@ -26,7 +26,7 @@ final class Recovery {
 
   void awaited() {
     world.pauses.end();
-    stopOtherClusters();
+    world.remedies.apply(this);
     becomesWell("the faults ended");
     var changeBound = world.time.nowUs() + CHANGE_WITHIN_US;
     while (!changed() && world.time.nowUs() < changeBound) {}
@@ -50,16 +50,6 @@ final class Recovery {
         .ifPresent(it -> {
           throw new Violation("in the end " + it);
         });
-  }
-
-  /** The operator stops another cluster's primary if the election needs that member's vote. */
-  private void stopOtherClusters() {
-    for (var host : world.hosts()) {
-      if (world.referee.runsAnotherCluster(host) && !world.referee.canSpareVote(host)) {
-        host.note(() -> "*** an operator stops the primary of another cluster");
-        host.postgres.stop(false);
-      }
-    }
   }
 
   /**

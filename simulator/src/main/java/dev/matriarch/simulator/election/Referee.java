@@ -31,6 +31,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Sees everything, and tells what never may happen. */
@@ -348,22 +349,20 @@ final class Referee {
    * may still be adopted keep a majority of intact stores and a read quorum without it.
    */
   boolean canSpareStore(ElectionHost host) {
-    if (chosen.isEmpty() || chosen.lastEntry().getValue().systemIdentifier().isEmpty()) {
-      return false;
-    }
-    return canSpareData(host)
-        && host.postgres.foreign == host.postgres.disowned
-        && foundsNothing(host)
-        && canSpareVote(host);
+    return canRepairStore(host) && canSpareData(host) && isQuorum(it -> it != host);
   }
 
-  boolean canSpareVote(ElectionHost host) {
-    var others =
-        world.hosts().stream()
-            .filter(it -> it != host && !runsAnotherCluster(it))
-            .map(it -> it.disk.voter())
-            .toList();
-    return adoptable().values().stream().allMatch(it -> it.isQuorum(others));
+  /** Whether an operator could repair the cluster without a backup after this loss. */
+  boolean canRepairStore(ElectionHost host) {
+    return canRepairData(host)
+        && host.postgres.foreign == host.postgres.disowned
+        && foundsNothing(host);
+  }
+
+  /** Whether these hosts are a quorum of every record that a winner may adopt. */
+  boolean isQuorum(Predicate<ElectionHost> votes) {
+    var voters = world.hosts().stream().filter(votes).map(it -> it.disk.voter()).toList();
+    return adoptable().values().stream().allMatch(it -> it.isQuorum(voters));
   }
 
   /** Another cluster's primary is never stopped, and its member does not vote while it runs. */
@@ -392,14 +391,9 @@ final class Referee {
     return knowing > world.members().size() - (world.members().size() / 2 + 1);
   }
 
-  /**
-   * As above, for the data alone. Without a synchronous set nobody else may hold enough of what the
-   * leader was heard to hold.
-   */
-  boolean canSpareData(ElectionHost host) {
-    var isMissed = !promisesCommits() && world.setup.lagMaxBytes() < HandPromotions.MISSED_BYTES;
-    if (isMissed
-        || chosen.isEmpty()
+  /** Whether an operator could repair the cluster without a backup after this loss. */
+  boolean canRepairData(ElectionHost host) {
+    if (chosen.isEmpty()
         || host.postgres.primaryOn().isPresent()
         || isOnlyInData(host)
         || world.replacements.protects(host)) {
@@ -414,9 +408,18 @@ final class Referee {
             .filter(it -> identifier.equals(it.postgres.wal.map(Wal::systemIdentifier)))
             .toList();
     // A member that has lost its record does not start PostgreSQL until it hears from a leader.
-    if (identifier.isEmpty()
-        || held.size() < 2
-        || held.stream().allMatch(it -> it.disk.record().isEmpty())) {
+    return identifier.isPresent()
+        && held.size() >= 2
+        && held.stream().anyMatch(it -> it.disk.record().isPresent());
+  }
+
+  /**
+   * Whether the cluster can elect a leader without the data of {@code host}. Without a synchronous
+   * set, all other members may lag too far behind it.
+   */
+  boolean canSpareData(ElectionHost host) {
+    var isMissed = !promisesCommits() && world.setup.lagMaxBytes() < HandPromotions.MISSED_BYTES;
+    if (isMissed || !canRepairData(host)) {
       return false;
     }
     var intact = new HashSet<Incarnation>();

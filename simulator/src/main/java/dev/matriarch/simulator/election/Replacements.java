@@ -50,9 +50,7 @@ public final class Replacements {
 
   /** Whether the run of this seed has them, if no rule is switched off. */
   public static boolean areIn(long seed) {
-    return seed >= Slots.FIRST_SEED
-        && !Slots.areIn(seed)
-        && new Dice(Long.reverse(seed)).hits(0.55);
+    return !Slots.areIn(seed) && new Dice(Long.reverse(seed)).hits(0.55);
   }
 
   /** Before the run. */

@@ -1,6 +1,7 @@
 package dev.matriarch.simulator.election;
 
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.UpgradeRequest;
@@ -8,6 +9,7 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.PreparedUpgrade;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.SyncSet;
+import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.upgrade.UpgradePlan;
 import dev.matriarch.protocol.upgrade.UpgradePolicy;
 import dev.matriarch.simulator.basis.Dice;
@@ -32,14 +34,13 @@ import java.util.stream.Stream;
  * own around the proposal. The node machine and the election make all decisions; nobody repairs
  * anything by hand.
  */
-public final class Upgrades {
+final class Upgrades {
   private static final long EVERY_US = 20_000;
   private static final long SETTLED_WITHIN_US = 5_000_000;
   private static final Duration LIMIT = Duration.ofSeconds(3);
 
-  private static final UpgradeRequest.Options OPTIONS =
-      new UpgradeRequest.Options(
-          99, Optional.of(UpgradeRequest.Options.KEEP_NONE), LIMIT.toSeconds(), false);
+  private static final int VERSION = 99;
+  private static final Optional<String> KEEP_NONE = Optional.of(UpgradeRequest.Options.KEEP_NONE);
 
   /** An upgrade that may have been proposed, and the end of the WAL that it has converted. */
   private record Proposal(
@@ -58,7 +59,7 @@ public final class Upgrades {
   }
 
   /** Whether the run of this seed has them, in place of the other {@link Replacements}. */
-  public static boolean areIn(long seed) {
+  static boolean areIn(long seed) {
     return Replacements.areIn(seed) && new Dice(Long.rotateLeft(seed, 23)).hits(0.5);
   }
 
@@ -107,12 +108,14 @@ public final class Upgrades {
         .ifPresent(leader -> {
           var supervisor = leader.agent.supervisor();
           var view = supervisor.view();
-          if (UpgradePolicy.obstacle(view, OPTIONS.to()).isPresent()) {
+          if (UpgradePolicy.obstacle(view, VERSION).isPresent()) {
             return;
           }
           // Members that do not replicate are no reason to refuse here, which makes harder cases.
-          var plan = UpgradePolicy.plan(view, OPTIONS, world.nextId(), "");
-          leader.note(() -> "*** an operator upgrades the cluster");
+          var plan = drawPlan(view);
+          leader.note(() ->
+              "*** an operator upgrades the cluster, keeping "
+                  + plan.kept().map(NodeId::value).orElse("none"));
           supervisor.beginOutage(
               LIMIT,
               answer -> {
@@ -126,6 +129,18 @@ public final class Upgrades {
                 dice.between(0, 1_500_000), now -> new NodeInput.OutageCanceled(now, "--abort"));
           }
         });
+  }
+
+  /** If the command refuses the drawn {@code --keep}, the operator uses {@code --keep none}. */
+  private UpgradePlan drawPlan(NodeView view) {
+    var named = Optional.of(dice.of(world.hosts()).id.value());
+    var plan = plan(view, dice.hits(0.6) ? Optional.empty() : dice.of(List.of(named, KEEP_NONE)));
+    return UpgradePolicy.keepProblem(view, plan).isEmpty() ? plan : plan(view, KEEP_NONE);
+  }
+
+  private UpgradePlan plan(NodeView view, Optional<String> keep) {
+    var options = new UpgradeRequest.Options(VERSION, keep, LIMIT.toSeconds(), false);
+    return UpgradePolicy.plan(view, options, world.nextId(), "");
   }
 
   private void awaitStop(ElectionHost leader, Supervisor supervisor, UpgradePlan plan) {
@@ -152,12 +167,16 @@ public final class Upgrades {
     var members = Stream.concat(Stream.of(leader.id), plan.linked().stream()).toList();
     var change = new RecordChange.Replace(plan.id(), "upgraded@" + plan.id(), 0, 1, members);
     var upgrade = new PreparedUpgrade(change, checkpoint);
+    var supervisor = leader.agent.supervisor();
+    if (plan.kept().map(world::host).filter(it -> !hasReplayed(it, upgrade)).isPresent()) {
+      supervisor.later(0, now -> new NodeInput.OutageCanceled(now, "the old data cannot be kept"));
+      return;
+    }
     var linked =
         plan.linked().stream()
             .map(world::host)
-            .filter(it -> it.agent.isUp() && it.converted.fits(upgrade) && dice.hits(0.8))
+            .filter(it -> hasReplayed(it, upgrade) && dice.hits(0.8))
             .toList();
-    var supervisor = leader.agent.supervisor();
     var hasEnough =
         world.mutation == Mutation.UPGRADED_WITHOUT_STANDBYS
             || linked.size() >= UpgradePolicy.linksNeeded(supervisor.view(), plan);
@@ -188,6 +207,10 @@ public final class Upgrades {
     }
   }
 
+  private static boolean hasReplayed(ElectionHost standby, PreparedUpgrade upgrade) {
+    return standby.agent.isUp() && standby.converted.fits(upgrade);
+  }
+
   private void requireCopies(Proposal proposal) {
     var set = world.referee.firstChosen(proposal.change()).flatMap(ClusterRecord::sync);
     var promised = Math.max(2, set.map(SyncSet::copies).orElse(0));
@@ -210,7 +233,10 @@ public final class Upgrades {
             written.getOrDefault(proposal.converted().systemIdentifier(), end).compareTo(end) <= 0,
             () -> "the upgraded data lacks WAL that was written after " + end);
         requireCopies(proposal);
-        world.marks.reached(ReplacementMark.UPGRADED_BY_THE_AGENTS);
+        world.marks.reached(
+            proposal.plan().kept().isPresent()
+                ? ReplacementMark.UPGRADED_KEEPING_A_MEMBER
+                : ReplacementMark.UPGRADED_KEEPING_NONE);
       }
     }
   }

@@ -3,7 +3,8 @@ package dev.matriarch.simulator.mark;
 /** What runs must reach in which an operator replaces the cluster's data. */
 public enum ReplacementMark implements Situation {
   UPGRADED,
-  UPGRADED_BY_THE_AGENTS,
+  UPGRADED_KEEPING_A_MEMBER,
+  UPGRADED_KEEPING_NONE,
   UPGRADE_ABORTED,
   RESTORED,
   RESTORED_BY_THE_AGENT,

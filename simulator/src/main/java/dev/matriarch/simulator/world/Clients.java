@@ -28,7 +28,7 @@ public final class Clients {
 
   /** Whether the run of this seed has them, if no rule is switched off. None with slots does. */
   public static boolean areIn(long seed) {
-    return seed >= Slots.FIRST_SEED && !new Dice(Long.reverse(seed)).hits(0.8);
+    return !new Dice(Long.reverse(seed)).hits(0.8);
   }
 
   /** Before the run. Members with Patroni have neither. */

@@ -5,6 +5,7 @@ import dev.matriarch.protocol.slot.SlotNames;
 import dev.matriarch.simulator.basis.Dice;
 import dev.matriarch.simulator.basis.NotWell;
 import dev.matriarch.simulator.basis.Wal;
+import dev.matriarch.simulator.mark.SlotMark;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -87,6 +88,7 @@ record SlotRecovery(World<?> world, Slots slots, Dice dice) {
     // With etcd, a member cannot fetch WAL that only another has.
     primary.commitsHang = true;
     world.time.runUntil(world.time.nowUs() + 2 * LOOK_EVERY_US, () -> {});
+    world.marks.reached(SlotMark.FAILED_OVER_WITH_ONE_COPY);
     primary.crash(2 * PATIENCE_US);
     await(() -> primary().isPresent());
     primary()

@@ -4,6 +4,7 @@ import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.simulator.basis.Dice;
 import dev.matriarch.simulator.basis.Violation;
+import dev.matriarch.simulator.mark.SlotMark;
 import dev.matriarch.simulator.mutation.Mutation;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -18,9 +19,6 @@ import java.util.Optional;
  * <p>Slots change elections, so only some runs have them, and they have their own random numbers.
  */
 public final class Slots {
-  /** Runs below it are the same as without this model. */
-  public static final long FIRST_SEED = 1_000_000;
-
   private static final long TICK_US = 50_000;
   private static final long REDEFINED_WITHIN_US = 30_000_000;
 
@@ -40,7 +38,7 @@ public final class Slots {
 
   /** Whether the run of this seed has slots, if no rule is switched off. */
   public static boolean areIn(long seed) {
-    return seed >= FIRST_SEED && new Dice(Long.reverse(seed)).hits(0.25);
+    return new Dice(Long.reverse(seed)).hits(0.25);
   }
 
   /** Before the run. Patroni's handling of slots is not modeled. */
@@ -120,6 +118,7 @@ public final class Slots {
     if (server.hasUsableLogical()) {
       created = true;
       missingUs = 0;
+      world.marks.reached(SlotMark.CONSUMER_SERVED);
       var end = Math.max(readFrom(primary), limit(primary, server));
       read.put(primary, new Read(primary.postgres.run(), end));
     } else if (created) {

@@ -2,19 +2,20 @@ package dev.matriarch.simulator.etcd;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.simulator.FreshSeeds;
+import dev.matriarch.simulator.Runs;
 import dev.matriarch.simulator.Walk;
 import dev.matriarch.simulator.etcd.mutation.StoreRule;
-import dev.matriarch.simulator.mark.Marks;
+import dev.matriarch.simulator.mark.Feature;
+import dev.matriarch.simulator.mark.SlotMark;
 import dev.matriarch.simulator.mark.StoreMark;
 import dev.matriarch.simulator.mark.WalkReport;
-import java.io.IOException;
 import java.util.Arrays;
-import java.util.List;
+import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -24,22 +25,28 @@ import org.junit.jupiter.params.provider.MethodSource;
  * {@link StoreRecovery} for what must.
  */
 class StoreSimulationTest {
-  private static final int FIXED = 300;
-  private static final int FRESH = 300;
+  private static final int FIRST_SEEDS = 100;
+  private static final int ALL_SEEDS = 700;
 
-  /** A rule is noticed by one of so many walks, and first of all by the one that did so last. */
-  private static final int WITHOUT_A_RULE = 2_000;
+  /** Seed 0 detects the rules that are not listed. */
+  private static final Map<StoreRule, Long> SEEDS = new EnumMap<>(StoreRule.class);
 
-  private static final Map<StoreRule, Long> NOTICED_LAST_BY =
-      Map.of(
-          StoreRule.DRIFT, 172L,
-          StoreRule.STATUS_UNCHANGED, 2332L,
-          StoreRule.RENEWAL_CONFIRMED, 258L,
-          StoreRule.HEIRS_WAIT, 153L,
-          StoreRule.FIRST_READING, 1087L,
-          StoreRule.ALL_AGREE, 117L,
-          StoreRule.HEARD_WITHOUT_STORE, 222L,
-          StoreRule.WAIT_AFTER_FULL, 240L);
+  static {
+    SEEDS.put(StoreRule.DRIFT, 172L);
+    SEEDS.put(StoreRule.STATUS_UNCHANGED, 2332L);
+    SEEDS.put(StoreRule.RENEWAL_CONFIRMED, 258L);
+    SEEDS.put(StoreRule.HEIRS_WAIT, 153L);
+    SEEDS.put(StoreRule.FIRST_READING, 1087L);
+    SEEDS.put(StoreRule.ALL_AGREE, 117L);
+    SEEDS.put(StoreRule.HEARD_WITHOUT_STORE, 222L);
+    SEEDS.put(StoreRule.WAIT_AFTER_FULL, 240L);
+    SEEDS.put(StoreRule.TOLD_TIMELINE, 4L);
+    SEEDS.put(StoreRule.OWN_LEADERSHIP, 2L);
+    SEEDS.put(StoreRule.MARK_STAYS, 23L);
+    SEEDS.put(StoreRule.KNOWS_IT_LEFT, 10L);
+    SEEDS.put(StoreRule.VOTES, 17L);
+    SEEDS.put(StoreRule.SET_OF_HEIR, 25L);
+  }
 
   /**
    * Walks hardly ever need the others: {@code LeadershipTest}, {@code LeavingMachineTest}, {@code
@@ -50,54 +57,34 @@ class StoreSimulationTest {
   }
 
   @Test
-  void oneLeaderAtATimeAndOneOnceTheFaultsEnd() {
-    var reports = walk(0, FIXED);
+  void theFirstSeedsPassAndExerciseEveryFeature() {
+    var marks = Runs.withEtcd(LongStream.range(0, FIRST_SEEDS));
 
-    var marks = new Marks();
-    reports.forEach(it -> marks.add(it.marks()));
-    System.out.println("reached: " + marks);
-    assertThat(Arrays.stream(StoreMark.values()).filter(it -> !it.isRare() && marks.count(it) == 0))
-        .as("situations that no walk reached")
-        .isEmpty();
+    assertThat(Feature.withEtcd()).allMatch(it -> marks.runsWith(it) > 0);
   }
 
   @Test
-  void nothingUnsafeHappensInWalksThatNobodyHasSeen() throws IOException, InterruptedException {
-    var first = FreshSeeds.first(FRESH);
-    System.out.printf("matriarch simulate --store --seed %d --seeds %d%n", first, FRESH);
+  @Tag("simulation")
+  void theRemainingSeedsPassAndReachEverySituation() {
+    var marks = Runs.withEtcd(LongStream.range(FIRST_SEEDS, ALL_SEEDS));
 
-    assertThat(walk(first, FRESH)).hasSize(FRESH);
-  }
-
-  private static List<WalkReport> walk(long first, int many) {
-    var reports =
-        LongStream.range(first, first + many)
-            .parallel()
-            .mapToObj(seed -> Walk.withEtcd(seed, Optional.empty(), Optional.empty()))
-            .toList();
-    assertThat(reports.stream().filter(it -> it.failure().isPresent()).findFirst())
-        .as("to replay it: matriarch simulate --store --trace --seed …")
-        .isEmpty();
-    return reports;
+    System.out.println("reached: " + marks);
+    Runs.assertReached(marks, StoreMark.values(), SlotMark.values());
   }
 
   @ParameterizedTest
   @MethodSource("rules")
-  void walksNoticeThatARuleIsOff(StoreRule rule) {
-    var last = NOTICED_LAST_BY.getOrDefault(rule, 0L);
-    var noticedBy =
-        LongStream.concat(LongStream.of(last), LongStream.range(0, WITHOUT_A_RULE))
-            .filter(seed -> isNoticed(seed, rule))
-            .findFirst();
+  @Tag("simulation")
+  void aRunDetectsThatARuleIsDisabled(StoreRule rule) {
+    long seed = SEEDS.getOrDefault(rule, 0L);
 
-    assertThat(noticedBy).as("a walk that notices that %s is off", rule).isPresent();
-    System.out.printf("%s is noticed by seed %d%n", rule, noticedBy.getAsLong());
-  }
+    var failure = Walk.withEtcd(seed, Optional.of(rule), Optional.empty()).failure();
 
-  private static boolean isNoticed(long seed, StoreRule rule) {
-    return Walk.withEtcd(seed, Optional.of(rule), Optional.empty())
-        .failure()
-        .filter(it -> it.kind() == WalkReport.Kind.VIOLATION)
+    assertThat(failure.filter(it -> it.kind() == WalkReport.Kind.VIOLATION))
+        .withFailMessage(
+            "seed %d no longer detects %s. Find another with: matriarch simulate --store"
+                + " --without %s --seeds 20000 --jobs 2",
+            seed, rule, rule.text())
         .isPresent();
   }
 }

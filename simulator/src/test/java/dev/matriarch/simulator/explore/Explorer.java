@@ -4,13 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiPredicate;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** Visits every state that a scene can reach, the nearest first. */
 public final class Explorer {
-  private static final int LOOK_EVERY = 1024;
-
   private final Model model;
   private final Visited visited = new Visited();
   private List<int[]> layer = new ArrayList<>();
@@ -35,14 +32,13 @@ public final class Explorer {
    * Explores.
    *
    * @param maxStates it ends there, incomplete
-   * @param goesOn asked now and then; false ends it, incomplete
    * @throws IllegalArgumentException if the scene opens with what cannot happen
    */
-  public static Outcome explore(Scene scene, int maxStates, BooleanSupplier goesOn) {
-    return new Explorer(scene).explore(maxStates, goesOn);
+  public static Outcome explore(Scene scene, int maxStates) {
+    return new Explorer(scene).explore(maxStates);
   }
 
-  private Outcome explore(int maxStates, BooleanSupplier goesOn) {
+  private Outcome explore(int maxStates) {
     visited.add(first, -1);
     layer.add(first);
     var index = 0;
@@ -54,7 +50,7 @@ public final class Explorer {
           return outcome(false, depth + 1, trace(broken.get()));
         }
         index++;
-        if (visited.size() > maxStates || (index % LOOK_EVERY == 0 && !goesOn.getAsBoolean())) {
+        if (visited.size() > maxStates) {
           return outcome(false, depth, List.of());
         }
       }

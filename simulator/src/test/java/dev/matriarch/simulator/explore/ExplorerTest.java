@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
-import java.time.Duration;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
@@ -13,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,13 +23,13 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Small clusters, all interleavings.
  *
  * <p>{@code -Dexplore.large=true} also takes the scenes of up to nine million states, three minutes
- * of one core and six gigabytes of heap at most; {@code -Dexplore.seconds=N} gives each scene more
- * or less time of the CPU.
+ * of one core and six gigabytes of heap at most.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("simulation")
 class ExplorerTest {
   private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
-  private static final int STATES_MAX = 100_000_000;
+  private static final int STATES_MAX = 20_000_000;
   private static final Scene PAIR = Scene.of(Scene.set("ab", 2));
   private static final Scene ANY_TWO = Scene.of(Scene.set("abc", 2));
   private static final Scene ALL = Scene.of(Scene.set("abc", 3));
@@ -110,8 +110,7 @@ class ExplorerTest {
   @MethodSource("scenes")
   @Order(1)
   void noInterleavingBreaksARule(Map.Entry<String, Scene> scene) {
-    var seconds = Long.getLong("explore.seconds", 600);
-    var outcome = explore(scene.getKey(), scene.getValue(), Duration.ofSeconds(seconds));
+    var outcome = explore(scene.getKey(), scene.getValue());
     assertThat(outcome.trace()).isEmpty();
     assertThat(outcome.complete()).as("all states visited").isTrue();
     outcome.sights().forEach((sight, count) -> SEEN.merge(sight, count, Long::sum));
@@ -126,7 +125,7 @@ class ExplorerTest {
   @ParameterizedTest
   @EnumSource(value = Flaw.class, mode = EnumSource.Mode.EXCLUDE, names = "NONE")
   void aBrokenRuleIsNoticed(Flaw flaw) {
-    var outcome = explore(flaw.toString(), sceneFor(flaw).with(flaw), Duration.ofSeconds(60));
+    var outcome = explore(flaw.toString(), sceneFor(flaw).with(flaw));
     assertThat(outcome.trace()).isNotEmpty().hasSizeLessThan(30);
     assertThat(outcome.trace().getLast()).startsWith("VIOLATION: ").contains(ruleBrokenBy(flaw));
     outcome.trace().forEach(System.out::println);
@@ -176,12 +175,9 @@ class ExplorerTest {
     };
   }
 
-  /** By the time of the CPU: others may use the machine too. */
-  private static Outcome explore(String name, Scene scene, Duration limit) {
+  private static Outcome explore(String name, Scene scene) {
     var begun = THREADS.getCurrentThreadCpuTime();
-    var outcome =
-        Explorer.explore(
-            scene, STATES_MAX, () -> THREADS.getCurrentThreadCpuTime() - begun < limit.toNanos());
+    var outcome = Explorer.explore(scene, STATES_MAX);
     System.out.printf(
         Locale.ROOT,
         "%s: %d states, %d steps, depth %d, %.1f s%n",

@@ -1,0 +1,98 @@
+package dev.matriarch.simulator.election;
+
+import dev.matriarch.simulator.basis.Dice;
+import dev.matriarch.simulator.mark.RemedyMark;
+import java.util.Comparator;
+import java.util.Optional;
+
+/**
+ * Some runs lose more data and voter state than the cluster can tolerate. All invariants still
+ * apply, so the cluster must stay without a leader rather than lose a commit. The operator then
+ * follows the manual, and the cluster must recover.
+ */
+public final class Remedies {
+  private static final long PATIENCE_US = 10_000_000;
+  private static final int STEPS_MAX = 3;
+
+  private final ElectionWorld world;
+  private boolean allowsExcess;
+  private boolean hasLostTooMuch;
+
+  Remedies(ElectionWorld world) {
+    this.world = world;
+  }
+
+  /** Before the run. */
+  public void begin(long seed) {
+    allowsExcess =
+        !world.surroundings.majorityLost() && new Dice(Long.rotateLeft(seed, 11)).hits(0.3);
+  }
+
+  /** Whether the data of this host may be destroyed; if so, it counts as lost. */
+  boolean mayLoseData(ElectionHost host) {
+    return world.referee.canSpareData(host) || (world.referee.canRepairData(host) && exceed(host));
+  }
+
+  /** Whether the voter state of this host may be destroyed; if so, it counts as lost. */
+  boolean mayLoseStore(ElectionHost host) {
+    return world.referee.canSpareStore(host)
+        || (world.referee.canRepairStore(host) && exceed(host));
+  }
+
+  private boolean exceed(ElectionHost host) {
+    if (allowsExcess) {
+      hasLostTooMuch = true;
+      world.marks.reached(RemedyMark.LOST_TOO_MUCH);
+      world.faults.note(host, "the next loss may exceed what the cluster tolerates");
+    }
+    return allowsExcess;
+  }
+
+  /** The operator stops the primaries of other clusters if the election needs their votes. */
+  void stopOtherClusters() {
+    var referee = world.referee;
+    for (var host : world.hosts()) {
+      if (referee.runsAnotherCluster(host)
+          && !referee.isQuorum(it -> !referee.runsAnotherCluster(it))) {
+        world.faults.note(host, "an operator stops the primary of another cluster");
+        host.postgres.stop(false);
+      }
+    }
+  }
+
+  /** After the faults. A cluster that has lost only what it can tolerate must elect by itself. */
+  void apply(Recovery recovery) {
+    stopOtherClusters();
+    if (!hasLostTooMuch) {
+      return;
+    }
+    hasLostTooMuch = false;
+    world.time.runUntil(world.time.nowUs() + SyncRecovery.AFTERMATH_US, world.referee::check);
+    for (var step = 0; step < STEPS_MAX && staysLeaderless(recovery); step++) {
+      world.hosts().stream()
+          .filter(MajorityLoss::canGoOn)
+          .max(Comparator.comparing(it -> it.postgres.position()))
+          .ifPresent(this::repairOn);
+    }
+  }
+
+  private static boolean staysLeaderless(Recovery recovery) {
+    return recovery
+        .awaited(
+            PATIENCE_US, () -> Optional.of("no leader").filter(_ -> recovery.leader().isEmpty()))
+        .isPresent();
+  }
+
+  private void repairOn(ElectionHost host) {
+    if (!world.referee.isQuorum(_ -> true)) {
+      world.marks.reached(RemedyMark.REPAIRED_BY_RECOVER_MAJORITY);
+      new MajorityLoss(world).recoverOn(host);
+    } else if (!host.fileTags.mayLead()) {
+      host.tag("nofailover", false);
+    } else {
+      world.marks.reached(RemedyMark.REPAIRED_BY_FAILOVER);
+      world.faults.note(host, "an operator accepts the data loss with a manual failover");
+      host.agent.force("manual failover");
+    }
+  }
+}

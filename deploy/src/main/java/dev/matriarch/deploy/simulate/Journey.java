@@ -3,6 +3,7 @@ package dev.matriarch.deploy.simulate;
 import dev.matriarch.simulator.mark.Marks;
 import dev.matriarch.simulator.mark.Situation;
 import dev.matriarch.simulator.mark.WalkReport;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -10,6 +11,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -21,9 +23,10 @@ final class Journey {
    * What is to be walked.
    *
    * @param first seed
-   * @param many seeds
+   * @param many seeds, at most
+   * @param limit no further run begins after this time
    */
-  record Plan(long first, int many, Simulated cluster, int jobs) {}
+  record Plan(long first, int many, Optional<Duration> limit, Simulated cluster, int jobs) {}
 
   /**
    * What came of it.
@@ -51,7 +54,16 @@ final class Journey {
           "%d seeds, %.1f cluster-minutes in %.1f s: %.0f cluster-minutes per second%s"
               .formatted(walks, minutes, seconds, minutes / seconds, small.render());
       var unwell = notWell == 0 ? "" : "\n%d runs did not recover".formatted(notWell);
-      return speed + "\nreached: " + text(cluster, marks) + unwell;
+      var features =
+          cluster.features().stream()
+              .map(it -> it.text() + " " + marks.runsWith(it))
+              .collect(Collectors.joining(", "));
+      return speed
+          + "\nreached: "
+          + text(cluster, marks)
+          + "\nruns by feature: "
+          + features
+          + unwell;
     }
 
     /** Situations that no walk came to. */
@@ -79,22 +91,26 @@ final class Journey {
 
   private final Plan plan;
   private final Consumer<String> progress;
-  private final long beganNs = System.nanoTime();
+  private final LongSupplier clockNs;
+  private final long beganNs;
   private final Marks marks = new Marks();
   private int given;
   private int walked;
   private int notWell;
   private long virtualMs;
   private Share small = new Share(0, 0);
-  private long progressNs = beganNs;
+  private long progressNs;
   private Optional<WalkReport> failure = Optional.empty();
 
   /**
    * @param progress gets a line each ten seconds
    */
-  Journey(Plan plan, Consumer<String> progress) {
+  Journey(Plan plan, LongSupplier clockNs, Consumer<String> progress) {
     this.plan = plan;
     this.progress = progress;
+    this.clockNs = clockNs;
+    beganNs = clockNs.getAsLong();
+    progressNs = beganNs;
   }
 
   Result walk() throws InterruptedException {
@@ -106,7 +122,7 @@ final class Journey {
       }
     }
     synchronized (this) {
-      var wallNs = Math.max(1, System.nanoTime() - beganNs);
+      var wallNs = Math.max(1, clockNs.getAsLong() - beganNs);
       return new Result(plan.cluster(), walked, notWell, virtualMs, wallNs, marks, small, failure);
     }
   }
@@ -121,15 +137,17 @@ final class Journey {
 
   private void walkOn() {
     for (var seed = next(); seed.isPresent(); seed = next()) {
-      var began = System.nanoTime();
+      var began = clockNs.getAsLong();
       var report = plan.cluster().walk(seed.get(), Optional.empty());
-      add(report, System.nanoTime() - began);
+      add(report, clockNs.getAsLong() - began);
     }
   }
 
   /** Seeds are given out in order, so the lowest that fails is known when all before it are. */
   private synchronized Optional<Long> next() {
-    return given == plan.many() || failure.isPresent()
+    var elapsed = Duration.ofNanos(clockNs.getAsLong() - beganNs);
+    var isOver = given > 0 && plan.limit().filter(it -> elapsed.compareTo(it) >= 0).isPresent();
+    return isOver || given == plan.many() || failure.isPresent()
         ? Optional.empty()
         : Optional.of(plan.first() + given++);
   }
@@ -146,13 +164,18 @@ final class Journey {
     } else if (report.failure().isPresent()) {
       notWell++;
     }
-    var now = System.nanoTime();
+    var now = clockNs.getAsLong();
     if (now - progressNs >= PROGRESS_EVERY_NS) {
       progressNs = now;
       var perSecond = virtualMs / 60_000.0 / ((now - beganNs) / 1e9);
-      progress.accept(
-          "%d of %d seeds, %.0f cluster-minutes per second"
-              .formatted(walked, plan.many(), perSecond));
+      var done =
+          plan.limit()
+              .map(it ->
+                  "%d seeds in %d of %d s"
+                      .formatted(
+                          walked, Duration.ofNanos(now - beganNs).toSeconds(), it.toSeconds()))
+              .orElseGet(() -> "%d of %d seeds".formatted(walked, plan.many()));
+      progress.accept("%s, %.0f cluster-minutes per second".formatted(done, perSecond));
     }
   }
 

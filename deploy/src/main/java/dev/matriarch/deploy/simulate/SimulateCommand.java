@@ -2,8 +2,12 @@ package dev.matriarch.deploy.simulate;
 
 import dev.matriarch.simulator.mark.WalkReport;
 import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -35,6 +39,7 @@ import picocli.CommandLine.Spec;
       "",
       "Examples:",
       "  matriarch simulate --seeds 10000 --jobs 2",
+      "  matriarch simulate --minutes 10 --jobs 2",
       "  matriarch simulate --seed 17 --trace",
       "  matriarch simulate --without stop-first",
       "  matriarch simulate --store --seeds 1000"
@@ -50,6 +55,11 @@ public final class SimulateCommand implements Callable<Integer> {
   /** With so many a situation that none of them reached is a fault of the simulator. */
   private static final int SEEDS_THAT_REACH_ALL = 600;
 
+  /** Random seeds have at most 15 digits, so that they are easy to copy. */
+  private static final long RANDOM_SEED_BOUND = 1_000_000_000_000_000L;
+
+  private final LongSupplier clockNs;
+
   @Spec private CommandSpec spec = CommandSpec.create();
 
   @Option(
@@ -63,8 +73,19 @@ public final class SimulateCommand implements Callable<Integer> {
               + ").")
   private Optional<Integer> seeds = Optional.empty();
 
-  @Option(names = "--seed", paramLabel = "S", description = "The first seed (default: 0).")
-  private long seed;
+  @Option(
+      names = "--seed",
+      paramLabel = "S",
+      description = "The first seed (default: 0; with --minutes, a random one).")
+  private Optional<Long> seed = Optional.empty();
+
+  @Option(
+      names = "--minutes",
+      paramLabel = "N",
+      description =
+          "Run for N minutes: half with the built-in election and half with etcd, or with --store"
+              + " only with etcd.")
+  private Optional<Integer> minutes = Optional.empty();
 
   @Option(
       names = "--jobs",
@@ -91,6 +112,14 @@ public final class SimulateCommand implements Callable<Integer> {
   @Option(names = "--list-rules", description = "List the rules that --without can disable.")
   private boolean listRules;
 
+  public SimulateCommand() {
+    this(System::nanoTime);
+  }
+
+  SimulateCommand(LongSupplier clockNs) {
+    this.clockNs = clockNs;
+  }
+
   @Override
   public Integer call() throws InterruptedException {
     var out = spec.commandLine().getOut();
@@ -104,16 +133,46 @@ public final class SimulateCommand implements Callable<Integer> {
     if (trace) {
       return status(told(out, cluster));
     }
+    if (minutes.isPresent()) {
+      // A disabled rule belongs to one kind of cluster.
+      var clusters =
+          store || rule.isPresent() ? List.of(cluster) : List.of(cluster, Simulated.of(true));
+      return status(explore(out, clusters, Duration.ofMinutes(minutes.get())));
+    }
     var many = seeds.orElse(rule.isPresent() ? SEEDS_WITHOUT_A_RULE : SEEDS);
-    var journey = new Journey(new Journey.Plan(seed, many, cluster, jobs), this::progress);
-    var result = journey.walk();
+    var plan = new Journey.Plan(seed.orElse(0L), many, Optional.empty(), cluster, jobs);
+    var result = new Journey(plan, clockNs, this::progress).walk();
     out.println(result.render());
-    result.failure().ifPresent(it -> explain(out, it));
+    result.failure().ifPresent(it -> explain(out, cluster, it));
     var missed = rule.isEmpty() && many >= SEEDS_THAT_REACH_ALL && !result.missed().isEmpty();
     if (missed) {
       out.println("situations that were never reached, and so not tested: " + result.missed());
     }
     return missed ? 1 : status(result.failure().isPresent());
+  }
+
+  /** Divides the time among the clusters, and returns whether a run failed. */
+  private boolean explore(PrintWriter out, List<Simulated> clusters, Duration time)
+      throws InterruptedException {
+    long first = seed.orElseGet(() -> ThreadLocalRandom.current().nextLong(RANDOM_SEED_BOUND));
+    var limit = Optional.of(time.dividedBy(clusters.size()));
+    for (var cluster : clusters) {
+      var name =
+          switch (cluster) {
+            case Simulated.Electing _ -> "built-in election";
+            case Simulated.Stored _ -> "etcd";
+          };
+      progress("%s: starting at seed %d".formatted(name, first));
+      var plan = new Journey.Plan(first, Integer.MAX_VALUE, limit, cluster, jobs);
+      var result = new Journey(plan, clockNs, this::progress).walk();
+      out.println("%s: seeds %d to %d".formatted(name, first, first + result.walks() - 1));
+      out.println(result.render());
+      if (result.failure().isPresent()) {
+        explain(out, cluster, result.failure().get());
+        return true;
+      }
+    }
+    return false;
   }
 
   private static String line(Simulated.Rule rule) {
@@ -122,16 +181,20 @@ public final class SimulateCommand implements Callable<Integer> {
   }
 
   private void check() {
-    require(seed >= 0, "--seed must be 0 or more, not " + seed);
+    long first = seed.orElse(0L);
+    require(first >= 0, "--seed must be 0 or more, not " + first);
+    require(minutes.orElse(1) >= 1, "--minutes must be 1 or more, not " + minutes.orElse(1));
+    require(
+        minutes.isEmpty() || (seeds.isEmpty() && !trace),
+        "--minutes cannot be combined with --seeds or --trace");
     require(seeds.orElse(1) >= 1, "--seeds must be 1 or more, not " + seeds.orElse(1));
     require(
         jobs >= 1 && jobs <= JOBS_MAX, "--jobs must be 1 to %d, not %d".formatted(JOBS_MAX, jobs));
-    require(
-        seed <= Long.MAX_VALUE - seeds.orElse(SEEDS_WITHOUT_A_RULE),
-        "the highest possible seed is " + Long.MAX_VALUE);
+    int most = minutes.isPresent() ? Integer.MAX_VALUE : seeds.orElse(SEEDS_WITHOUT_A_RULE);
+    require(first <= Long.MAX_VALUE - most, "the highest possible seed is " + Long.MAX_VALUE);
     var rare = without.map(this::rule).filter(Simulated.Rule::isRare);
     require(
-        rare.isEmpty() || seeds.isPresent() || trace,
+        rare.isEmpty() || seeds.isPresent() || minutes.isPresent() || trace,
         rare.map(Simulated.Rule::name).orElse("")
             + " is rarely exercised by a run, and has its own test. Use --seeds N to search for it"
             + " anyway.");
@@ -168,7 +231,7 @@ public final class SimulateCommand implements Callable<Integer> {
 
   /** Whether the walk failed. */
   private boolean told(PrintWriter out, Simulated cluster) {
-    var report = cluster.walk(seed, Optional.of(out::println));
+    var report = cluster.walk(seed.orElse(0L), Optional.of(out::println));
     out.println();
     out.println("reached: " + Journey.text(cluster, report.marks()));
     report.failure().ifPresent(it -> out.println(what(report, it)));
@@ -179,7 +242,7 @@ public final class SimulateCommand implements Callable<Integer> {
     return report.failure().filter(it -> cluster.isNoticedBy(it.kind())).isPresent();
   }
 
-  private void explain(PrintWriter out, WalkReport report) {
+  private void explain(PrintWriter out, Simulated cluster, WalkReport report) {
     report
         .failure()
         .ifPresent(failure -> {
@@ -188,7 +251,7 @@ public final class SimulateCommand implements Callable<Integer> {
             out.println("the simulator detected that %s is disabled".formatted(without.get()));
           }
           out.println(what(report, failure));
-          out.println("to replay it: " + command(report.seed()));
+          out.println("to replay it: " + command(cluster, report.seed()));
         });
   }
 
@@ -203,10 +266,12 @@ public final class SimulateCommand implements Callable<Integer> {
         .formatted(report.seed(), report.virtualMs() / 1000.0, kind, failure.what());
   }
 
-  private String command(long failed) {
+  private String command(Simulated cluster, long failed) {
     return "matriarch simulate%s --seed %d --trace%s"
         .formatted(
-            store ? " --store" : "", failed, without.map(it -> " --without " + it).orElse(""));
+            cluster instanceof Simulated.Stored ? " --store" : "",
+            failed,
+            without.map(it -> " --without " + it).orElse(""));
   }
 
   private void progress(String line) {

@@ -2,6 +2,7 @@ package dev.matriarch.deploy.simulate;
 
 import dev.matriarch.simulator.Walk;
 import dev.matriarch.simulator.etcd.mutation.StoreRule;
+import dev.matriarch.simulator.mark.Feature;
 import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.mark.Situation;
 import dev.matriarch.simulator.mark.StoreMark;
@@ -22,6 +23,8 @@ sealed interface Simulated {
 
   /** What walks must come to. */
   List<Situation> situations();
+
+  List<Feature> features();
 
   /**
    * A rule that can be switched off.
@@ -62,6 +65,11 @@ sealed interface Simulated {
     public List<Situation> situations() {
       return List.of(Mark.values());
     }
+
+    @Override
+    public List<Feature> features() {
+      return Feature.withElection();
+    }
   }
 
   /** A store such as etcd keeps its lease. */
@@ -79,6 +87,11 @@ sealed interface Simulated {
     @Override
     public List<Situation> situations() {
       return List.of(StoreMark.values());
+    }
+
+    @Override
+    public List<Feature> features() {
+      return Feature.withEtcd();
     }
   }
 }

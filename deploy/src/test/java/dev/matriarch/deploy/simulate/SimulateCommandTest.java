@@ -9,13 +9,16 @@ import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.mutation.Rulebook;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import picocli.CommandLine;
 
 final class SimulateCommandTest {
   private static final Pattern REPLAY =
@@ -36,6 +39,40 @@ final class SimulateCommandTest {
     return new Ran(line.execute(all), out.toString(), err.toString());
   }
 
+  /** Each reading advances the clock, so the number of runs does not depend on the host. */
+  private static Ran withSteppingClock(String... arguments) {
+    var out = new StringWriter();
+    var err = new StringWriter();
+    var clock = new AtomicLong();
+    var status =
+        new CommandLine(new SimulateCommand(() -> clock.addAndGet(Duration.ofSeconds(4).toNanos())))
+            .setOut(new PrintWriter(out, true))
+            .setErr(new PrintWriter(err, true))
+            .execute(arguments);
+    return new Ran(status, out.toString(), err.toString());
+  }
+
+  @Test
+  void theMinutesAreDividedBetweenTheElectionAndEtcd() {
+    var ran = withSteppingClock("--minutes", "1", "--seed", "20");
+
+    assertThat(ran.status()).isZero();
+    assertThat(ran.out())
+        .containsSubsequence(
+            "built-in election: seeds 20 to 21", "2 seeds, ", "etcd: seeds 20 to 21", "2 seeds, ");
+    assertThat(ran.err()).contains("etcd: starting at seed 20", "2 seeds in 32 of 30 s");
+  }
+
+  @Test
+  void aTimedSearchEndsWithTheCommandThatReplaysTheFailure() {
+    var ran =
+        withSteppingClock("--minutes", "60", "--seed", "20", "--store", "--without", "mark-stays");
+
+    assertThat(ran.out())
+        .containsPattern("to replay it: matriarch simulate --store --seed \\d+ --trace")
+        .doesNotContain("built-in election");
+  }
+
   @Test
   void walksThatGoWellAreCounted() {
     var ran = simulate("--seeds", "5", "--seed", "20");
@@ -45,8 +82,9 @@ final class SimulateCommandTest {
         .containsPattern(
             "5 seeds, \\d+\\.\\d cluster-minutes in \\d+\\.\\d s: \\d+ cluster-minutes per second;"
                 + " three-member clusters: \\d+ per CPU")
-        .containsPattern("reached: .*elected [1-9]");
-    assertThat(ran.err()).isEmpty();
+        .containsPattern("reached: .*elected [1-9]")
+        .containsPattern("runs by feature: .*switchover [1-5], .*replication slots \\d");
+    assertThat(ran.err().lines()).allMatch(it -> it.contains(" of 5 seeds, "));
   }
 
   @Test
@@ -144,6 +182,10 @@ final class SimulateCommandTest {
       textBlock =
           """
           --seeds 0             | --seeds must be 1 or more, not 0
+          --minutes 0           | --minutes must be 1 or more, not 0
+          --minutes 1.5         | '1.5'
+          --minutes 1 --seeds 2 | --minutes cannot be combined
+          --minutes 1 --trace   | --minutes cannot be combined
           --seeds many          | 'many'
           --seed -1             | --seed must be 0 or more, not -1
           --jobs 0              | --jobs must be 1 to 256, not 0

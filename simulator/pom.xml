@@ -12,8 +12,8 @@
   <name>Matriarch: simulator</name>
 
   <properties>
-    <!-- The simulator runs hot; of memory only large explorations need much. -->
-    <tests.compiler>-XX:+TieredCompilation -XX:MaxRAMPercentage=50</tests.compiler>
+    <!-- The inlining limits are those of bin/matriarch. Only large explorations need much memory. -->
+    <tests.compiler>-XX:+TieredCompilation -XX:FreqInlineSize=50 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=6 -Xms256m -XX:MaxRAMPercentage=50</tests.compiler>
   </properties>
 
   <dependencies>

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -64,6 +65,7 @@ final class SimulateCommandTest {
   }
 
   @Test
+  @Tag("simulation")
   void aTimedSearchEndsWithTheCommandThatReplaysTheFailure() {
     var ran =
         withSteppingClock("--minutes", "60", "--seed", "20", "--store", "--without", "mark-stays");
@@ -88,6 +90,7 @@ final class SimulateCommandTest {
   }
 
   @Test
+  @Tag("simulation")
   void theMarksDoNotDependOnTheNumberOfJobs() {
     var one = simulate("--seeds", "6").out().lines().skip(1).toList();
     var two = simulate("--seeds", "6", "--jobs", "2").out().lines().skip(1).toList();
@@ -96,6 +99,7 @@ final class SimulateCommandTest {
   }
 
   @Test
+  @Tag("simulation")
   void aRuleThatIsOffIsNoticedAndTheWalkCanBeReplayed() {
     var ran = simulate("--without", "majority");
 
@@ -112,6 +116,7 @@ final class SimulateCommandTest {
   }
 
   @Test
+  @Tag("simulation")
   void theSeedThatNoticesIsTheLowestWhateverTheNumberOfJobs() {
     var one = simulate("--without", "drift").out().lines().skip(1);
     var three = simulate("--without", "drift", "--jobs", "3").out().lines().skip(1);
@@ -130,6 +135,7 @@ final class SimulateCommandTest {
   }
 
   @Test
+  @Tag("simulation")
   void aRuleThatWalksHardlyEverNeedIsLookedForOnlyIfAsked() {
     var ran = simulate("--without", "incarnation");
 

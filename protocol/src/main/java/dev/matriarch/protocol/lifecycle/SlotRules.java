@@ -58,7 +58,17 @@ final class SlotRules {
     if (node.record().filter(ClusterRecord::isElected).isEmpty()) {
       return end.plus(node.dynamic().loopWait());
     }
-    return node.isSynchronous() ? end : end.plus(node.dynamic().ttl());
+    return end.plus(node.isSynchronous() ? untilSuspected(node, turn.now) : node.dynamic().ttl());
+  }
+
+  /** A probe may show this member that the leader is gone while the others await the timeout. */
+  private static Duration untilSuspected(NodeState node, Duration now) {
+    return node.election()
+        .view()
+        .overdueSince()
+        .map(it -> it.plus(node.dynamic().detection().suspicion()).minus(now))
+        .filter(Duration::isPositive)
+        .orElse(Duration.ZERO);
   }
 
   private static boolean hasLogicalSlots(NodeState node) {

@@ -36,6 +36,7 @@ class VerifyScriptTest {
       value = {
         "-q --postgresql 17 | pure server cluster",
         "--suite etcd,postgres --suite=etcd | postgres etcd",
+        "-Dsim.seeds=0-9 | pure server cluster simulation",
         "--explore 10 | explore",
         "--explore 1 --suite simulation | simulation explore",
         "-Dtest=FailoverTest | named"

@@ -222,6 +222,8 @@ class SwitchoverHazardsTest {
     System.out.printf(
         "switchover beside one that hangs: %d ms without a primary%n", outage.toMillis());
     assertThat(outage).isLessThan(OUTAGE_MAX);
+    // The lease is released before the server has exited.
+    awaitLog(old, mark, "shutdown completed");
     assertThat(old.logSince(mark)).anyMatch(it -> it.contains(NOT_DRAINED));
   }
 

@@ -23,9 +23,9 @@ import org.apache.pekko.persistence.typed.state.javadsl.DurableStateBehavior;
 
 /**
  * Keeps what a voter must not forget, in a file. {@link Loaded} and {@link Saved} tell a state that
- * is durable. The first failure is final: from then on every command is answered with {@link
- * Broken}, because nobody knows any more what the disk holds, and a voter that could forget must
- * not vote.
+ * is durable. A disk error only delays the answer. If the file is damaged or a state would take a
+ * promise back, every command from then on is answered with {@link Broken}: a voter that could
+ * forget must not vote.
  *
  * <p>The actor system's configuration has to include {@link VoterStoreConfig#of}; one per actor
  * system. Commands are answered in their order.
@@ -148,7 +148,7 @@ public final class VoterStore {
     return String.valueOf(cause.getMessage());
   }
 
-  /** Recovers and persists; it fails with the first failure of the disk. */
+  /** Recovers and persists; it fails with the first failure of the store. */
   private static final class Keeper extends DurableStateBehavior<Request, VoterState> {
     /** Not a single restart; the reason is logged by the parent, in words for operators. */
     private static final BackoffSupervisorStrategy FAIL_SILENTLY =

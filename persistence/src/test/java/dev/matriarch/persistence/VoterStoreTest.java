@@ -25,6 +25,7 @@ import dev.matriarch.protocol.record.VoterState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
@@ -37,6 +38,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 final class VoterStoreTest {
+  private static final Duration LONG = Duration.ofMinutes(1);
+
   @TempDir Path directory;
   private Path path = Path.of("");
   private final ErrorLines errors = new ErrorLines();
@@ -134,7 +137,7 @@ final class VoterStoreTest {
 
   @ParameterizedTest
   @EnumSource
-  void oneFailedStepOfAWriteEndsTheStore(FailingDisk.At at) throws IOException {
+  void aWriteWithAFailedStepIsRepeated(FailingDisk.At at) throws IOException {
     var failing =
         ConfigFactory.parseMap(
             Map.of(
@@ -142,22 +145,9 @@ final class VoterStoreTest {
                 VoterStoreConfig.PATH + ".fail-at", at.name()));
     try (var agent = new Agent(failing.withFallback(config(ALPHA)))) {
       var next = Samples.promising(agent.load(), 1);
-      // Two that wait for the disk, then some that come later.
-      agent.store.tell(new Save(next, agent.probe.ref()));
-      agent.store.tell(new Load(agent.probe.ref()));
-      var reason = "could not write " + path + ": Input/output error";
-      assertThat(agent.broken()).isEqualTo(reason);
-      assertThat(agent.broken()).isEqualTo(reason);
-      assertThat(agent.ask(next)).isEqualTo(new Broken(reason));
-      agent.store.tell(new Load(agent.probe.ref()));
-      assertThat(agent.broken()).isEqualTo(reason);
+      assertThat(agent.ask(next)).isEqualTo(new Saved(next));
     }
-    assertThat(errors.lines())
-        .singleElement()
-        .asString()
-        .startsWith(
-            "this member cannot vote until its agent is restarted: could not write " + path);
-    assertThat(onDisk().promised().term()).isBetween(0L, 1L);
+    assertThat(onDisk().promised().term()).isEqualTo(1);
   }
 
   @Test
@@ -196,30 +186,51 @@ final class VoterStoreTest {
   }
 
   @Test
-  void aFullDiskEndsTheStoreEvenWhenThereIsSpaceAgain() throws Exception {
+  void aFullDiskUsesTheReserveAndWithoutOneOnlyDelaysTheAnswer() throws Exception {
     assumeThat(run("mount", "-t", "tmpfs", "-o", "size=64k", "tmpfs", directory.toString()))
         .as("mounting needs root")
         .isZero();
     try {
-      VoterState old;
+      var filler = directory.resolve("filler");
+      VoterState last;
       try (var agent = new Agent(config(ALPHA))) {
-        old = agent.load();
-        var filler = directory.resolve("filler");
-        assertThatThrownBy(() -> Files.write(filler, new byte[65_536]))
-            .hasMessageContaining("No space left");
-        assertThat(agent.ask(Samples.promising(old, 1)))
-            .isInstanceOfSatisfying(
-                Broken.class, it -> assertThat(it.reason()).contains("No space left"));
+        var fresh = agent.load();
+        for (var term = 1; term <= 3; term++) {
+          fill(filler);
+          assertThat(agent.ask(Samples.promising(fresh, term))).isInstanceOf(Saved.class);
+        }
+        last = Samples.promising(fresh, 4);
+        Files.delete(directory.resolve("state.json.reserve"));
+        fill(filler);
+        agent.store.tell(new Save(last, agent.probe.ref()));
+        awaitErrors(agent, 1);
         Files.delete(filler);
-        assertThat(agent.ask(Samples.promising(old, 2))).isInstanceOf(Broken.class);
+        agent.probe.expectMessage(LONG, new Saved(last));
       }
-      assertThat(onDisk()).isEqualTo(old);
+      Files.delete(directory.resolve("state.json.reserve"));
+      fill(filler);
       try (var agent = new Agent(config(ALPHA))) {
-        assertThat(agent.ask(Samples.promising(agent.load(), 3))).isInstanceOf(Saved.class);
+        agent.store.tell(new Load(agent.probe.ref()));
+        awaitErrors(agent, 2);
+        Files.delete(filler);
+        agent.probe.expectMessage(LONG, new Loaded(last));
       }
     } finally {
       assertThat(run("umount", directory.toString())).isZero();
     }
+  }
+
+  private static void fill(Path filler) {
+    assertThatThrownBy(() -> Files.write(filler, new byte[65_536]))
+        .hasMessageContaining("No space left");
+  }
+
+  private void awaitErrors(Agent agent, int count) {
+    agent.probe.awaitAssert(
+        LONG,
+        () ->
+            assertThat(errors.lines()).hasSize(count).allMatch(it -> it.contains("No space left")));
+    agent.probe.expectNoMessage(Duration.ZERO);
   }
 
   private static int run(String... command) throws Exception {

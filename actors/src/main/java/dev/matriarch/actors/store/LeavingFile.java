@@ -101,7 +101,7 @@ public final class LeavingFile {
     new TreeMap<>(note.members())
         .forEach((node, address) -> members.put(node.value(), address.format()));
     var file = new AtomicFile(disk, path);
-    file.removeLeftOver();
+
     file.replace(json.toPrettyString().getBytes(StandardCharsets.UTF_8));
   }
 

@@ -27,19 +27,15 @@ public final class AtomicFile {
     return disk.read(path);
   }
 
-  /** Removes what a crash left half written; nothing was promised about it. */
-  public void removeLeftOver() throws IOException {
-    disk.deleteIfExists(temporary);
-  }
-
   /**
    * Durable on return.
    *
    * @throws IOException if any step failed; the file then has the old or the new content, and which
-   *     of them is durable is unknown. Not to be tried again: an fsync after a failed one may
-   *     succeed without having written anything.
+   *     of them is durable is unknown. It may be tried again, because each attempt writes a new
+   *     file: a second fsync of the same file could succeed without having written anything.
    */
   public void replace(byte[] content) throws IOException {
+    disk.deleteIfExists(temporary);
     try (var output = disk.create(temporary)) {
       output.write(content);
       output.fsync();

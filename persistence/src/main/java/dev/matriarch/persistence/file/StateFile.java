@@ -9,15 +9,14 @@ import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.util.Optional;
 import java.util.UUID;
 
 /**
  * The file that holds what a voter must not forget; held by one process at a time.
  *
- * <p>What it tells is durable, and it never forgets: a write that failed, or that would take a
- * promise back, is its last one. What is on disk after a failed write is unknown until the file is
- * opened again. Blocks; for one thread.
+ * <p>What it tells is durable, and it never forgets: it refuses a write that would take a promise
+ * back. After a failed write the disk has the old or the new state, until that write is repeated.
+ * Blocks; for one thread.
  */
 public final class StateFile implements Closeable {
   private static final SecureRandom RANDOM = new SecureRandom();
@@ -27,7 +26,6 @@ public final class StateFile implements Closeable {
   private final AtomicFile file;
   private final Closeable lock;
   private Stored stored;
-  private Optional<String> broken = Optional.empty();
 
   private StateFile(
       Path path, StateDocument document, AtomicFile file, Closeable lock, Stored stored) {
@@ -96,7 +94,7 @@ public final class StateFile implements Closeable {
       StateDocument document, AtomicFile file, NodeId node, String prefix) throws IOException {
     var found = file.read();
     var stored = found.isPresent() ? document.decode(found.get()) : fresh(node, prefix);
-    file.removeLeftOver();
+
     // Also what was found: it may have been read from memory after a crash, or a failed fsync,
     // between the rename and its becoming durable.
     file.replace(found.isPresent() ? found.get() : document.encode(stored));
@@ -117,33 +115,24 @@ public final class StateFile implements Closeable {
   /**
    * Durable on return.
    *
-   * @throws IOException if it was not written, or an earlier write failed
+   * @throws IOException if it may not have been written
    * @throws IllegalArgumentException if {@code revision} is not the stored one plus 1
    * @throws IllegalStateException if the state is another store's or takes a promise back
    */
   public void save(long revision, VoterState state) throws IOException {
-    if (broken.isPresent()) {
-      throw new IOException(broken.get());
-    }
+
     if (revision != stored.revision() + 1) {
       throw new IllegalArgumentException(
           "%s has revision %d, cannot write %d".formatted(path, stored.revision(), revision));
     }
-    var complete = false;
+    refuseForgetting(state);
+    var next = new Stored(revision, state);
     try {
-      refuseForgetting(state);
-      var next = new Stored(revision, state);
       file.replace(document.encode(next));
-      stored = next;
-      complete = true;
     } catch (IOException e) {
-      broken = Optional.of("could not write %s: %s".formatted(path, describe(e)));
-      throw new IOException(broken.get(), e);
-    } finally {
-      if (!complete && broken.isEmpty()) {
-        broken = Optional.of("an earlier write of %s failed".formatted(path));
-      }
+      throw new IOException("could not write %s: %s".formatted(path, describe(e)), e);
     }
+    stored = next;
   }
 
   /** What the operating system said; some exceptions have only a path for a message. */

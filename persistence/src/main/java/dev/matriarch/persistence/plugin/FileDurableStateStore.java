@@ -1,6 +1,9 @@
 package dev.matriarch.persistence.plugin;
 
+import dev.matriarch.persistence.file.FileInUseException;
+import dev.matriarch.persistence.file.SpaceReserve;
 import dev.matriarch.persistence.file.StateFile;
+import dev.matriarch.persistence.file.UnusableFileException;
 import dev.matriarch.protocol.record.VoterState;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -9,19 +12,25 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.Done;
 import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
 import org.apache.pekko.persistence.state.javadsl.GetObjectResult;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The one state of one voter, in a file, with a thread of its own for the disk.
  *
- * <p>An answer means that the state is durable. A file that cannot be opened is not tried again.
+ * <p>An answer means that the state is durable. Disk errors are retried until they end. A file that
+ * is damaged or belongs to another agent is not tried again.
  */
 final class FileDurableStateStore implements DurableStateUpdateStore<Object> {
+  private static final Logger LOG = LoggerFactory.getLogger(FileDurableStateStore.class);
+  private static final Duration RETRY_EVERY = Duration.ofMillis(500);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
   private final String persistenceId;
@@ -29,10 +38,13 @@ final class FileDurableStateStore implements DurableStateUpdateStore<Object> {
       Executors.newSingleThreadExecutor(
           Thread.ofPlatform().daemon().name("matriarch-voter-store").factory());
   private final Callable<StateFile> open;
+  private final SpaceReserve reserve;
+  private final CountDownLatch closed = new CountDownLatch(1);
   private Optional<StateFile> file = Optional.empty();
   private Optional<String> unusable = Optional.empty();
 
-  FileDurableStateStore(String persistenceId, Callable<StateFile> open) {
+  FileDurableStateStore(String persistenceId, SpaceReserve reserve, Callable<StateFile> open) {
+    this.reserve = reserve;
     this.persistenceId = persistenceId;
     this.open = open;
   }
@@ -55,8 +67,11 @@ final class FileDurableStateStore implements DurableStateUpdateStore<Object> {
           if (!(value instanceof VoterState state)) {
             throw new IllegalArgumentException("not a voter's state: " + value.getClass());
           }
-          file().save(revision, state);
-          return Done.getInstance();
+          var opened = file();
+          return untilWritten(() -> {
+            opened.save(revision, state);
+            return Done.getInstance();
+          });
         });
   }
 
@@ -78,13 +93,43 @@ final class FileDurableStateStore implements DurableStateUpdateStore<Object> {
     }
     if (file.isEmpty()) {
       try {
-        file = Optional.of(open.call());
+        file = Optional.of(untilWritten(open));
       } catch (Exception e) {
         unusable = Optional.of(String.valueOf(e.getMessage()));
         throw e;
       }
     }
     return file.get();
+  }
+
+  private <T> T untilWritten(Callable<T> write) throws Exception {
+    var isReported = false;
+    while (true) {
+      try {
+        var result = write.call();
+        if (isReported) {
+          LOG.info("the voter state file has been written; this member votes again");
+        }
+        reserve.fill();
+        return result;
+      } catch (FileInUseException | UnusableFileException e) {
+        throw e;
+      } catch (IOException e) {
+        if (reserve.release()) {
+          LOG.warn("{}; retrying with the reserved disk space", e.getMessage());
+          continue;
+        }
+        if (!isReported) {
+          isReported = true;
+          LOG.error(
+              "this member has stopped voting: {}. It continues when the file can be written.",
+              e.getMessage());
+        }
+        if (closed.await(RETRY_EVERY.toMillis(), TimeUnit.MILLISECONDS)) {
+          throw e;
+        }
+      }
+    }
   }
 
   private <T> CompletionStage<T> onWriter(String id, Callable<T> work) {
@@ -106,6 +151,7 @@ final class FileDurableStateStore implements DurableStateUpdateStore<Object> {
 
   /** Lets the write under way end, then gives the file free. */
   void close() {
+    closed.countDown();
     writer.execute(this::closeFile);
     writer.shutdown();
     try {

@@ -3,6 +3,7 @@ package dev.matriarch.persistence.plugin;
 import com.typesafe.config.Config;
 import dev.matriarch.persistence.file.Disk;
 import dev.matriarch.persistence.file.FileDisk;
+import dev.matriarch.persistence.file.SpaceReserve;
 import dev.matriarch.persistence.file.StateFile;
 import dev.matriarch.protocol.model.NodeId;
 import java.nio.file.Path;
@@ -31,6 +32,7 @@ public class FileDurableStateStoreProvider implements DurableStateStoreProvider 
     store =
         new FileDurableStateStore(
             config.getString("persistence-id"),
+            new SpaceReserve(file),
             () -> StateFile.open(disk, file, scope, node, prefix));
     system.registerOnTermination((Runnable) store::close);
   }

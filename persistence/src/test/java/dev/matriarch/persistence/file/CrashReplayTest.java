@@ -51,7 +51,7 @@ final class CrashReplayTest {
     var file = new AtomicFile(disk, FILE);
 
     assertThat(file.read()).contains(utf8("good"));
-    file.removeLeftOver();
+
     file.replace(utf8("better"));
 
     assertThat(disk.read(TEMPORARY)).isEmpty();

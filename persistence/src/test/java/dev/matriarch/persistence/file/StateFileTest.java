@@ -86,21 +86,17 @@ final class StateFileTest {
 
   @ParameterizedTest
   @EnumSource
-  void aFailedStepIsTheLastWriteOfTheStore(FailingDisk.At at) throws IOException {
+  void aWriteCanBeRepeatedAfterAnyFailedStep(FailingDisk.At at) throws IOException {
     try (var file = StateFile.open(new FailingDisk(at, 2), path, SCOPE, ALPHA)) {
       var state = file.stored().state();
-      for (var attempt = 1; attempt <= 3; attempt++) {
-        assertThatThrownBy(() -> file.save(2, Samples.promising(state, 1)))
-            .isInstanceOf(IOException.class)
-            .hasMessageContaining("could not write " + path)
-            .hasMessageContaining("Input/output error");
-      }
+      assertThatThrownBy(() -> file.save(2, Samples.promising(state, 1)))
+          .isInstanceOf(IOException.class)
+          .hasMessage("could not write " + path + ": Input/output error");
       assertThat(file.stored()).isEqualTo(new Stored(1, state));
+      file.save(2, Samples.promising(state, 1));
     }
     try (var file = open()) {
-      var arrived = at == FailingDisk.At.FSYNC_DIRECTORY;
-      assertThat(file.stored().revision()).isEqualTo(arrived ? 2 : 1);
-      file.save(arrived ? 3 : 2, Samples.promising(file.stored().state(), 2));
+      assertThat(file.stored().state().promised().term()).isEqualTo(1);
     }
   }
 
@@ -112,8 +108,7 @@ final class StateFileTest {
       assertThatThrownBy(() -> file.save(3, Samples.promising(state, 4)))
           .isInstanceOf(IllegalStateException.class)
           .hasMessageContaining("promise 5/beta");
-      assertThatThrownBy(() -> file.save(3, Samples.promising(state, 6)))
-          .isInstanceOf(IOException.class);
+      assertThat(file.stored().state().promised().term()).isEqualTo(5);
     }
   }
 

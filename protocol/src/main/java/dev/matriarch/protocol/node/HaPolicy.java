@@ -383,7 +383,7 @@ public final class HaPolicy {
    */
   private static Decision notVoting(HaView view) {
     var because =
-        "this member has stopped voting. Repair the voter state file and restart the agent.";
+        "this member has stopped voting. Check the disk of cluster.data_dir and the agent's log.";
     return switch (view.instance()) {
       case Unseen _ -> new Stay(LOOKING);
       case Absent _, Empty _, Unusable _, Stopped _, Killed _, Standby _ -> new Stay(because);

@@ -7,7 +7,7 @@ public enum Hindrance {
   UNREADABLE("its data directory cannot be read"),
   UNKNOWN_POSITION("its WAL position is unknown"),
   CRASHED("its PostgreSQL has failed recently, so it is temporarily excluded from elections"),
-  MUTE("its voter state file cannot be used, so it does not vote until its agent is restarted");
+  MUTE("its voter state file cannot be used, so it does not vote");
 
   private final String text;
 

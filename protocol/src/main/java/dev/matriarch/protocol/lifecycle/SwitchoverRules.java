@@ -243,7 +243,13 @@ final class SwitchoverRules {
         instance instanceof Instance.Killed
             || (instance instanceof Instance.Stopped(_, _, var how)
                 && how == Instance.Shutdown.PRIMARY_UNCLEAN);
-    var isLost = turn.node().isLost(successor, turn.now);
+    // The exit of many sessions can take all CPUs for seconds, and canceling would not save them.
+    var isLost =
+        turn.node().isLost(successor, turn.now)
+            && (!turn.handover.get().isDue()
+                || turn.election
+                    .present()
+                    .isLost(successor, turn.dynamic.detection().suspicion(), turn.now));
     if (isLost || isUnclean) {
       var why = isLost ? successor + " is unreachable" : "PostgreSQL did not shut down cleanly";
       turn.warn("switchover canceled: " + why);

@@ -192,6 +192,20 @@ class SwitchoverRulesTest {
   }
 
   @Test
+  void onceThePrimaryIsStoppingASuccessorThatIsOnlySlowDoesNotCancelIt() {
+    ask(TO_B, false);
+    checkpointEnds(true);
+    node.pass(Duration.ofSeconds(2));
+    assertThat(node.drain(NodeEffect.BeginStop.class)).isNotEmpty();
+    node.present = Set.of(A, C);
+    node.leads(RECORD);
+    node.pass(Duration.ofMillis(1_999));
+    assertThat(node.answers()).isEmpty();
+    node.pass(Duration.ofMillis(1));
+    assertOver(failed("b is unreachable; a remains the leader"));
+  }
+
+  @Test
   void aStandbyThatDoesNotMoveIsSentAllWalBeforeTheRelease() {
     ask(TO_B, false);
     checkpointEnds(true);

@@ -124,8 +124,9 @@ public final class Replication {
       var theirs = from.postgres.wal.orElseThrow();
       var next = all ? theirs : postgres.wal.orElseThrow().partOf(theirs, world.dice);
       postgres.wal = Optional.of(next);
-      confirm(from.postgres, next);
     }
+    // A standby that receives nothing still reports its position, which moves its slot.
+    confirm(from.postgres, postgres.wal.orElseThrow());
   }
 
   private boolean reaches(Host from) {

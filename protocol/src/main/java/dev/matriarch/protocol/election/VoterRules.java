@@ -42,11 +42,27 @@ final class VoterRules {
       refuse(turn, ballot, turn.timing().roundTimeout());
     } else if (turn.isSynchronous() || prepare.fence()) {
       promiseOnceFenced(turn, prepare);
-    } else if (!mine && turn.local.primaryOn().isPresent() && !PauseRules.letsGoOn(turn, prepare)) {
+    } else if (!mine
+        && turn.local.primaryOn().isPresent()
+        && !hasForeignData(turn)
+        && !PauseRules.letsGoOn(turn, prepare)) {
       refuse(turn, ballot, PRIMARY_STOPS_SOON); // without a lease it is being stopped
     } else {
       promise(turn, ballot);
     }
+  }
+
+  /**
+   * The agent never stops the primary of another cluster, and its WAL position says nothing about
+   * this one. Data that this cluster has replaced is not foreign.
+   */
+  private static boolean hasForeignData(Transition turn) {
+    var record = turn.voter.record().filter(it -> it.systemIdentifier().isPresent());
+    var identifier = turn.local.systemIdentifier();
+    return record.isPresent()
+        && identifier.isPresent()
+        && !identifier.equals(record.get().systemIdentifier())
+        && !record.get().supersedes(identifier.get(), turn.local.generation());
   }
 
   /** The lease may still run: it is this voter's own loss of the leader that counts. */
@@ -272,7 +288,7 @@ final class VoterRules {
             ballot,
             turn.voter.incarnation(),
             turn.voter.accepted(),
-            turn.position(),
+            turn.position().filter(_ -> !hasForeignData(turn)),
             CandidateRules.canStand(turn),
             FenceRules.isCovered(turn, ballot),
             IncarnationRules.isForgetful(turn)));

@@ -109,7 +109,6 @@ public final class ElectionWorld extends World<ElectionHost> {
     hostile = false;
     cascades.end();
     faults.end();
-    remedies.stopOtherClusters();
     restores.awaited(new Recovery(this));
     replacements.awaited(new Recovery(this));
     new Recovery(this).awaited();

@@ -48,21 +48,9 @@ public final class Remedies {
     return allowsExcess;
   }
 
-  /** The operator stops the primaries of other clusters if the election needs their votes. */
-  void stopOtherClusters() {
-    var referee = world.referee;
-    for (var host : world.hosts()) {
-      if (referee.runsAnotherCluster(host)
-          && !referee.isQuorum(it -> !referee.runsAnotherCluster(it))) {
-        world.faults.note(host, "an operator stops the primary of another cluster");
-        host.postgres.stop(false);
-      }
-    }
-  }
-
   /** After the faults. A cluster that has lost only what it can tolerate must elect by itself. */
   void apply(Recovery recovery) {
-    stopOtherClusters();
+
     if (!hasLostTooMuch) {
       return;
     }

@@ -1,7 +1,10 @@
 package dev.matriarch.simulator.election;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.stage.Layout;
 import dev.matriarch.simulator.stage.Setup;
@@ -52,5 +55,19 @@ final class ScriptedCluster {
       world.time.runUntil(world.time.nowUs() + 1_000, world.referee::check);
     }
     return world.hosts().stream().filter(condition).findFirst().orElseThrow();
+  }
+
+  /** The first leader cannot record its system identifier, and is later promoted manually. */
+  ElectionHost leaveFirstLeaderWithAnotherCluster() {
+    var first = await(it -> it.postgres.primaryOn().isPresent());
+    new ScenarioVerbs(world).perform("cut off " + first.id);
+    var second = await(it -> it != first && it.postgres.isAnsweredFor());
+    await(it -> it == second && it.disk.record().orElseThrow().systemIdentifier().isPresent());
+    world.network.calm();
+    await(it -> it == first && it.disk.version().equals(second.disk.version()));
+    first.postgres.promoteByHand();
+    assertThat(first.postgres.wal.map(Wal::systemIdentifier))
+        .isNotEqualTo(second.postgres.wal.map(Wal::systemIdentifier));
+    return first;
   }
 }

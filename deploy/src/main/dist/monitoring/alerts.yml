@@ -133,6 +133,13 @@ groups:
         annotations:
           summary: "{{ $labels.scope }}: the WAL archive has a hole after the last good backup; run matriarch backup"
           manual: production/backup.md#backup-health
+      - alert: MatriarchVoterDiskSlow
+        expr: matriarch_voter_save_seconds > 0.5
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.scope }}: the disk of cluster.data_dir on {{ $labels.name }} is slow or full, which delays failovers"
+          manual: production/timeouts.md#slow-disks-and-links
       - alert: MatriarchPaused
         expr: max by (scope) (patroni_is_paused) > 0
         for: 1h

@@ -2,6 +2,16 @@
 rule_files: [../../../../../deploy/src/main/dist/monitoring/alerts.yml]
 evaluation_interval: 10s
 tests:
+  - interval: 1m
+    input_series:
+      - {series: 'matriarch_voter_save_seconds{scope="slow", name="a"}', values: '0.01x5 0.6x5'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: MatriarchVoterDiskSlow}
+      - eval_time: 9m
+        alertname: MatriarchVoterDiskSlow
+        exp_alerts:
+          - exp_labels: {scope: slow, name: a, severity: warning}
+            exp_annotations: {summary: 'slow: the disk of cluster.data_dir on a is slow or full, which delays failovers', manual: 'production/timeouts.md#slow-disks-and-links'}
   - interval: 10s
     input_series:
       - {series: 'patroni_primary{scope="well", name="a"}', values: '1x60'}

@@ -7,13 +7,14 @@ import dev.matriarch.actors.link.Peers;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.persistence.VoterStore;
 import dev.matriarch.protocol.election.ElectionMachine;
+import dev.matriarch.protocol.election.SaveQueue;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionInput;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionState;
-import dev.matriarch.protocol.election.state.ElectionStep;
 import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.ElectionView;
+import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.lifecycle.state.heard.HeardElection;
 import dev.matriarch.protocol.model.NodeId;
@@ -36,7 +37,8 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.StashBuffer;
 
 /**
- * Runs an {@link ElectionMachine}: makes inputs of mail and timers, saves, then performs effects.
+ * Runs an {@link ElectionMachine}: turns messages and timers into inputs, and does what the {@link
+ * SaveQueue} releases.
  *
  * <p>It decides nothing. An {@code if} about terms or leaders belongs in the machine.
  */
@@ -45,9 +47,6 @@ public final class Election {
   private static final Duration TICK_EVERY = Duration.ofMillis(25);
 
   private static final int STASH_MAX = 1_000;
-
-  /** The rest of the room is for this node's own mail, which nobody sends again. */
-  private static final int DELIVERIES_MAX = 900;
 
   /** What this actor reacts to; the private commands are its notes to itself. */
   public sealed interface Command {}
@@ -117,14 +116,22 @@ public final class Election {
   /** Absent: no store has a say beside this election. */
   private Optional<Attempt> attempt;
 
-  private Optional<ElectionView> shown = Optional.empty();
+  private ElectionView shown = HeardElection.NOTHING.view();
   private long nextId = 1;
   private boolean warned;
+
+  /**
+   * The newest report from before the voter state was loaded, which waits while the disk is full.
+   */
+  private Optional<Tell> toldEarly = Optional.empty();
 
   /** The dynamic configuration that the machine's clockwork is of; empty: not a record's yet. */
   private Optional<Map<String, Object>> timedBy = Optional.empty();
 
   private FailoverClock clock = FailoverClock.started(now());
+
+  /** A failover that this member has won, until its lease is shown. */
+  private Optional<Failover> won = Optional.empty();
 
   private Election(
       ActorContext<Command> context,
@@ -180,6 +187,7 @@ public final class Election {
               var election =
                   new Election(context, stash, machine, store, peers, watcher, winnings, attempt);
               store.tell(new VoterStore.Load(election.stored));
+              context.scheduleOnce(SaveQueue.STALLS_AFTER, context.getSelf(), new Wake());
               return election.loading();
             }));
   }
@@ -189,9 +197,16 @@ public final class Election {
         switch (command) {
           case Stored(VoterStore.Loaded(var state)) -> loaded(state);
           case Stored(VoterStore.Broken(var reason)) -> silent(reason);
-          case Stored(VoterStore.Saved _), Wake _ -> Behaviors.same();
-          case Deliver _, Probed _ -> Behaviors.same();
-          case Tell _, Change _, GiveUp _, Resign _, Force _, Found _, HearAll _ -> keep(command);
+          case Wake _ -> {
+            show(ElectionView.mute(shown));
+            yield Behaviors.same();
+          }
+          case Stored(VoterStore.Saved _), Deliver _, Probed _ -> Behaviors.same();
+          case Tell tell -> {
+            toldEarly = Optional.of(tell);
+            yield Behaviors.same();
+          }
+          case Change _, GiveUp _, Resign _, Force _, Found _, HearAll _ -> keep(command);
         });
   }
 
@@ -205,14 +220,15 @@ public final class Election {
             state.record().map(it -> it.term()).orElse(0L));
     return Behaviors.withTimers(timers -> {
       timers.startTimerAtFixedRate(new Wake(), TICK_EVERY);
+      toldEarly.ifPresent(this::keep);
       var booted = machine.booted(state, now());
       retime(booted);
-      show(booted);
-      return stash.unstashAll(ready(booted));
+      show(machine.outlook(booted, now()));
+      return stash.unstashAll(ready(booted, SaveQueue.of(state, SaveQueue.STALLS_AFTER)));
     });
   }
 
-  private Behavior<Command> ready(ElectionState state) {
+  private Behavior<Command> ready(ElectionState state, SaveQueue saves) {
     return Behaviors.receiveMessage(command ->
         switch (command) {
           case Deliver(var message) when isVoid(message) -> Behaviors.same();
@@ -221,28 +237,29 @@ public final class Election {
                 && it.round() != ElectionMessage.PreVote.INQUIRY) {
               LeaderProbe.once(context.getSystem());
             }
-            yield take(state, new ElectionInput.Received(now(), message, jitter()));
+            yield take(state, saves, new ElectionInput.Received(now(), message, jitter()));
           }
           case Probed(LeaderProbe.Answer(var host, var startedAt, var found)) -> {
             context.getSelf().tell(new Wake()); // clients may be waiting: not at the next tick
-            yield take(state, new ElectionInput.Probed(now(), host, startedAt, found));
+            yield take(state, saves, new ElectionInput.Probed(now(), host, startedAt, found));
           }
-          case Wake() -> take(state, new ElectionInput.Tick(now(), jitter()));
+          case Wake() -> take(state, saves, new ElectionInput.Tick(now(), jitter()));
           case Tell(var local) -> {
             warnOnce(state);
-            yield take(state, new ElectionInput.LocalChanged(now(), local));
+            yield take(state, saves, new ElectionInput.LocalChanged(now(), local));
           }
           case Change(var change, var replyTo) -> {
             var id = nextId++;
             asked.put(id, replyTo);
-            yield take(state, new ElectionInput.Propose(now(), id, change));
+            yield take(state, saves, new ElectionInput.Propose(now(), id, change));
           }
           case GiveUp(var successor, var upTo, var because, var occasion, var stopTook) ->
               take(
                   state,
+                  saves,
                   new ElectionInput.GiveUp(
                       now(), successor, upTo, because, occasion, stopTook, jitter()));
-          case Resign() -> take(state, new ElectionInput.Resign(now()));
+          case Resign() -> take(state, saves, new ElectionInput.Resign(now()));
           case Found(var founding) -> {
             machine =
                 new ElectionMachine(machine.self(), machine.members(), machine.timing(), founding);
@@ -253,8 +270,10 @@ public final class Election {
             timedBy = Optional.empty();
             yield Behaviors.same();
           }
-          case Force(var reason) -> take(state, new ElectionInput.Force(now(), reason));
-          case Stored(var reply) -> throw new IllegalStateException("not saving: " + reply);
+          case Force(var reason) -> take(state, saves, new ElectionInput.Force(now(), reason));
+          case Stored(VoterStore.Saved _) -> perform(state, saves.saved(now()));
+          case Stored(VoterStore.Broken(var reason)) -> silent(reason);
+          case Stored(VoterStore.Loaded _) -> throw new IllegalStateException("loaded twice");
         });
   }
 
@@ -274,61 +293,39 @@ public final class Election {
     }
   }
 
-  private Behavior<Command> take(ElectionState before, ElectionInput input) {
-    var step = machine.step(before, input);
+  private Behavior<Command> take(ElectionState before, SaveQueue saves, ElectionInput input) {
+    var step = machine.step(before.withSaveTime(saves.saveTime(input.now())), input);
     clock = clock.seen(machine, before, input, step.state());
-    if (step.save().isEmpty()) {
-      return perform(step);
-    }
-    store.tell(new VoterStore.Save(step.save().get(), stored));
-    return saving(step);
-  }
-
-  /**
-   * Nobody may learn of a promise that is not on disk, so mail waits; what finds no room is lost.
-   */
-  private Behavior<Command> saving(ElectionStep step) {
-    return Behaviors.receiveMessage(command ->
-        switch (command) {
-          case Stored(VoterStore.Saved _) -> stash.unstashAll(perform(step));
-          case Stored(VoterStore.Broken(var reason)) -> silent(reason);
-          case Stored(VoterStore.Loaded _), Wake _ -> Behaviors.same();
-          case Deliver _,
-              Probed _,
-              Tell _,
-              Change _,
-              GiveUp _,
-              Resign _,
-              Force _,
-              Found _,
-              HearAll _ ->
-              keep(command);
-        });
+    won = clock.won().or(() -> won);
+    retime(step.state());
+    var current = machine.outlook(step.state(), now());
+    return perform(step.state(), saves.stepped(step, shown, current, input.now()));
   }
 
   private Behavior<Command> keep(Command command) {
-    if (stash.isFull() || (command instanceof Deliver && stash.size() >= DELIVERIES_MAX)) {
-      context
-          .getLog()
-          .warn("writing the voter state file is slow; election messages are being dropped");
+    if (stash.isFull()) {
+      context.getLog().warn("opening the voter state file is slow; requests are being dropped");
     } else {
       stash.stash(command);
     }
     return Behaviors.same();
   }
 
-  private Behavior<Command> perform(ElectionStep step) {
-    for (var effect : step.effects()) {
+  private Behavior<Command> perform(ElectionState state, SaveQueue.Output output) {
+    output.write().ifPresent(it -> store.tell(new VoterStore.Save(it, stored)));
+    for (var effect : output.effects()) {
       switch (effect) {
         case ElectionEffect.Send(var to, var message) ->
             peers.of(to).ifPresent(it -> it.tell(new Deliver(message)));
         case ElectionEffect.Decided(var id, var verdict) -> answer(id, verdict);
       }
     }
-    retime(step.state());
-    clock.won().ifPresent(winnings::tell);
-    show(step.state());
-    return ready(step.state());
+    if (output.view().lease() instanceof LeaseView.Mine mine) {
+      won.filter(it -> it.term() == mine.record().term()).ifPresent(winnings::tell);
+      won = Optional.empty();
+    }
+    show(output.view().withSaveTime(output.queue().recentSaveTime(now())));
+    return ready(state, output.queue());
   }
 
   private void answer(long id, ElectionEffect.Verdict verdict) {
@@ -338,11 +335,10 @@ public final class Election {
     }
   }
 
-  private void show(ElectionState state) {
-    var outlook = machine.outlook(state, now());
-    if (!shown.equals(Optional.of(outlook))) {
-      shown = Optional.of(outlook);
-      watcher.tell(outlook);
+  private void show(ElectionView view) {
+    if (!shown.equals(view)) {
+      shown = view;
+      watcher.tell(view);
     }
   }
 
@@ -371,7 +367,7 @@ public final class Election {
         new ElectionEffect.Verdict.Unknown("could not use the voter state file: " + reason);
     asked.values().forEach(it -> it.tell(refused));
     asked.clear();
-    watcher.tell(ElectionView.mute(shown.orElse(HeardElection.NOTHING.view())));
+    watcher.tell(ElectionView.mute(shown));
     return Behaviors.receiveMessage(command -> {
       if (command instanceof Change(_, var replyTo)) {
         replyTo.tell(refused);

@@ -113,9 +113,11 @@ final class StatusPublisher {
             scheduled.get().map(ScheduledRestart::json),
             upkeep.rehearsal(),
             failovers.heartbeats().replacedAlive(),
-            Stream.concat(
+            Stream.of(
                     upkeep.problems().stream(),
-                    EffectiveTags.of(agent, node.dynamic()).problem().stream())
+                    EffectiveTags.of(agent, node.dynamic()).problem().stream(),
+                    node.election().view().diskProblem().stream())
+                .flatMap(it -> it)
                 .toList(),
             upkeep.archiveBacklog(),
             upkeep.backup());

@@ -102,13 +102,13 @@ class ElectionTest {
   }
 
   @Test
-  void aFailedDiskEndsTheVoteAndSaysSo() {
+  void aBrokenStoreEndsTheVoteAndSaysSo() {
     var election = loaded(List.of(A, B, C));
     watcher.expectMessage(VACANT);
     election.tell(prepare(OTHERS));
     var save = save();
     election.tell(new Election.Change(CHANGE, verdicts.ref()));
-    save.replyTo().tell(new VoterStore.Broken("no space left"));
+    save.replyTo().tell(new VoterStore.Broken("damaged"));
     watcher.expectMessage(outlook(new LeaseView.Mute(Optional.empty())));
     election.tell(prepare(new Ballot(9, B, OTHERS.store())));
     election.tell(new Election.Change(CHANGE, verdicts.ref()));
@@ -118,11 +118,11 @@ class ElectionTest {
   }
 
   @Test
-  void whoWaitsForAnAnswerGetsOneFromAFailedDisk() {
+  void whoWaitsForAnAnswerGetsOneFromABrokenStore() {
     var election = loaded(List.of(A, B, C));
     election.tell(new Election.Change(CHANGE, verdicts.ref()));
     // With nobody leading, this node stands to make the change itself.
-    save().replyTo().tell(new VoterStore.Broken("no space left"));
+    save().replyTo().tell(new VoterStore.Broken("damaged"));
     assertThat(verdicts.receiveMessage()).isInstanceOf(ElectionEffect.Verdict.Unknown.class);
   }
 

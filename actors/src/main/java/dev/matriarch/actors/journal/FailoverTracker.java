@@ -1,6 +1,5 @@
 package dev.matriarch.actors.journal;
 
-import dev.matriarch.protocol.election.state.Departure;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
@@ -18,7 +17,6 @@ import dev.matriarch.protocol.status.Heartbeats;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -40,6 +38,7 @@ public final class FailoverTracker {
   private Optional<Failover> open = Optional.empty();
   private boolean led;
   private Heartbeats heartbeats = Heartbeats.NONE;
+  private Duration saveTime = Duration.ZERO;
 
   /** The agent has begun a new life; what was open then is not followed any more. */
   public FailoverTracker(FailoverLog earlier) {
@@ -58,11 +57,12 @@ public final class FailoverTracker {
 
   public FailoverLog log() {
     var all = open.map(this::with).orElse(log);
-    return new FailoverLog(all.count(), all.last(), heartbeats);
+    return new FailoverLog(all.count(), all.last(), heartbeats, saveTime);
   }
 
   /** The election has said something new. */
   public void heard(ElectionView outlook, DetectionSettings settings, Duration now) {
+    saveTime = outlook.saveTime();
     var before = heartbeats.replacedAlive();
     heartbeats = heartbeats.seen(outlook, settings, now);
     heartbeats
@@ -150,8 +150,7 @@ public final class FailoverTracker {
 
   /** Only a switchover that no failure has forced is not a warning. */
   static Level level(Failover done) {
-    var reasonGiven = Stream.of(done.cause().split(": ", 2)).skip(1).findFirst();
-    return new Departure(done.released(), reasonGiven).isPlanned() ? Level.INFO : Level.WARN;
+    return done.isPlanned() ? Level.INFO : Level.WARN;
   }
 
   private FailoverLog with(Failover newest) {

@@ -81,7 +81,7 @@ class FailoverTrackerTest {
   }
 
   private Level level(boolean released, String cause) {
-    return FailoverTracker.level(
+    var done =
         new Failover(
             6,
             TIMELINE,
@@ -92,7 +92,10 @@ class FailoverTrackerTest {
             1,
             new TreeMap<>(),
             now,
-            State.COMPLETE));
+            State.COMPLETE);
+    var level = FailoverTracker.level(done);
+    assertThat(done.line()).startsWith(level == Level.INFO ? "switchover to" : "failover to");
+    return level;
   }
 
   @Test

@@ -47,7 +47,8 @@ class LeaderLinesTest {
             overdue,
             departure,
             false,
-            Optional.empty());
+            Optional.empty(),
+            Duration.ZERO);
     return lines.changed(
         ME, view, List.of(Statuses.at(ME, "0/5000"), Statuses.at(C, "0/4000")), NOW);
   }

@@ -271,6 +271,10 @@ final class Metrics {
         "matriarch_heartbeat_gap_max_seconds",
         "Longest gap between the leader's heartbeats in the last 5 to 10 minutes",
         it -> Optional.of(seconds(log.heartbeats().gaps().longest(it.now()))));
+    value(
+        "matriarch_voter_save_seconds",
+        "Duration of the current or last write of the voter state file; 0 after 10 minutes",
+        _ -> Optional.of(seconds(log.saveTime())));
     text.head(
         "matriarch_suspicions_cleared_total",
         "Number of times the leader was suspected to have failed but no failover followed",

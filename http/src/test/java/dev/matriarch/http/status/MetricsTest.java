@@ -69,6 +69,7 @@ class MetricsTest {
             "matriarch_wal_at_risk_bytes",
             "matriarch_rehearsal_failed",
             "matriarch_heartbeat_gap_max_seconds",
+            "matriarch_voter_save_seconds",
             "matriarch_suspicions_cleared_total",
             "matriarch_failovers_total");
     for (var name : names) {

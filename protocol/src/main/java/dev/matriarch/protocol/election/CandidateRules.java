@@ -53,6 +53,7 @@ final class CandidateRules {
       HandOverRules.succeed(turn);
     } else if (PauseRules.mayStand(turn)
         && !HandOverRules.keepsBack(turn)
+        && !LatencyRules.awaitsCandidate(turn)
         && blocked.compareTo(turn.timing().rankStep()) < 0) {
       PreVoteRules.begin(turn);
     }
@@ -212,7 +213,7 @@ final class CandidateRules {
             ? HandOver.round(turn.timing())
             : turn.timing().roundTimeout();
     var wait = round.multipliedBy(WinRules.fetch(turn).isPresent() ? 10 : 1);
-    if (turn.reached(preparing.startedAt().plus(wait))) {
+    if (LatencyRules.isOver(turn, preparing.startedAt().plus(wait))) {
       backOff(
           turn,
           PauseRules.whyInVain(turn, preparing).orElse("a majority of the members did not vote"));

@@ -124,13 +124,16 @@ final class DetectionRules {
         && turn.reached(turn.suspicion.askAt())
         && silence(turn).compareTo(longestWait(turn)) < 0) {
       turn.suspicion = turn.suspicion.askingAt(turn.now.plus(turn.timing().resend()));
-      var inquiry =
-          new ElectionMessage.PreVote(
-              turn.self(), ElectionMessage.PreVote.INQUIRY, turn.highestTerm);
-      turn.everybody().stream()
-          .filter(it -> !it.equals(turn.self()))
-          .forEach(it -> turn.send(it, inquiry));
+      inquire(turn);
     }
+  }
+
+  static void inquire(Transition turn) {
+    var inquiry =
+        new ElectionMessage.PreVote(turn.self(), ElectionMessage.PreVote.INQUIRY, turn.highestTerm);
+    turn.everybody().stream()
+        .filter(it -> !it.equals(turn.self()))
+        .forEach(it -> turn.send(it, inquiry));
   }
 
   /**

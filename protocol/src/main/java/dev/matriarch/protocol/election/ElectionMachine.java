@@ -12,6 +12,7 @@ import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.Evidence;
 import dev.matriarch.protocol.election.state.Grant;
+import dev.matriarch.protocol.election.state.Latency;
 import dev.matriarch.protocol.election.state.LeaderContact;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.election.state.LocalPostgres;
@@ -70,7 +71,8 @@ public record ElectionMachine(
         stored.promised().term(),
         0,
         new ElectionRole.Idle(now),
-        AddressLease.since(now));
+        AddressLease.since(now),
+        Latency.NONE);
   }
 
   public ElectionStep step(ElectionState state, ElectionInput input) {
@@ -85,6 +87,7 @@ public record ElectionMachine(
       case ElectionInput.Received(var now, var message, var jitter) -> {
         var turn = new Transition(this, state, now, jitter);
         DetectionRules.onMessage(turn, message);
+        LatencyRules.onMessage(turn, message);
         deliver(turn, message);
         yield turn.end();
       }
@@ -134,6 +137,7 @@ public record ElectionMachine(
         turn.saw(preVote.knownTerm());
         VoterRules.onPreVote(turn, preVote);
         PreVoteRules.onPreVote(turn, preVote);
+        HandOverRules.onPreVote(turn, preVote);
       }
       case ElectionMessage.Opinion opinion -> {
         turn.saw(opinion.highestTerm());
@@ -187,7 +191,8 @@ public record ElectionMachine(
         DetectionRules.overdueSince(turn),
         lease instanceof LeaseView.Vacant ? departure(state, now) : Optional.empty(),
         false,
-        state.address().until().filter(_ -> lease instanceof LeaseView.Mine));
+        state.address().until().filter(_ -> lease instanceof LeaseView.Mine),
+        Duration.ZERO);
   }
 
   private Optional<Departure> departure(ElectionState state, Duration now) {

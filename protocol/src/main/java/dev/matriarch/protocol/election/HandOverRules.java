@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.election;
 
 import dev.matriarch.protocol.election.state.Candidacy;
+import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.election.state.HandOver;
 import dev.matriarch.protocol.model.Position;
@@ -37,7 +38,9 @@ final class HandOverRules {
   static boolean keepsBack(Transition turn) {
     return turn.hearing
         .handOver()
-        .filter(it -> !turn.reached(it.at().plus(it.turnOf(turn.self(), turn.timing()))))
+        .filter(it -> !it.successor().equals(turn.self()))
+        .filter(
+            it -> !LatencyRules.isOver(turn, it.at().plus(it.turnOf(turn.self(), turn.timing()))))
         .isPresent();
   }
 
@@ -117,6 +120,20 @@ final class HandOverRules {
             .or(turn.hearing::leaderPosition)
             .filter(it -> CandidateRules.loss(turn.local.position(), it, known.get()) > 0)
             .isEmpty();
+  }
+
+  /**
+   * A successor that inquires in a new term is still saving its record, so the others keep waiting.
+   */
+  static void onPreVote(Transition turn, ElectionMessage.PreVote preVote) {
+    if (preVote.round() == ElectionMessage.PreVote.INQUIRY
+        && preVote.knownTerm() > turn.voter.promised().term()) {
+      turn.hearing
+          .handOver()
+          .filter(it -> it.successor().equals(preVote.from()))
+          .ifPresent(
+              it -> turn.hearing = turn.hearing.releasedBy(Optional.of(it.renewedAt(turn.now))));
+    }
   }
 
   /** What was known here of the own WAL may be older than what the leader has said of its own. */

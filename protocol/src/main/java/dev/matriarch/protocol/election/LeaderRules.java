@@ -26,7 +26,7 @@ final class LeaderRules {
     if (!(turn.standing instanceof ElectionRole.Leading leading)) {
       return;
     }
-    if (!leading.lease().isLive(turn.now)) {
+    if (!leading.lease().isLive(turn.now) && !awaitsFirstLease(turn, leading)) {
       turn.idle(turn.now.plus(turn.jitter), "the leader lease has expired");
       return;
     }
@@ -34,6 +34,14 @@ final class LeaderRules {
       turn.standing = beat(turn, leading);
     }
     ProposalRules.tick(turn);
+  }
+
+  /** Until the answers to its first heartbeat would be too late to grant one. */
+  private static boolean awaitsFirstLease(Transition turn, ElectionRole.Leading leading) {
+    var first = leading.beats().get(1L);
+    return leading.lease().until().equals(ElectionRole.Lease.AWAITED)
+        && (leading.beats().isEmpty()
+            || (first != null && !turn.reached(first.sentAt().plus(turn.lease(first.ttlMs())))));
   }
 
   /** Fenced standbys follow only after this heartbeat, so it is sent at once. */

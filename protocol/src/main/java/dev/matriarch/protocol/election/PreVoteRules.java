@@ -2,6 +2,7 @@ package dev.matriarch.protocol.election;
 
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionRole;
+import dev.matriarch.protocol.election.state.Latency;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.OrderedCopy;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -23,6 +24,7 @@ final class PreVoteRules {
 
   static void begin(Transition turn) {
     turn.rounds++;
+    turn.latency = turn.latency.began(Latency.Kind.PRE_VOTE, turn.rounds, turn.now);
     turn.standing =
         new ElectionRole.PreVoting(
             turn.rounds, turn.now, Map.of(), turn.now.plus(turn.timing().resend()));
@@ -79,7 +81,7 @@ final class PreVoteRules {
           turn.voter.record().isPresent() ? withUnconvinced(unheard, opinions) : unheard);
     } else if (majorityHasLost(turn, opinions.values())) {
       rank(turn, opinions);
-    } else if (unheard.isEmpty() || turn.reached(atLast)) {
+    } else if (unheard.isEmpty() || LatencyRules.isOver(turn, atLast)) {
       turn.idle(turn.now.plus(turn.timing().rankStep()).plus(turn.jitter), "no quorum");
     } else {
       askAgain(turn, preVoting, withUnconvinced(unheard, opinions));
@@ -177,7 +179,7 @@ final class PreVoteRules {
             .filter(it -> it.able() && HandOverRules.goesBefore(turn, it, mine))
             .count();
     var blocked = turn.blockedFor(turn.self());
-    var turnOfOthers = turn.timing().rankStep().multipliedBy(better);
+    var turnOfOthers = turn.timing().rankStep().plus(LatencyRules.extra(turn)).multipliedBy(better);
     var until =
         turn.now.plus(blocked).plus(turnOfOthers).plus(better > 0 ? turn.jitter : Duration.ZERO);
     var lost =

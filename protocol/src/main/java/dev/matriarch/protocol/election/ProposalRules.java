@@ -24,7 +24,8 @@ final class ProposalRules {
     if (turn.standing instanceof ElectionRole.Leading now
         && !LeaderRules.isUnheard(now)
         && now.proposal().filter(it -> turn.reached(it.sendAgainAt())).isPresent()) {
-      var again = now.proposal().map(it -> sentAgain(turn, it));
+      var again =
+          now.proposal().map(it -> sentAgain(turn, it, new ElectionMessage.Accept(it.value())));
       turn.standing = with(now, again, now.queue());
     } else if (turn.standing instanceof ElectionRole.Leading now && now.proposal().isEmpty()) {
       turn.standing = settleOrNext(turn, now); // it may have adopted an unfinished change of voters
@@ -191,12 +192,13 @@ final class ProposalRules {
     return leading.lease().until().compareTo(granted) > 0;
   }
 
-  static ElectionRole.Proposal sentAgain(Transition turn, ElectionRole.Proposal proposal) {
+  static ElectionRole.Proposal sentAgain(
+      Transition turn, ElectionRole.Proposal proposal, ElectionMessage request) {
     var has = new HashSet<>();
     proposal.storedBy().forEach(it -> has.add(it.node()));
     for (var node : turn.everybody()) {
       if (!has.contains(node)) {
-        turn.send(node, new ElectionMessage.Accept(proposal.value()));
+        turn.send(node, request);
       }
     }
     return new ElectionRole.Proposal(

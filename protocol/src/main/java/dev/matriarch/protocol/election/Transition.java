@@ -9,6 +9,7 @@ import dev.matriarch.protocol.election.state.ElectionState;
 import dev.matriarch.protocol.election.state.ElectionStep;
 import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.Grant;
+import dev.matriarch.protocol.election.state.Latency;
 import dev.matriarch.protocol.election.state.LeaderContact;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.election.state.Suspicion;
@@ -42,6 +43,7 @@ final class Transition {
   long rounds;
   ElectionRole standing;
   AddressLease address;
+  Latency latency;
 
   private final ElectionState before;
   private final List<ElectionEffect> effects = new ArrayList<>();
@@ -63,6 +65,7 @@ final class Transition {
     rounds = before.rounds();
     standing = before.standing();
     address = before.address();
+    latency = before.latency();
   }
 
   NodeId self() {
@@ -102,7 +105,10 @@ final class Transition {
   }
 
   void saw(long term) {
-    highestTerm = Math.max(highestTerm, term);
+    if (term > highestTerm) {
+      highestTerm = term;
+      latency = latency.began(Latency.Kind.TERM, term, now);
+    }
   }
 
   boolean reached(Duration deadline) {
@@ -217,7 +223,8 @@ final class Transition {
             highestTerm,
             rounds,
             standing,
-            address);
+            address,
+            latency);
     var save = voter.equals(before.voter()) ? Optional.<VoterState>empty() : Optional.of(voter);
     return new ElectionStep(after, save, effects);
   }

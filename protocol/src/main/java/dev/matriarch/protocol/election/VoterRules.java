@@ -184,6 +184,7 @@ final class VoterRules {
             && turn.voter.record().filter(it -> beat.ttlMs() <= it.ttlMs()).isPresent();
     if (knows && beat.ttlMs() != ElectionMessage.Beat.NOTHING) {
       grant(turn, beat.from(), beat.ttlMs());
+      LatencyRules.onHeartbeat(turn);
       if (!beat.from().equals(turn.self())) {
         // This node backed off so that another could win. One has, so the back-off ends.
         turn.idle(turn.now, "another member is the leader");

@@ -98,7 +98,12 @@ final class WinRules {
     if (turn.local.primaryOn().isPresent()) {
       CandidateRules.backOff(turn, "another member has been elected since");
     } else {
-      var rest = turn.timing().roundTimeout().multipliedBy(3).plus(turn.jitter);
+      var rest =
+          turn.timing()
+              .roundTimeout()
+              .multipliedBy(3)
+              .plus(LatencyRules.extra(turn).multipliedBy(2))
+              .plus(turn.jitter);
       turn.idle(turn.now.plus(rest), "another member has WAL that would be lost");
     }
   }
@@ -128,6 +133,7 @@ final class WinRules {
             .roundTimeout()
             .multipliedBy(HandOverRules.hasSucceeded(turn) ? 2 : 1) // they gave it as much
             .plus(turn.timing().rankStep().multipliedBy(3))
+            .plus(LatencyRules.extra(turn))
             .plus(turn.jitter);
     turn.idle(turn.now.plus(rest), "a better candidate is available");
   }
@@ -185,16 +191,23 @@ final class WinRules {
 
   static void whenAccepting(Transition turn, ElectionRole.Accepting accepting) {
     var proposal = accepting.proposal();
-    if (accepting.purpose() instanceof ElectionRole.Purpose.Inherit(var reason)
-        && turn.reached(proposal.sendAgainAt())) {
+    var isOver = LatencyRules.isOver(turn, proposal.sentAt().plus(turn.timing().roundTimeout()));
+    if (isOver && accepting.purpose() instanceof ElectionRole.Purpose.Inherit(var reason)) {
       // Some have promised the term to another, or are not heard: now it takes a vote.
       CandidateRules.prepare(turn, ElectionRole.Purpose.Lead.because(reason), Optional.empty());
-    } else if (turn.reached(proposal.sentAt().plus(turn.timing().roundTimeout()))) {
+    } else if (isOver) {
       CandidateRules.backOff(turn, "a majority of the members did not store the cluster record");
     } else if (turn.reached(proposal.sendAgainAt())) {
+      ElectionMessage request = new ElectionMessage.Accept(proposal.value());
+      if (accepting.purpose() instanceof ElectionRole.Purpose.Inherit) {
+        request = new ElectionMessage.Inherit(proposal.value());
+        DetectionRules.inquire(turn); // does not wait for the disk; see HandOverRules.onPreVote
+      }
       turn.standing =
           new ElectionRole.Accepting(
-              ProposalRules.sentAgain(turn, proposal), accepting.purpose(), accepting.held());
+              ProposalRules.sentAgain(turn, proposal, request),
+              accepting.purpose(),
+              accepting.held());
     }
   }
 
@@ -230,10 +243,16 @@ final class WinRules {
     var until = chosen.sentAt().plus(turn.lease(value.record().ttlMs()));
     var latest =
         held.map(it -> it.lease().until()).filter(it -> it.compareTo(until) > 0).orElse(until);
+    // Slow saves may have used the lease up. The first heartbeat needs no save, and gets a whole
+    // one.
+    var isUsedUp =
+        turn.reached(latest.minus(turn.lease(value.record().ttlMs()).dividedBy(2)))
+            && held.filter(it -> it.lease().isLive(turn.now)).isEmpty();
     turn.standing =
         new ElectionRole.Leading(
             value,
-            new ElectionRole.Lease(value.version().ballot(), latest),
+            new ElectionRole.Lease(
+                value.version().ballot(), isUsedUp ? ElectionRole.Lease.AWAITED : latest),
             new TreeMap<>(),
             1,
             turn.now,

@@ -4,6 +4,8 @@ import dev.matriarch.protocol.explain.Explanation.Verdict;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.MemberStatus;
+import java.util.List;
+import java.util.stream.Collectors;
 
 /** Why a member leads, or does not. */
 final class LeaderReasons {
@@ -57,6 +59,16 @@ final class LeaderReasons {
             : "";
     var why = scene.leader().isEmpty() ? scene.tooFew().map(it -> "; " + it).orElse("") : "";
     var replaced = scene.status(node).flatMap(MemberStatus::replacedAlive).map(it -> "; it " + it);
-    return who + why + lost + last + primary + replaced.orElse("");
+    // Without a leader, any problem of a member may be the cause.
+    var problems =
+        scene
+            .status(node)
+            .filter(_ -> scene.leader().isEmpty())
+            .flatMap(MemberStatus::problems)
+            .stream()
+            .flatMap(List::stream)
+            .map(it -> "; it " + it)
+            .collect(Collectors.joining());
+    return who + why + lost + last + primary + replaced.orElse("") + problems;
   }
 }

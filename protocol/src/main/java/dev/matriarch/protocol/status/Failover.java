@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.status;
 
+import dev.matriarch.protocol.election.state.Departure;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.FailoverSummary;
 import java.time.Duration;
@@ -12,6 +13,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * How one node became the leader of a new timeline, as the winner measured it on its own clock.
@@ -111,6 +113,11 @@ public record Failover(
         term, timeline, from, to, released, cause, ballots, newPhases, at, newState, evidence);
   }
 
+  /** A leader that released its lease because PostgreSQL had crashed did not plan that. */
+  public boolean isPlanned() {
+    return new Departure(released, Stream.of(cause.split(": ", 2)).skip(1).findFirst()).isPlanned();
+  }
+
   public String kind() {
     return FailoverSummary.kind(released);
   }
@@ -135,7 +142,7 @@ public record Failover(
     var parts = phases.entrySet().stream().map(Failover::part).collect(Collectors.joining(", "));
     return "%s to %s in term %d: %s%s; cause: %s%s%s%s"
         .formatted(
-            DisplayText.kind(kind()),
+            DisplayText.kind(FailoverSummary.kind(isPlanned())),
             to,
             term,
             parts,

@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.toSet;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.HistoryEntry;
 import dev.matriarch.protocol.record.RecordChange;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -14,8 +15,10 @@ import java.util.Optional;
  * @param count all of them
  * @param last the last {@link #KEPT_MAX}, oldest first
  * @param heartbeats how close the cluster came to another one
+ * @param saveTime how long a recent write of the voter state took; a failover waits for several
  */
-public record FailoverLog(long count, List<Failover> last, Heartbeats heartbeats) {
+public record FailoverLog(
+    long count, List<Failover> last, Heartbeats heartbeats, Duration saveTime) {
   public static final int KEPT_MAX = 50;
 
   public static final FailoverLog EMPTY = new FailoverLog(0, List.of());
@@ -25,7 +28,7 @@ public record FailoverLog(long count, List<Failover> last, Heartbeats heartbeats
   }
 
   public FailoverLog(long count, List<Failover> last) {
-    this(count, last, Heartbeats.NONE);
+    this(count, last, Heartbeats.NONE, Duration.ZERO);
   }
 
   /** The course of one that has ended, and of which the history of {@code record} has none yet. */

@@ -160,7 +160,8 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
         state.memory().filter(StoreMemory::full).isPresent(),
         lease instanceof LeaseView.Mine mine
             ? Optional.of(mine.until().minus(ADDRESS_MARGIN))
-            : Optional.empty());
+            : Optional.empty(),
+        Duration.ZERO);
   }
 
   private static Departure departure(boolean released) {

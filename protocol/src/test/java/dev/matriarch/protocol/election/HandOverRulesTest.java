@@ -186,6 +186,8 @@ class HandOverRulesTest {
   void withoutAMajorityItAsksForVotesAfterAll() {
     var node = Bench.following(B).hears(beatAt(100)).hears(leaving(100));
     node.ticksAfter(TIMING.resend().toMillis());
+    assertThat(node.sent(C, ElectionMessage.Inherit.class)).as("the voters may be slow").hasSize(1);
+    node.ticksAfter(TIMING.roundTimeout().toMillis());
     assertThat(node.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
     assertThat(node.ballot()).isEqualTo(ballot(7, A));
   }

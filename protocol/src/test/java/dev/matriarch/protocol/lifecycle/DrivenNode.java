@@ -182,7 +182,8 @@ public final class DrivenNode {
                 Optional.empty(),
                 Optional.empty(),
                 storeFull,
-                Optional.empty())));
+                Optional.empty(),
+                Duration.ZERO)));
   }
 
   void members(MemberStatus... members) {

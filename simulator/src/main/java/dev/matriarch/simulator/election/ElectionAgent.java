@@ -1,5 +1,6 @@
 package dev.matriarch.simulator.election;
 
+import dev.matriarch.protocol.election.SaveQueue;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionInput;
 import dev.matriarch.protocol.election.state.ElectionMessage;
@@ -14,6 +15,7 @@ import dev.matriarch.protocol.lifecycle.state.heard.HeardElection;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.SyncSet;
+import dev.matriarch.protocol.record.VoterState;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.sync.SyncState;
 import dev.matriarch.simulator.basis.Program;
@@ -24,7 +26,11 @@ import dev.matriarch.simulator.world.Gossip;
 import dev.matriarch.simulator.world.Leadership;
 import dev.matriarch.simulator.world.Supervisor;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -38,6 +44,7 @@ final class ElectionAgent extends Program implements Leadership {
   }
 
   private static final long TICK_US = 30_000;
+  private static final long RETRY_US = 200_000;
 
   private final ElectionHost host;
   private final ElectionWorld world;
@@ -48,11 +55,10 @@ final class ElectionAgent extends Program implements Leadership {
   private long restartAfterUs;
   private long idleTicks;
 
-  /** The next write of the voter state fails. */
-  boolean diskFails;
+  private SaveQueue saves;
 
-  /** A write has failed, so the voter is silent until the agent restarts. */
-  private boolean mute;
+  /** The referee sees a step once it is durable: one list for each batch of {@link #saves}. */
+  private final Deque<List<Runnable>> unobserved = new ArrayDeque<>();
 
   /** What each start of the agent creates anew. */
   private record Parts(Supervisor supervisor, Gossip gossip, SyncDriver driver) {}
@@ -66,6 +72,7 @@ final class ElectionAgent extends Program implements Leadership {
     world = host.cluster;
     rules = world.rulesOf(host.id);
     probes = new Probes(host);
+    saves = SaveQueue.of(host.disk, world.setup.saveStallsAfter());
     state = rules.booted(host.disk, host.now());
   }
 
@@ -73,8 +80,8 @@ final class ElectionAgent extends Program implements Leadership {
   public void start() {
     begins();
     crashAt = Optional.empty();
-    diskFails = false;
-    mute = false;
+    saves = SaveQueue.of(host.disk, saves.stallsAfter());
+    unobserved.clear();
     state = rules.booted(host.disk, host.now());
     var gossip =
         new Gossip(
@@ -188,12 +195,12 @@ final class ElectionAgent extends Program implements Leadership {
     return parts.flatMap(it -> it.driver().state());
   }
 
-  boolean isMute() {
-    return mute;
+  boolean isSaving() {
+    return saves.writing().isPresent();
   }
 
   LeaseView view() {
-    return mute ? shown.lease() : rules.view(state, host.now());
+    return isSaving() ? shown.lease() : rules.view(state, host.now());
   }
 
   private Duration jitter() {
@@ -211,34 +218,62 @@ final class ElectionAgent extends Program implements Leadership {
   }
 
   void handle(Function<Duration, ElectionInput> made) {
-    if (mute) {
-      return;
-    }
     var input = made.apply(host.now());
     var before = state;
-    var step = rules.step(before, input);
+    var step = rules.step(before.withSaveTime(saves.saveTime(input.now())), input);
     world.referee.decides(before, step);
-    if (diskFails && step.save().isPresent()) {
-      mute = true;
-      world.marks.reached(Mark.DISK_FAILED);
-      host.note(() -> "the voter's disk fails; it is silent from now on");
-      show(ElectionView.mute(shown));
-    } else if (crashAt.isPresent() && (step.save().isPresent() || !step.effects().isEmpty())) {
+    if (crashAt.isPresent() && (step.save().isPresent() || !step.effects().isEmpty())) {
       crashIn(step, before, input);
-    } else {
-      save(step);
-      state = step.state();
-      world.observed(host, before, input, step);
-      step.effects().forEach(this::perform);
-      // An idle tick rarely changes the view, and the supervisor hears of it late anyway.
-      var isIdle =
-          input instanceof ElectionInput.Tick
-              && step.effects().isEmpty()
-              && before.standing().equals(state.standing());
-      if (!isIdle || ++idleTicks % 3 == 0) {
-        show(rules.outlook(state, input.now()));
-      }
+      return;
     }
+    state = step.state();
+    // An idle tick rarely changes the view, and the supervisor hears of it late anyway.
+    var keepsView =
+        input instanceof ElectionInput.Tick
+            && step.effects().isEmpty()
+            && step.save().isEmpty()
+            && !isSaving()
+            && before.standing().equals(state.standing())
+            && ++idleTicks % 3 != 0;
+    var output =
+        saves.stepped(
+            step, shown, keepsView ? shown : rules.outlook(state, input.now()), input.now());
+    if (output.write().isPresent()
+        || (output.queue().waiting().isPresent() && saves.waiting().isEmpty())) {
+      unobserved.addLast(new ArrayList<>());
+    }
+    if (unobserved.isEmpty()) {
+      world.observed(host, before, input, step);
+    } else {
+      unobserved.getLast().add(() -> world.observed(host, before, input, step));
+    }
+    if (!keepsView) {
+      carryOut(output);
+    }
+  }
+
+  private void carryOut(SaveQueue.Output output) {
+    saves = output.queue();
+    output.effects().forEach(this::perform);
+    if (output.write().isPresent() && host.saveUs == 0 && !host.diskFails) {
+      endSave();
+    } else {
+      output.write().ifPresent(_ -> later(host.saveUs, this::endSave));
+      show(output.view());
+    }
+  }
+
+  private void endSave() {
+    if (host.diskFails) {
+      world.marks.reached(Mark.DISK_FAILED);
+      later(RETRY_US, this::endSave);
+      return;
+    }
+    var output = saves.saved(host.now());
+    saves = output.queue();
+    store(saves.durable());
+    unobserved.removeFirst().forEach(Runnable::run);
+    carryOut(output);
   }
 
   private void show(ElectionView view) {
@@ -249,11 +284,18 @@ final class ElectionAgent extends Program implements Leadership {
   private void crashIn(ElectionStep step, ElectionState before, ElectionInput input) {
     var point = crashAt.orElseThrow();
     world.trace.step(host.id, () -> "agent crashes " + point + " of " + input);
-    switch (point) {
+    if (isSaving()) {
+      // A write that is under way, or has failed, may have reached the disk.
+      saves
+          .writing()
+          .filter(_ -> point != CrashPoint.BEFORE_SAVE)
+          .ifPresent(it -> store(it.voter()));
+    }
+    switch (isSaving() ? CrashPoint.BEFORE_SAVE : point) {
       case BEFORE_SAVE -> step.save().ifPresent(_ -> world.marks.reached(Mark.CRASHED_UNSAVED));
-      case AFTER_SAVE -> save(step);
+      case AFTER_SAVE -> step.save().ifPresent(this::store);
       case AMID_EFFECTS -> {
-        save(step);
+        step.save().ifPresent(this::store);
         world.observed(host, before, input, step);
         step.effects()
             .subList(0, (int) world.dice.between(0, step.effects().size()))
@@ -263,12 +305,9 @@ final class ElectionAgent extends Program implements Leadership {
     host.restartAgent(restartAfterUs);
   }
 
-  private void save(ElectionStep step) {
-    step.save()
-        .ifPresent(it -> {
-          host.disk = it;
-          world.referee.stored(host, it);
-        });
+  private void store(VoterState voter) {
+    host.disk = voter;
+    world.referee.stored(host, voter);
   }
 
   private void perform(ElectionEffect effect) {

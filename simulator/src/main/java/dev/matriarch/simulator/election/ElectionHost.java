@@ -18,6 +18,12 @@ final class ElectionHost extends Host {
   /** The voter state file. */
   VoterState disk;
 
+  /** How long a write of that file takes. */
+  long saveUs;
+
+  /** Whether writes of that file fail. */
+  boolean diskFails;
+
   /** A voter state file that was lost, and may turn up again. */
   Optional<VoterState> lostDisk = Optional.empty();
 

@@ -92,6 +92,9 @@ public final class ElectionWorld extends World<ElectionHost> {
   public void run() {
     if (setup.isOnlyDisturbed()) {
       new Disturbances(this).run();
+      if (mutation == Mutation.NONE) {
+        new SlowHosts(this).run();
+      }
       return;
     }
     faults.begin();
@@ -109,6 +112,7 @@ public final class ElectionWorld extends World<ElectionHost> {
     hostile = false;
     cascades.end();
     faults.end();
+
     restores.awaited(new Recovery(this));
     replacements.awaited(new Recovery(this));
     new Recovery(this).awaited();

@@ -7,6 +7,7 @@ import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.simulator.basis.Dice;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.Mark;
+import dev.matriarch.simulator.mutation.Mutation;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -65,6 +66,9 @@ final class Faults {
     fault(0.5, this::stall);
     fault(0.5, this::restartPostgres);
     fault(0.3, this::hangCommits);
+    if (world.mutation == Mutation.NONE) {
+      fault(1, this::slowDisks);
+    }
     total = faults.stream().mapToDouble(Fault::weight).sum();
   }
 
@@ -127,10 +131,8 @@ final class Faults {
     for (var host : world.hosts()) {
       host.agent.crashAt = Optional.empty();
       host.agent.wake();
-      host.agent.diskFails = false;
-      if (host.agent.isMute()) {
-        host.restartAgent(1_000);
-      }
+      host.diskFails = false;
+      host.saveUs = 0;
       host.commitsHang = false;
       host.stalled = false;
       host.tag(
@@ -196,19 +198,23 @@ final class Faults {
     host.postgres.died();
   }
 
-  /** The disk of the voter's store takes nothing, until somebody mends it and starts the agent. */
+  /** The disk of the voter state is full for a while. The agent must recover without a restart. */
   private void failDisk() {
     var host = leaderOrAnybody();
     if (host.on && host.agent.isUp()) {
-      note(host, "the disk of its store takes nothing any more");
-      host.agent.diskFails = true;
-      world.time.after(
-          dice.between(500_000, 5_000_000),
-          () -> {
-            if (host.on) {
-              host.restartAgent(dice.between(1_000, 50_000));
-            }
-          });
+      note(host, "writes of its voter state fail");
+      host.diskFails = true;
+      world.time.after(dice.between(500_000, 5_000_000), () -> host.diskFails = false);
+    }
+  }
+
+  private void slowDisks() {
+    var saveUs = dice.between(5_000, dice.hits(0.7) ? 100_000 : 800_000);
+    var forUs = dice.between(1_000_000, 10_000_000);
+    for (var host : dice.hits(0.5) ? world.hosts() : List.of(leaderOrAnybody())) {
+      note(host, "a save takes " + saveUs + " us");
+      host.saveUs = saveUs;
+      world.time.after(forUs, () -> host.saveUs = 0);
     }
   }
 

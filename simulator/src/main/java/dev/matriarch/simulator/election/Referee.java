@@ -97,7 +97,8 @@ final class Referee {
   private static boolean mayHold(ElectionHost host) {
     return switch (host.agent.state.standing()) {
       case ElectionRole.Leading _, ElectionRole.Preparing _, ElectionRole.Accepting _ -> true;
-      case ElectionRole.Idle _, ElectionRole.PreVoting _, ElectionRole.Waiting _ -> false;
+      case ElectionRole.Idle _, ElectionRole.PreVoting _, ElectionRole.Waiting _ ->
+          host.agent.isSaving();
     };
   }
 
@@ -363,16 +364,6 @@ final class Referee {
   boolean isQuorum(Predicate<ElectionHost> votes) {
     var voters = world.hosts().stream().filter(votes).map(it -> it.disk.voter()).toList();
     return adoptable().values().stream().allMatch(it -> it.isQuorum(voters));
-  }
-
-  /** Another cluster's primary is never stopped, and its member does not vote while it runs. */
-  boolean runsAnotherCluster(ElectionHost host) {
-    return host.postgres.foreign
-        && host.postgres.runs()
-        && !host.postgres
-            .wal
-            .map(Wal::systemIdentifier)
-            .equals(newestChosen().flatMap(ClusterRecord::systemIdentifier));
   }
 
   /**

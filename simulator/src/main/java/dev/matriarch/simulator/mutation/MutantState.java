@@ -32,7 +32,8 @@ final class MutantState {
         state.highestTerm(),
         state.rounds(),
         state.standing(),
-        state.address());
+        state.address(),
+        state.latency());
   }
 
   static ElectionState with(ElectionState state, VoterState voter, ElectionRole standing) {
@@ -48,7 +49,8 @@ final class MutantState {
         state.highestTerm(),
         state.rounds(),
         standing,
-        state.address());
+        state.address(),
+        state.latency());
   }
 
   static ElectionState with(ElectionState state, LocalPostgres local, long unfencedTerm) {
@@ -64,7 +66,8 @@ final class MutantState {
         state.highestTerm(),
         state.rounds(),
         state.standing(),
-        state.address());
+        state.address(),
+        state.latency());
   }
 
   static ElectionState with(ElectionState state, Suspicion suspicion) {
@@ -80,7 +83,8 @@ final class MutantState {
         state.highestTerm(),
         state.rounds(),
         state.standing(),
-        state.address());
+        state.address(),
+        state.latency());
   }
 
   static ElectionState promised(ElectionState state, Ballot ballot) {

@@ -1,5 +1,6 @@
 package dev.matriarch.simulator.stage;
 
+import dev.matriarch.protocol.election.SaveQueue;
 import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.simulator.basis.Dice;
 import java.time.Duration;
@@ -60,6 +61,11 @@ public record Setup(
         false,
         0,
         false);
+  }
+
+  /** With a lease of a second, shortened to less than the longest disk fault. */
+  public Duration saveStallsAfter() {
+    return ttlMs <= 1000 ? Duration.ofSeconds(3) : SaveQueue.STALLS_AFTER;
   }
 
   public boolean isOnlyDisturbed() {

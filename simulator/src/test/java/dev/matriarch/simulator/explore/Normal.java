@@ -4,6 +4,7 @@ import dev.matriarch.protocol.election.state.AddressLease;
 import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.election.state.ElectionState;
 import dev.matriarch.protocol.election.state.Grant;
+import dev.matriarch.protocol.election.state.Latency;
 import dev.matriarch.protocol.election.state.LeaderContact;
 import dev.matriarch.protocol.election.state.Suspicion;
 import dev.matriarch.protocol.record.VoterState;
@@ -48,7 +49,8 @@ final class Normal {
         state.highestTerm(),
         0,
         of(state.standing()),
-        AddressLease.since(LONG_AGO));
+        AddressLease.since(LONG_AGO),
+        Latency.NONE);
   }
 
   static ElectionState with(ElectionState state, VoterState voter, ElectionRole standing) {
@@ -64,7 +66,8 @@ final class Normal {
         state.highestTerm(),
         state.rounds(),
         standing,
-        AddressLease.since(LONG_AGO));
+        AddressLease.since(LONG_AGO),
+        Latency.NONE);
   }
 
   private static ElectionRole of(ElectionRole standing) {

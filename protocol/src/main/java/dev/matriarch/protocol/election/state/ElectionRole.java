@@ -81,6 +81,9 @@ public sealed interface ElectionRole {
 
   /** The right to run PostgreSQL as primary until {@code until}, on the own clock. */
   record Lease(Ballot ballot, Duration until) {
+    /** The end of a lease that has not been granted yet. */
+    public static final Duration AWAITED = Duration.ZERO;
+
     public boolean isLive(Duration now) {
       return now.compareTo(until) < 0;
     }

@@ -27,8 +27,28 @@ public record ElectionState(
     long highestTerm,
     long rounds,
     ElectionRole standing,
-    AddressLease address) {
+    AddressLease address,
+    Latency latency) {
 
   /** What is to be promised. */
   public record Fencing(Ballot ballot) {}
+
+  /** See {@link Latency#saveTime}. */
+  public ElectionState withSaveTime(Duration time) {
+    var timed = new Latency(latency.rounds(), latency.allowance(), latency.grownAt(), time);
+    return new ElectionState(
+        voter,
+        grant,
+        silentUntil,
+        local,
+        hearing,
+        suspicion,
+        fencing,
+        unfencedTerm,
+        highestTerm,
+        rounds,
+        standing,
+        address,
+        timed);
+  }
 }

@@ -7,8 +7,8 @@ import java.util.Optional;
 /**
  * The outcome of an input.
  *
- * @param save must be on disk before any effect is performed and before {@code state} is shown to
- *     anybody
+ * @param save must be on disk before the effects are performed and {@code state} is shown; {@code
+ *     SaveQueue} ensures that
  */
 public record ElectionStep(
     ElectionState state, Optional<VoterState> save, List<ElectionEffect> effects) {

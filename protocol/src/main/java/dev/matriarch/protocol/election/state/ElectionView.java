@@ -22,6 +22,8 @@ import java.util.Set;
  * @param departure while there is no leader, how another member ceased to be it, if that is known
  * @param storeFull etcd is full, so no member could take over a lease that this node gave up
  * @param addressUntil how long this leader may hold the virtual IP addresses
+ * @param saveTime for operators: how long a recent write of the voter state took; zero if there was
+ *     none
  */
 public record ElectionView(
     LeaseView lease,
@@ -34,7 +36,10 @@ public record ElectionView(
     Optional<Duration> overdueSince,
     Optional<Departure> departure,
     boolean storeFull,
-    Optional<Duration> addressUntil) {
+    Optional<Duration> addressUntil,
+    Duration saveTime) {
+  private static final Duration SLOW_SAVE = Duration.ofSeconds(1);
+
   public ElectionView {
     present = OrderedCopy.set(present);
   }
@@ -60,7 +65,8 @@ public record ElectionView(
         overdueSince,
         Optional.empty(),
         false,
-        Optional.empty());
+        Optional.empty(),
+        Duration.ZERO);
   }
 
   /** No heartbeat is overdue either. */
@@ -87,10 +93,53 @@ public record ElectionView(
         overdueSince,
         departure,
         storeFull,
-        until);
+        until,
+        saveTime);
   }
 
-  /** What a voter that has failed reports from then on. A fence outlives the vote. */
+  public ElectionView withSaveTime(Duration time) {
+    return new ElectionView(
+        lease,
+        orders,
+        incarnation,
+        present,
+        quiet,
+        heir,
+        lost,
+        overdueSince,
+        departure,
+        storeFull,
+        addressUntil,
+        time);
+  }
+
+  /** A sentence without its subject, which is the member. */
+  public Optional<String> diskProblem() {
+    return Optional.of(saveTime)
+        .filter(it -> it.compareTo(SLOW_SAVE) >= 0)
+        .map(it ->
+            "has waited %d s for a write of its voter state file, which delays elections. Check whether the disk of cluster.data_dir is slow or full."
+                .formatted(it.toSeconds()));
+  }
+
+  /** With another lease, and with what {@code newer} knows from the answers to heartbeats. */
+  public ElectionView withLease(LeaseView next, ElectionView newer) {
+    return new ElectionView(
+        next,
+        orders,
+        incarnation,
+        newer.present,
+        quiet,
+        heir,
+        lost,
+        overdueSince,
+        departure,
+        storeFull,
+        newer.addressUntil,
+        saveTime);
+  }
+
+  /** What a voter reports while it cannot use its state file. A fence outlives the vote. */
   public static ElectionView mute(ElectionView last) {
     return new ElectionView(
         new LeaseView.Mute(last.lease().known()),

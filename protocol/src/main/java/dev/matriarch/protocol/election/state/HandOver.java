@@ -16,7 +16,7 @@ import java.util.Optional;
  *
  * @param upTo the end of the old leader's WAL; absent: not known
  * @param last the record that the successor goes on from; absent: there may be a newer one
- * @param at when this node learnt of it
+ * @param at when this node learned of it, or last heard that the successor is still at work
  * @param taken this node is the successor, and has stood
  */
 public record HandOver(
@@ -40,6 +40,10 @@ public record HandOver(
   /** As the successor sees it once it knows that it lacks WAL: the old leader is to lead again. */
   public HandOver declined() {
     return new HandOver(from, from, upTo, Optional.empty(), at, false);
+  }
+
+  public HandOver renewedAt(Duration now) {
+    return new HandOver(from, successor, upTo, last, now, taken);
   }
 
   public HandOver asTaken() {

@@ -1,0 +1,60 @@
+package dev.matriarch.protocol.election;
+
+import static dev.matriarch.protocol.election.Bench.B;
+import static dev.matriarch.protocol.election.Bench.C;
+import static dev.matriarch.protocol.election.Bench.granted;
+import static dev.matriarch.protocol.election.Bench.promise;
+import static dev.matriarch.protocol.election.Bench.store;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.protocol.election.state.ElectionMessage;
+import dev.matriarch.protocol.election.state.ElectionRole;
+import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.record.Version;
+import java.time.Duration;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class LatencyRulesTest {
+  @Test
+  void aRoundThatWasAnsweredLateMakesTheNextOneLonger() {
+    var node = Bench.following(C).stands();
+    var first = node.ballot();
+    node.ticksAfter(1_500).hears(promise(B, first, Optional.empty()));
+    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+
+    var second = node.stands().ballot();
+    node.ticksAfter(1_500).hears(promise(B, second, Optional.empty()));
+    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Accepting.class);
+  }
+
+  @Test
+  void aRoundWithoutAnyAnswerDoesNot() {
+    var node = Bench.following(C).stands().ticksAfter(1_000).stands().ticksAfter(1_000);
+    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+  }
+
+  @Test
+  void aWinnerWhoseSavesOutlastedTheLeaseGetsOneWithItsFirstHeartbeat() {
+    var node = slowWinner();
+    assertThat(node.view()).isInstanceOf(LeaseView.Vacant.class);
+    node.hears(granted(B, store(B), node.state.voter().version(), 1));
+    assertThat(node.view()).isInstanceOf(LeaseView.Mine.class);
+  }
+
+  @Test
+  void suchAWinnerGivesUpIfItsHeartbeatIsNotAnswered() {
+    assertThat(slowWinner().ticksAfter(Bench.TTL_MS).state.standing())
+        .isNotInstanceOf(ElectionRole.Leading.class);
+  }
+
+  private static Bench slowWinner() {
+    var node = Bench.following(C).stands();
+    var ballot = node.ballot();
+    node.state = node.state.withSaveTime(Duration.ofSeconds(6));
+    node.ticksAfter(12_000).hears(promise(B, ballot, Optional.empty()));
+    node.ticksAfter(12_000)
+        .hears(new ElectionMessage.Accepted(B, store(B), new Version(ballot, 1)));
+    return node.ticksAfter(25);
+  }
+}

@@ -1,0 +1,125 @@
+package dev.matriarch.protocol.election;
+
+import static dev.matriarch.protocol.election.Bench.B;
+import static dev.matriarch.protocol.election.Bench.C;
+import static dev.matriarch.protocol.election.Bench.ballot;
+import static dev.matriarch.protocol.election.Bench.beat;
+import static dev.matriarch.protocol.election.Bench.granted;
+import static dev.matriarch.protocol.election.Bench.record;
+import static dev.matriarch.protocol.election.Bench.store;
+import static dev.matriarch.protocol.election.Bench.value;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.protocol.election.state.ElectionEffect;
+import dev.matriarch.protocol.election.state.ElectionInput;
+import dev.matriarch.protocol.election.state.ElectionMessage;
+import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.record.RecordChange;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+class SaveQueueTest {
+  /** A machine whose saves end only when the test says so. */
+  private static final class Member {
+    final Bench node;
+    SaveQueue.Output last;
+
+    Member(Bench node) {
+      this.node = node;
+      last =
+          new SaveQueue.Output(
+              SaveQueue.of(node.state.voter(), SaveQueue.STALLS_AFTER),
+              Optional.empty(),
+              List.of(),
+              node.machine.outlook(node.state, node.now));
+    }
+
+    List<ElectionMessage> sendsAfter(Consumer<Bench> step) {
+      step.accept(node);
+      last =
+          last.queue()
+              .stepped(
+                  node.last, last.view(), node.machine.outlook(node.state, node.now), node.now);
+      return sent();
+    }
+
+    List<ElectionMessage> sendsOnceSaved() {
+      last = last.queue().saved(node.now);
+      return sent();
+    }
+
+    private List<ElectionMessage> sent() {
+      return last.effects().stream()
+          .filter(ElectionEffect.Send.class::isInstance)
+          .map(it -> ((ElectionEffect.Send) it).message())
+          .toList();
+    }
+  }
+
+  @Test
+  void aVoterGrantsTheLeaseButDoesNotConfirmARecordThatItIsStillSaving() {
+    var voter = new Member(Bench.following(B));
+    var accept = new ElectionMessage.Accept(value(ballot(5, B), 2, record(5, B, 3)));
+
+    assertThat(voter.sendsAfter(it -> it.hears(accept))).isEmpty();
+    assertThat(voter.sendsAfter(it -> it.hears(accept))).as("sent again").isEmpty();
+    assertThat(voter.sendsAfter(it -> it.hears(beat(ballot(5, B), 1))))
+        .singleElement()
+        .isInstanceOf(ElectionMessage.Granted.class);
+    assertThat(voter.sendsOnceSaved()).singleElement().isInstanceOf(ElectionMessage.Accepted.class);
+  }
+
+  @Test
+  void aGrantWaitsForTheSaveOfANewLeaderOrOfALongerTtl() {
+    for (var value :
+        List.of(
+            value(ballot(6, C), 1, record(6, C, 4)),
+            value(ballot(5, B), 2, record(5, B, 3).withConfig(Map.of(), 2 * Bench.TTL_MS)))) {
+      var voter = new Member(Bench.following(B));
+      var before = voter.last.view();
+      voter.sendsAfter(it -> it.hears(new ElectionMessage.Accept(value)));
+
+      assertThat(voter.sendsAfter(it -> it.hears(beat(value.version().ballot(), 1)))).isEmpty();
+      assertThat(voter.last.view()).isEqualTo(before);
+      assertThat(voter.sendsOnceSaved()).hasAtLeastOneElementOfType(ElectionMessage.Granted.class);
+    }
+  }
+
+  @Test
+  void aLeaderRenewsItsLeaseDuringASaveUntilThatHasStalled() {
+    var leader = savingLeader();
+    for (var second = 1; second < 30; second++) {
+      var beat = (ElectionMessage.Beat) leader.sendsAfter(it -> it.ticksAfter(1_000)).getFirst();
+      leader.sendsAfter(it -> it.hears(granted(B, store(B), beat.version(), beat.number())));
+    }
+    assertThat(((LeaseView.Mine) leader.last.view().lease()).until())
+        .isGreaterThan(leader.node.now);
+
+    assertThat(leader.sendsAfter(it -> it.ticksAfter(1_000))).isEmpty();
+    assertThat(leader.last.view().lease()).isInstanceOf(LeaseView.Mute.class);
+
+    assertThat(leader.sendsOnceSaved()).hasAtLeastOneElementOfType(ElectionMessage.Accept.class);
+    assertThat(leader.last.view().lease()).isInstanceOf(LeaseView.Mine.class);
+    assertThat(leader.last.queue().recentSaveTime(leader.node.now)).hasSeconds(30);
+    assertThat(leader.last.queue().recentSaveTime(leader.node.now.plusMinutes(10))).isZero();
+  }
+
+  @Test
+  void theEndOfALeaseIsShownWithoutWaitingForTheSave() {
+    var leader = savingLeader();
+    leader.sendsAfter(it -> it.takes(new ElectionInput.Resign(it.now)));
+    assertThat(leader.last.view().lease()).isInstanceOf(LeaseView.Vacant.class);
+  }
+
+  private static Member savingLeader() {
+    var leader = new Member(Bench.leading());
+    var change = new RecordChange.Configure(Map.of("n", 1), Bench.TTL_MS);
+    assertThat(leader.sendsAfter(it -> it.takes(new ElectionInput.Propose(it.now, 1, change))))
+        .isEmpty();
+    assertThat(leader.last.write()).isPresent();
+    return leader;
+  }
+}

@@ -65,7 +65,7 @@ prerequisites_no_java25() {
 }
 
 # prerequisites_install NAME... installs what is absent of: postgresql (any supported version), postgresql-NN, haproxy, iproute2,
-# procps, nftables, faketime, wirefilter, maven, java (any, which Maven runs on), debootstrap, passt, etcd, patroni, pgbackrest, chromium,
+# procps, nftables, faketime, strace, wirefilter, maven, java (any, which Maven runs on), debootstrap, passt, etcd, patroni, pgbackrest, chromium,
 # promtool, pgbouncer.
 prerequisites_install() {
   local name packages=()
@@ -84,6 +84,7 @@ prerequisites_install() {
       procps) prerequisites_on_path ps || packages+=(procps) ;;
       nftables) prerequisites_on_path nft || packages+=(nftables) ;;
       faketime) prerequisites_on_path faketime || packages+=(faketime) ;;
+      strace) prerequisites_on_path strace || packages+=(strace) ;;
       wirefilter) { prerequisites_on_path wirefilter && prerequisites_on_path vde_switch; } || packages+=(vde-wirefilter vde-switch vdeplug) ;;
       maven) prerequisites_on_path mvn || packages+=(maven) ;;
       debootstrap) prerequisites_on_path debootstrap || packages+=(debootstrap) ;;

@@ -10,6 +10,7 @@ import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.fault.FaultOutcome;
 import dev.matriarch.multijvm.fault.Injector;
+import dev.matriarch.multijvm.fault.SlowFsync;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.testkit.AcknowledgedRow;
 import dev.matriarch.testkit.Acknowledgements;
@@ -35,6 +36,7 @@ final class Round implements AutoCloseable {
   private final JvmNode old;
   private final Workload workload;
   private final WriteLog log;
+  private final SlowFsync slowFsync;
   private final RoleWatch<ServerProbe.Role> roles;
 
   /** The newest connection before the fault. */
@@ -51,6 +53,7 @@ final class Round implements AutoCloseable {
     this.cluster = cluster;
     this.bench = bench;
     old = ready(cluster, bench.mode());
+    slowFsync = new SlowFsync(cluster, scenario.fsyncDelay());
     workload = new Workload(cluster, old, Workload.Pace.of(bench.writers()));
     log = workload.log();
     roles = ServerProbe.watch(cluster);
@@ -80,6 +83,7 @@ final class Round implements AutoCloseable {
     }
     awaitRecovery();
     var healed = System.nanoTime();
+    slowFsync.close();
     done.heal().run();
     cluster.startAll();
     var whole = awaitWhole(cluster);
@@ -262,6 +266,7 @@ final class Round implements AutoCloseable {
 
   @Override
   public void close() {
+    slowFsync.close();
     stopClients();
   }
 }

@@ -52,6 +52,8 @@ final class Goals {
     var backoff = timeouts.backoff().toMillis();
     return switch (scenario) {
       case DEAD_HOST -> limit(suspicion + (suspicion <= 500 ? 350 : 400), suspicion + 1300);
+      case DEAD_HOST_FSYNC_300MS -> limit(suspicion + 4000, suspicion + 4000);
+      case DEAD_HOST_FSYNC_2S -> limit(suspicion + 43_000, suspicion + 43_000);
       case AGENT_AND_POSTGRES_KILLED -> limit(400, 900);
       case POSTGRES_CRASH -> limit(500, 1000);
       case AGENT_KILLED, AGENT_FROZEN -> limit(backoff + 1000, backoff + 1500);
@@ -72,7 +74,9 @@ final class Goals {
       case DEAD_HOST -> limit(suspicion + 500, suspicion + 1400);
       case AGENT_KILLED, AGENT_FROZEN -> limit(1000, 1500);
       case SWITCHOVER -> limit(300, 800);
-      case POSTGRES_CRASH,
+      case DEAD_HOST_FSYNC_300MS,
+          DEAD_HOST_FSYNC_2S,
+          POSTGRES_CRASH,
           AGENT_AND_POSTGRES_KILLED,
           PARTITION_TWO_WAY,
           PARTITION_ONE_WAY,

@@ -29,6 +29,8 @@ import java.util.stream.Stream;
 /** What happens to the cluster; {@code docs/development/benchmark-method.md} describes each. */
 public enum Scenario implements Choice {
   DEAD_HOST(Expect.SUCCESSOR, 3),
+  DEAD_HOST_FSYNC_300MS(Expect.SUCCESSOR, 3),
+  DEAD_HOST_FSYNC_2S(Expect.SUCCESSOR, 3),
   POSTGRES_CRASH(Expect.PRIMARY, 3),
   AGENT_AND_POSTGRES_KILLED(Expect.SUCCESSOR, 3),
   AGENT_KILLED(Expect.SUCCESSOR, 16),
@@ -74,7 +76,8 @@ public enum Scenario implements Choice {
   /** The fault to inject; empty if the agents have nothing to respond to. */
   public Optional<FaultKind> fault() {
     return switch (this) {
-      case DEAD_HOST, SYNC_STANDBY_DEAD -> Optional.of(FaultKind.POWER_LOSS);
+      case DEAD_HOST, DEAD_HOST_FSYNC_300MS, DEAD_HOST_FSYNC_2S, SYNC_STANDBY_DEAD ->
+          Optional.of(FaultKind.POWER_LOSS);
       case POSTGRES_CRASH -> Optional.of(FaultKind.POSTMASTER_KILLED);
       case AGENT_AND_POSTGRES_KILLED -> Optional.of(FaultKind.HOST_KILLED);
       case AGENT_KILLED -> Optional.of(FaultKind.AGENT_KILLED);
@@ -90,7 +93,11 @@ public enum Scenario implements Choice {
    * Whether the failover follows a timeout. The members then double their timeouts for a minute.
    */
   public boolean failsOverOnSilence() {
-    return this == DEAD_HOST || this == AGENT_KILLED || this == AGENT_FROZEN || cutsNetwork();
+    return this == DEAD_HOST
+        || fsyncDelay().isPositive()
+        || this == AGENT_KILLED
+        || this == AGENT_FROZEN
+        || cutsNetwork();
   }
 
   /**
@@ -106,6 +113,12 @@ public enum Scenario implements Choice {
     return fault().isPresent();
   }
 
+  /** Added to each {@code fsync} of the agents until the repair. */
+  public Duration fsyncDelay() {
+    return Duration.ofMillis(
+        this == DEAD_HOST_FSYNC_300MS ? 300 : this == DEAD_HOST_FSYNC_2S ? 2000 : 0);
+  }
+
   public boolean cutsNetwork() {
     return this == PARTITION_TWO_WAY || this == PARTITION_ONE_WAY;
   }
@@ -116,6 +129,8 @@ public enum Scenario implements Choice {
         switch (this) {
           case DEAD_HOST, AGENT_AND_POSTGRES_KILLED, SWITCHOVER ->
               List.of(NEW_PRIMARY, CLIENT_OUTAGE, WRITE_GAP, FIRST_REPLICA);
+          case DEAD_HOST_FSYNC_300MS, DEAD_HOST_FSYNC_2S ->
+              List.of(NEW_PRIMARY, CLIENT_OUTAGE, WRITE_GAP);
           case POSTGRES_CRASH -> List.of(NEW_PRIMARY, CLIENT_OUTAGE, WRITE_GAP, FAIL_OVERS);
           case AGENT_KILLED, AGENT_FROZEN ->
               List.of(

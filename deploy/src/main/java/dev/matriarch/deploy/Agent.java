@@ -232,9 +232,12 @@ final class Agent {
   /** The agent works once it has looked at its PostgreSQL, in whatever state it found that. */
   private void tellReady() {
     awaitFirstLook();
-    Priority.raise();
-    ServiceNotice.tell(ServiceNotice.READY);
-    restart.resumeAfterStart();
+    try {
+      Priority.raise();
+    } finally {
+      ServiceNotice.tell(ServiceNotice.READY);
+      restart.resumeAfterStart();
+    }
   }
 
   private void awaitFirstLook() {

@@ -133,8 +133,9 @@ public final class Priority {
       if (USES_AUTOGROUP && !Files.readString(AUTOGROUP).endsWith(" nice " + nice + "\n")) {
         Files.writeString(AUTOGROUP, Integer.toString(nice));
       }
-    } catch (IOException e) {
-      // The kernel accepts ten such writes a second from all processes; the next check repeats it.
+    } catch (IOException | RuntimeException e) {
+      // The kernel accepts ten such writes a second from all processes, and Java reports a refusal
+      // as a RuntimeException. The next check repeats the write.
       LOG.debug("could not set the nice value of the autogroup", e);
     }
     return true;

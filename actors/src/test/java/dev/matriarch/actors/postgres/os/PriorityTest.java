@@ -43,9 +43,32 @@ class PriorityTest {
     }
   }
 
+  /** Changes its autogroup just before, so that the kernel refuses the next change. */
+  static final class RateLimitedAgent {
+    private RateLimitedAgent() {}
+
+    static void main() {
+      // Loading these classes takes longer than the limit lasts.
+      var _ = Priority.isWanted();
+      var _ = PosixCalls.setNice(0, -20);
+      try {
+        Files.writeString(Path.of("/proc/self/autogroup"), "-19");
+      } catch (IOException | RuntimeException alreadyLimited) {
+        // Another process has had the same effect.
+      }
+      Agent.main();
+    }
+  }
+
+  @Test
+  void aRefusedChangeOfTheAutogroupDoesNotPreventTheRest() throws Exception {
+    assertThat(run(RateLimitedAgent.class, "+sys_nice,+ipc_lock"))
+        .contains("agent threads: -20", "agent locked: 1");
+  }
+
   @Test
   void withTheCapabilitiesOfTheUnitTheAgentHasPriorityAndItsProgramsDoNot() throws Exception {
-    var said = run("+sys_nice,+ipc_lock");
+    var said = run(Agent.class, "+sys_nice,+ipc_lock");
 
     assertThat(said)
         .contains(
@@ -61,7 +84,7 @@ class PriorityTest {
 
   @Test
   void anAgentWithoutTheCapabilitiesWarnsOnceAndRuns() throws Exception {
-    var said = run("-sys_nice,-ipc_lock");
+    var said = run(Agent.class, "-sys_nice,-ipc_lock");
 
     assertThat(said).contains("agent locked: 0", "program capabilities: 0000000000000000");
     assertThat(said)
@@ -80,7 +103,8 @@ class PriorityTest {
   }
 
   /** Root without its privileges stands in for the unit's user, who may not read the classes. */
-  private static List<String> run(String capabilities) throws IOException, InterruptedException {
+  private static List<String> run(Class<?> main, String capabilities)
+      throws IOException, InterruptedException {
     var probe = new ProcessBuilder("setpriv", "--inh-caps=+sys_nice,+ipc_lock", "true");
     assumeTrue(
         PosixCalls.effectiveUser() == 0 && probe.start().waitFor() == 0,
@@ -98,7 +122,7 @@ class PriorityTest {
             "-Dmatriarch.nice=-20",
             "-cp",
             System.getProperty("java.class.path"),
-            Agent.class.getName()));
+            main.getName()));
     var agent = new ProcessBuilder(command).redirectErrorStream(true).start();
     var said = new String(agent.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertThat(agent.waitFor()).as(said).isZero();

@@ -184,14 +184,18 @@ final class Agent {
         Version.current(),
         settings.name(),
         settings.scope());
-    Thread.ofVirtual().name("java-files").start(JavaFiles::load);
-    callbacks.start();
-    var status = 0;
+    var status = 1;
     try {
+      Thread.ofVirtual().name("java-files").start(JavaFiles::load);
+      callbacks.start();
+      boolean hasRun;
       do {
-        status = oneLife() ? 0 : 1;
-      } while (status == 0 && ending.get() == Node.Ending.RENEWED);
+        hasRun = oneLife();
+      } while (hasRun && ending.get() == Node.Ending.RENEWED);
       callbacks.close();
+      status = hasRun ? 0 : 1;
+    } catch (RuntimeException | Error e) {
+      LOG.error("the agent has failed", e);
     } finally {
       over.complete(status);
     }
@@ -207,7 +211,8 @@ final class Agent {
     ActorSystem<Node.Command> system;
     try {
       system = ActorSystem.create(Node.create(parts), SYSTEM, PekkoSetup.of(file, tls));
-    } catch (RuntimeException e) {
+    } catch (Exception e) {
+      // Pekko throws checked exceptions without declaring them.
       LOG.error("could not start the agent: {}", PekkoSetup.explain(e, file.get().cluster()));
       return false;
     }

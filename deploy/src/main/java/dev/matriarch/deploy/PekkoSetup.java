@@ -35,7 +35,7 @@ final class PekkoSetup {
   }
 
   /** Why the actor system could not be created, for the operator. */
-  static String explain(RuntimeException failure, ClusterSettings cluster) {
+  static String explain(Exception failure, ClusterSettings cluster) {
     for (Throwable it = failure; it != null; it = it.getCause()) {
       if (it instanceof BindException) {
         return ("could not bind to %s (cluster.listen): %s. Check that the address belongs to this"

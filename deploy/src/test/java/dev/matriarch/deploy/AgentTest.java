@@ -10,6 +10,8 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.ActorSystem;
 import org.junit.jupiter.api.Test;
@@ -38,6 +40,39 @@ final class AgentTest {
       one.terminate();
       other.terminate();
     }
+  }
+
+  @Test
+  void aStartThatTimesOutExitsWithAFailure() throws Exception {
+    var agent = witness("-Dpekko.remote.artery.bind.bind-timeout=1ms").start();
+
+    assertFails(agent, "could not start the agent");
+  }
+
+  private static void assertFails(Process agent, String message) throws InterruptedException {
+    try {
+      assertThat(agent.waitFor(Duration.ofMinutes(2))).isTrue();
+      assertThat(agent.exitValue()).isEqualTo(1);
+      assertThat(agent.inputReader().lines()).anyMatch(it -> it.contains(message));
+    } finally {
+      agent.destroyForcibly().waitFor();
+    }
+  }
+
+  private ProcessBuilder witness(String... options) throws IOException {
+    var file =
+        Files.writeString(
+            folder.resolve("witness.yml"),
+            """
+            {scope: main, name: a, restapi: {listen: '127.0.0.1:%d'},
+             cluster: {data_dir: %s/volume/state, members: {a: '127.0.0.1:%d'}}}
+            """
+                .formatted(freePort(), folder, freePort()));
+    var command = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
+    command.addAll(List.of(options));
+    command.addAll(List.of("-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path")));
+    command.addAll(List.of(Matriarch.class.getName(), "run", file.toString()));
+    return new ProcessBuilder(command).redirectErrorStream(true);
   }
 
   private static int freePort() throws IOException {

@@ -242,10 +242,17 @@ final class LauncherTest {
     var cache = makeCache();
     var shipped = Files.createDirectories(folder.resolve("home/cache"));
     Files.move(cache, shipped.resolve(cache.getFileName()));
+    Files.delete(folder.resolve("cache"));
 
     assertThat(launch("run", "a.yml").usesCache()).isTrue();
     assertThat(probes()).isZero();
     assertThat(launch("run", "a.yml").usesCache()).isFalse(); // at once again: it may be to blame
+  }
+
+  @Test
+  void machineCodeIsNotCached() throws Exception {
+    assertThat(launch("run", "a.yml").out())
+        .containsSubsequence("-XX:+UnlockDiagnosticVMOptions", "-XX:-AOTAdapterCaching");
   }
 
   @Test

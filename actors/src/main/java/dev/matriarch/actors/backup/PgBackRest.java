@@ -28,7 +28,9 @@ import org.slf4j.LoggerFactory;
 public record PgBackRest(PostgresHost host, String stanza) {
   private static final Logger LOG = LoggerFactory.getLogger(PgBackRest.class);
   private static final Duration READ_TIMEOUT = Duration.ofMinutes(3);
-  private static final int MESSAGE_LENGTH_MAX = 1500;
+
+  /** Errors in the configuration can go to standard output. */
+  private static final String TO_FILE = "\"$@\" >\"$0\" || { code=$?; tail \"$0\"; exit $code; }";
 
   /** A segment has its checksum appended. Partial segments and backup labels do not match. */
   private static final Pattern WAL_FILE =
@@ -36,7 +38,7 @@ public record PgBackRest(PostgresHost host, String stanza) {
 
   private static final Pattern TABLESPACE = Pattern.compile("(?m)^ +.* \\((\\d+)\\) => (/.*)$");
 
-  /** A command failed; the message is for the operator. */
+  /** A command failed; the message is public, so it never quotes pgBackRest. */
   public static final class Failure extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -48,7 +50,7 @@ public record PgBackRest(PostgresHost host, String stanza) {
   /** The output goes through a file, because it can be too large for the agent's heap. */
   public Stanza info() throws IOException {
     try (var output = SecretFile.of(host.agentDir(), "", OsUser.of(host.dataDir()).switchTo())) {
-      var _ = read(shell("\"$@\" >\"$0\"", output), "info", "--output=json");
+      var _ = read(shell(TO_FILE, output), "info", "--output=json");
       return StanzaJson.read(stanza, output.path());
     }
   }
@@ -156,9 +158,12 @@ public record PgBackRest(PostgresHost host, String stanza) {
     return switch (new PgCommand(user.switchTo(), argv, user.environment())
         .run(timeout, listener)) {
       case PgCommand.Result.Exited(var code, var output, _) when code == 0 -> output;
-      case PgCommand.Result.Exited(var code, _, var said) ->
-          throw new Failure(
-              "pgbackrest %s exited with status %d: %s".formatted(command, code, shortened(said)));
+      case PgCommand.Result.Exited(var code, _, var said) -> {
+        LOG.warn("pgbackrest {} exited with status {}: {}", command, code, said);
+        throw new Failure(
+            "pgbackrest %s exited with status %d%s. See the agent's log on %s"
+                .formatted(command, code, meaning(code), host.agent().name()));
+      }
       case PgCommand.Result.TimedOut(var after, _) ->
           throw new Failure(
               "pgbackrest %s timed out after %d s".formatted(command, after.toSeconds()));
@@ -166,12 +171,18 @@ public record PgBackRest(PostgresHost host, String stanza) {
     };
   }
 
-  /** On one line, and short enough for the member's status. */
-  static String shortened(String message) {
-    var line = message.strip().replaceAll("\\s+", " ");
-    return line.length() > MESSAGE_LENGTH_MAX
-        ? line.substring(0, MESSAGE_LENGTH_MAX) + "..."
-        : line;
+  private static String meaning(int status) {
+    return switch (status) {
+      case 29 -> " (a file has invalid syntax)";
+      case 31, 32, 37 -> " (an option is invalid or missing)";
+      case 41, 47, 53, 64 -> " (a file or directory cannot be opened or written)";
+      case 50 -> " (its lock is not available)";
+      case 56 -> " (no connection to PostgreSQL)";
+      case 82 -> " (WAL was not archived in time)";
+      case 87 -> " (archiving is disabled)";
+      case 127 -> " (the program is not installed)";
+      default -> "";
+    };
   }
 
   /** Passes pgBackRest's log on to the agent's, and leaves only its errors for the result. */

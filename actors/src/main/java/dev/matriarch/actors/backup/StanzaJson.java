@@ -14,9 +14,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Reads the output of {@code pgbackrest info --output=json} for one stanza. */
 final class StanzaJson {
+  private static final Logger LOG = LoggerFactory.getLogger(StanzaJson.class);
+  private static final Pattern ERROR_TYPE = Pattern.compile("\\[(\\w+Error)]");
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final Pattern SEGMENT = Pattern.compile("[0-7][0-9A-F]{23}");
 
@@ -65,7 +69,12 @@ final class StanzaJson {
       var key = repository.path("key").asInt();
       if (repository.at("/status/code").asInt() == UNREADABLE) {
         var message = repository.at("/status/message").asText();
-        errors.add("repo%d: %s".formatted(key, PgBackRest.shortened(message)));
+        LOG.warn("pgbackrest could not read repo{}: {}", key, message);
+        // These errors are public, and the message can quote a file or a request.
+        var type = ERROR_TYPE.matcher(message);
+        errors.add(
+            "repo%d: %s. See the agent's log"
+                .formatted(key, type.lookingAt() ? type.group(1) : "unreadable"));
       }
       stanza
           .path("db")

@@ -44,7 +44,7 @@ class StanzaJsonTest {
         .containsExactly(
             new Stanza.Backup(
                 new BackupReport.Backup("2F", "diff", 1, 2), second, SEGMENT, SEGMENT, true, 0));
-    assertThat(stanza.errors()).containsExactly("repo3: [PathOpenError] denied");
+    assertThat(stanza.errors()).containsExactly("repo3: PathOpenError. See the agent's log");
   }
 
   @ParameterizedTest

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -33,6 +34,9 @@ public record PgCommand(
   private static final int TAIL_LINES_MAX = 20;
   private static final int OUTPUT_LINES_MAX = 100_000;
   private static final Duration END_WAIT = Duration.ofSeconds(5);
+
+  /** pgBackRest, which any script may run, quotes a malformed line even if it has a passphrase. */
+  private static final Pattern QUOTED_LINE = Pattern.compile("(\\[029]: .*? at line \\d+): .*");
 
   /** What a program left behind. */
   public sealed interface Result {
@@ -185,6 +189,7 @@ public record PgCommand(
         .map(it -> it.tail(TAIL_LINES_MAX))
         .filter(it -> !it.isBlank())
         .findFirst()
+        .map(it -> QUOTED_LINE.matcher(it).replaceAll("$1"))
         .orElse(SILENT);
   }
 

@@ -1,0 +1,36 @@
+package dev.matriarch.actors;
+
+import dev.matriarch.actors.postgres.os.PgCommand;
+import dev.matriarch.protocol.postgres.Outcome;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Runs a main class in a JVM with a small heap, and with its own environment. */
+public final class ChildJvm {
+  private ChildJvm() {}
+
+  /** Returns the output, and fails unless the exit status is 0. */
+  public static String run(Class<?> main, Map<String, String> environment, List<String> arguments) {
+    var argv =
+        new ArrayList<>(
+            List.of(
+                System.getProperty("java.home") + "/bin/java",
+                "-Xmx32m",
+                "-XX:+UseSerialGC",
+                "-XX:+ExitOnOutOfMemoryError",
+                "-XX:TieredStopAtLevel=1",
+                "--enable-native-access=ALL-UNNAMED",
+                "-cp",
+                System.getProperty("java.class.path"),
+                main.getName()));
+    argv.addAll(arguments);
+    return switch (new PgCommand(Optional.empty(), argv, environment)
+        .runToSuccess(Duration.ofMinutes(3))) {
+      case Outcome.Done(var output) -> output;
+      case Outcome.Failed(var reason) -> throw new AssertionError(reason);
+    };
+  }
+}

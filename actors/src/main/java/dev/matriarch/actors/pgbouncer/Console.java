@@ -19,6 +19,7 @@ import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
@@ -35,8 +36,11 @@ public final class Console implements AutoCloseable {
 
   private final Process psql;
 
-  /** The output of each command; empty once psql has exited. */
-  private final BlockingQueue<Optional<String>> outputs = new LinkedBlockingQueue<>();
+  /** The reply to each command; empty once psql has exited. */
+  private final BlockingQueue<Optional<Reply>> outputs = new LinkedBlockingQueue<>();
+
+  /** Selects the rows of the current command while they are read. */
+  private volatile Predicate<Map<String, String>> wanted = _ -> true;
 
   private volatile String lastWords = "";
 
@@ -83,13 +87,28 @@ public final class Console implements AutoCloseable {
   private void read() {
     var text = new StringBuilder();
     try (var reader = psql.inputReader(StandardCharsets.UTF_8)) {
-      var buffer = new char[8192];
-      for (var count = reader.read(buffer); count >= 0; count = reader.read(buffer)) {
-        var from = Math.max(0, text.length() - mark.length());
-        var end = text.append(buffer, 0, count).indexOf(mark + "\n", from);
-        if (end >= 0) {
-          outputs.add(Optional.of(text.substring(0, end)));
+      var names = List.<String>of();
+      var rows = new ArrayList<Map<String, String>>();
+      for (var next = reader.read(); next >= 0; next = reader.read()) {
+        if (next == END) {
+          var values = List.of(text.toString().split(SEPARATOR, -1));
+          if (names.isEmpty()) {
+            names = values;
+          } else if (values.size() == names.size()) {
+            Optional.of(row(names, values)).filter(wanted).ifPresent(rows::add);
+          }
           text.setLength(0);
+        } else if (next == '\n' && text.indexOf(mark, text.length() - mark.length()) >= 0) {
+          var error =
+              Optional.of(text.substring(0, text.length() - mark.length()))
+                  .filter(it -> it.startsWith("ERROR:"))
+                  .map(it -> it.substring("ERROR:".length()).strip());
+          outputs.add(Optional.of(new Reply(rows, error)));
+          names = List.of();
+          rows = new ArrayList<>();
+          text.setLength(0);
+        } else {
+          text.append((char) next);
         }
       }
     } catch (IOException closed) {
@@ -107,6 +126,15 @@ public final class Console implements AutoCloseable {
       throw new IOException("%s failed: %s".formatted(command, reply.error().get()));
     }
     return reply.rows();
+  }
+
+  /** Keeps only the matching rows, for lists that grow with the number of clients. */
+  public List<Map<String, String>> run(String command, Predicate<Map<String, String>> filter)
+      throws IOException {
+    wanted = filter;
+    var rows = run(command);
+    wanted = _ -> true;
+    return rows;
   }
 
   public Reply ask(String command) throws IOException {
@@ -133,29 +161,17 @@ public final class Console implements AutoCloseable {
       if (output.filter(Optional::isEmpty).isPresent()) {
         throw new IOException(lastWords.isEmpty() ? "psql has exited" : lastWords);
       }
-      return output.flatMap(it -> it).map(Console::parse);
+      return output.flatMap(it -> it);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("the agent is stopping");
     }
   }
 
-  private static Reply parse(String output) {
-    if (output.startsWith("ERROR:")) {
-      return new Reply(List.of(), Optional.of(output.substring("ERROR:".length()).strip()));
-    }
-    var records = output.split(String.valueOf(END), -1);
-    var names = records[0].split(SEPARATOR, -1);
-    var rows = new ArrayList<Map<String, String>>();
-    for (var number = 1; number < records.length - 1; number++) {
-      var values = records[number].split(SEPARATOR, -1);
-      if (values.length == names.length) {
-        var row = new HashMap<String, String>();
-        IntStream.range(0, names.length).forEach(it -> row.put(names[it], values[it]));
-        rows.add(row);
-      }
-    }
-    return new Reply(rows, Optional.empty());
+  private static Map<String, String> row(List<String> names, List<String> values) {
+    var row = new HashMap<String, String>();
+    IntStream.range(0, names.size()).forEach(it -> row.put(names.get(it), values.get(it)));
+    return row;
   }
 
   @Override

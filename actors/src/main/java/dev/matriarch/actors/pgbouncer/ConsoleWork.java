@@ -64,10 +64,7 @@ final class ConsoleWork implements AutoCloseable {
         case PoolerAction.Withdraw() -> forget();
         case PoolerAction.CountLogins() ->
             new PoolerResult.Logins(
-                (int)
-                    console().run("SHOW POOLS").stream()
-                        .filter(it -> !"0".equals(it.get("sv_login")))
-                        .count());
+                console().run("SHOW POOLS", it -> !"0".equals(it.get("sv_login"))).size());
         case PoolerAction.Pause() -> pause();
         case PoolerAction.Resume() -> resume();
       };
@@ -102,17 +99,14 @@ final class ConsoleWork implements AutoCloseable {
   }
 
   private static Optional<Endpoint> target(Console open) throws IOException {
-    return DatabasesFile.targetIn(open.run("SHOW DATABASES"));
+    return DatabasesFile.loadedTarget(open);
   }
 
   /** Connections to a dead host would fill the pool until TCP gives up. */
   private PoolerResult evict() throws IOException {
     var open = console();
     var stale =
-        open.run("SHOW SERVERS").stream()
-            .filter(
-                it -> "1".equals(it.get("close_needed")) && !it.getOrDefault("link", "").isEmpty())
-            .toList();
+        open.run("SHOW SERVERS", it -> "1".equals(it.get("close_needed")) && !it.getOrDefault("link", "").isEmpty());
     if (stale.isEmpty()) {
       return new PoolerResult.Done();
     }
@@ -121,10 +115,8 @@ final class ConsoleWork implements AutoCloseable {
       return killDatabases(stale.stream().map(it -> it.getOrDefault("database", "")).toList());
     }
     var links = stale.stream().map(it -> it.get("link")).collect(Collectors.toSet());
-    for (var client : open.run("SHOW CLIENTS")) {
-      if (links.contains(client.get("ptr"))) {
-        var _ = open.ask("KILL_CLIENT " + Long.parseLong(client.getOrDefault("id", "")));
-      }
+    for (var client : open.run("SHOW CLIENTS", it -> links.contains(it.get("ptr")))) {
+      var _ = open.ask("KILL_CLIENT " + Long.parseLong(client.getOrDefault("id", "")));
     }
     return new PoolerResult.Done();
   }
@@ -132,10 +124,10 @@ final class ConsoleWork implements AutoCloseable {
   /** Before 1.24 there is no KILL_CLIENT. KILL ends idle clients too, and pauses the database. */
   private PoolerResult killDatabases(List<String> stale) throws IOException {
     var names =
-        console().run("SHOW DATABASES").stream()
+        console().run("SHOW DATABASES", it -> stale.contains(it.getOrDefault("name", ""))).stream()
             .filter(it -> "0".equals(it.get("paused")))
             .map(it -> it.getOrDefault("name", ""))
-            .filter(it -> stale.contains(it) && it.chars().noneMatch(Character::isISOControl))
+            .filter(it -> it.chars().noneMatch(Character::isISOControl))
             .map(DatabasesFile::quoted)
             .toList();
     var deadline = HostClock.now().plus(PoolerRules.PAUSE_MAX);

@@ -10,7 +10,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -35,12 +34,18 @@ public record DatabasesFile(Path path) {
     return new DatabasesFile(settings.cluster().dataDir().resolve("pgbouncer.ini"));
   }
 
-  /** The target in the rows of {@code SHOW DATABASES}. */
-  public static Optional<Endpoint> targetIn(List<Map<String, String>> databases) {
-    return databases.stream()
-        .filter(it -> PROBE.equals(it.get("name")) && !it.getOrDefault("host", "").isBlank())
-        .map(it -> Endpoint.parse(it.get("host") + ":" + it.get("port")))
-        .findFirst();
+  /** The target that PgBouncer has loaded. */
+  public static Optional<Endpoint> loadedTarget(Console console) throws IOException {
+    return console.run("SHOW DATABASES", it -> PROBE.equals(it.get("name"))).stream()
+        .findFirst()
+        .flatMap(DatabasesFile::targetOf);
+  }
+
+  /** The target in a row of {@code SHOW DATABASES}. */
+  static Optional<Endpoint> targetOf(Map<String, String> database) {
+    return Optional.of(database)
+        .filter(it -> !it.getOrDefault("host", "").isBlank())
+        .map(it -> Endpoint.parse(it.get("host") + ":" + it.get("port")));
   }
 
   static String text(Endpoint primary, SortedMap<String, String> databases) {

@@ -42,7 +42,7 @@ record PgBouncerChecks(AgentSettings settings, List<Member> members) {
     try (var console = new Console(Console.command(tools, socket))) {
       var findings = new ArrayList<Finding>();
       findings.add(version(name, console.run("SHOW VERSION").toString()));
-      findings.add(target(name, DatabasesFile.targetIn(console.run("SHOW DATABASES"))));
+      findings.add(target(name, DatabasesFile.loadedTarget(console)));
       PgBouncerAdvice.of(console.run("SHOW CONFIG"))
           .forEach(it -> findings.add(PGBOUNCER.warning(name + ": " + it.finding(), it.hint())));
       return findings;

@@ -10,9 +10,13 @@ import dev.matriarch.protocol.pooler.PoolerResult;
 import dev.matriarch.protocol.pooler.PoolerRules;
 import dev.matriarch.protocol.pooler.PoolerState;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -105,8 +109,7 @@ final class ConsoleWork implements AutoCloseable {
   /** Connections to a dead host would fill the pool until TCP gives up. */
   private PoolerResult evict() throws IOException {
     var open = console();
-    var stale =
-        open.run("SHOW SERVERS", it -> "1".equals(it.get("close_needed")) && !it.getOrDefault("link", "").isEmpty());
+    var stale = staleServers(open);
     if (stale.isEmpty()) {
       return new PoolerResult.Done();
     }
@@ -119,6 +122,43 @@ final class ConsoleWork implements AutoCloseable {
       var _ = open.ask("KILL_CLIENT " + Long.parseLong(client.getOrDefault("id", "")));
     }
     return new PoolerResult.Done();
+  }
+
+  /**
+   * The connections in use that should lead to the primary, but do not. RECONNECT and RELOAD set
+   * {@code close_needed} on others too.
+   */
+  private static List<Map<String, String>> staleServers(Console open) throws IOException {
+    var marked =
+        open.run(
+            "SHOW SERVERS",
+            it -> "1".equals(it.get("close_needed")) && !it.getOrDefault("link", "").isEmpty());
+    var primary = target(open);
+    if (marked.isEmpty() || primary.isEmpty()) {
+      return List.of();
+    }
+    var used = marked.stream().map(it -> it.get("database")).collect(Collectors.toSet());
+    var routed =
+        open.run("SHOW DATABASES", it -> used.contains(it.get("name"))).stream()
+            .filter(it -> DatabasesFile.targetOf(it).equals(primary))
+            .map(it -> it.get("name"))
+            .collect(Collectors.toSet());
+    var addresses = addresses(primary.get().host());
+    var port = Integer.toString(primary.get().port());
+    return marked.stream()
+        .filter(it -> routed.contains(it.get("database")))
+        .filter(it ->
+            !port.equals(it.get("port"))
+                || Collections.disjoint(addresses, addresses(it.getOrDefault("addr", ""))))
+        .toList();
+  }
+
+  private static List<InetAddress> addresses(String host) {
+    try {
+      return List.of(InetAddress.getAllByName(host));
+    } catch (UnknownHostException e) {
+      return List.of();
+    }
   }
 
   /** Before 1.24 there is no KILL_CLIENT. KILL ends idle clients too, and pauses the database. */

@@ -6,6 +6,7 @@ import dev.matriarch.actors.ChildJvm;
 import dev.matriarch.actors.TestHost;
 import dev.matriarch.actors.postgres.PgFixture;
 import dev.matriarch.actors.postgres.TestInstance;
+import dev.matriarch.actors.postgres.TestPlace;
 import dev.matriarch.actors.postgres.TestPorts;
 import dev.matriarch.actors.postgres.connection.Sql;
 import dev.matriarch.actors.postgres.os.PgCommand;
@@ -14,7 +15,9 @@ import dev.matriarch.protocol.pooler.PoolerAction;
 import dev.matriarch.protocol.pooler.PoolerResult;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
+import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -25,8 +28,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A real PgBouncer in front of a real server. */
 @Tag("clients")
@@ -42,14 +48,16 @@ class ConsoleWorkTest {
     private Eviction() {}
 
     static void main(String[] args) throws IOException {
-      try (var host = new TestHost("a"); var work = work(host, Path.of(args[0]))) {
+      try (var host = new TestHost("a");
+          var work = work(host, Path.of(args[0]))) {
         assertThat(work.perform(new PoolerAction.Evict())).isEqualTo(new PoolerResult.Done());
       }
     }
   }
 
   private static ConsoleWork work(TestHost host, Path socket) {
-    return new ConsoleWork(host.postgres, socket, new HoldFile(host.root().resolve("hold"), Path.of("/bin/true")));
+    return new ConsoleWork(
+        host.postgres, socket, new HoldFile(host.root().resolve("hold"), Path.of("/bin/true")));
   }
 
   private <T extends AutoCloseable> T closedLater(T resource) {
@@ -57,18 +65,34 @@ class ConsoleWorkTest {
     return resource;
   }
 
-  private void start(String version, String primary) throws Exception {
-    var script = Path.of("../deploy/lib/pgbouncer.sh").toAbsolutePath().toString();
-    var program = TestInstance.run(Optional.empty(), script, version);
+  @BeforeEach
+  void startServer() throws IOException {
     server = closedLater(TestInstance.create());
     var _ = server.primary();
-    host = closedLater(new TestHost("a"));
+    host =
+        closedLater(
+            new TestHost(
+                "a",
+                TestPlace.directory("matriarch-actors"),
+                "",
+                "pgbouncer: {socket: /unused/.s.PGSQL.1}\n"));
     PgFixture.own(host.root());
     socket = host.root().resolve(".s.PGSQL." + port);
+  }
+
+  private void start(String version) throws Exception {
+    var script = Path.of("../deploy/lib/pgbouncer.sh").toAbsolutePath().toString();
+    var program = TestInstance.run(Optional.empty(), script, version);
+
     var databases = DatabasesFile.of(host.agent);
-    databases.write(DatabasesFile.text(new Endpoint(primary, server.port), host.agent.pgBouncer().databases()), server.user);
+    databases.write(
+        DatabasesFile.text(
+            new Endpoint("127.0.0.1", server.port), host.agent.pgBouncer().databases()),
+        server.user);
     Files.writeString(host.root().resolve("users"), "\"postgres\" \"\"\n");
-    var file = Files.writeString(host.root().resolve("own.ini"),
+    var file =
+        Files.writeString(
+            host.root().resolve("own.ini"),
             """
             [databases]
             unmanaged = host=127.0.0.1 port=%d dbname=postgres
@@ -87,7 +111,9 @@ class ConsoleWorkTest {
             %%include %s
             """
                 .formatted(server.port, port, host.root(), databases.path()));
-    var process = new ProcessBuilder(PgCommand.asUser(PgFixture.OS_USER, List.of(program, "-q", "" + file))).start();
+    var process =
+        new ProcessBuilder(PgCommand.asUser(PgFixture.OS_USER, List.of(program, "-q", "" + file)))
+            .start();
     opened.addFirst(() -> process.destroyForcibly().waitFor());
     TestHost.eventually("PgBouncer listens", () -> Files.exists(socket));
   }
@@ -109,21 +135,44 @@ class ConsoleWorkTest {
   private void routeElsewhere() {
     var next = Optional.of(host.endpoint());
     try (var work = work(host, socket)) {
-      assertThat(work.perform(new PoolerAction.Route(next))).isEqualTo(new PoolerResult.Routed(next));
+      assertThat(work.perform(new PoolerAction.Route(next)))
+          .isEqualTo(new PoolerResult.Routed(next));
     }
   }
 
   @Test
   void anEvictionAmongManyClientsNeedsLittleMemory() throws Exception {
-    start("1.24", "127.0.0.1");
-    for (var i = 0; i < 15_000; i++) {
-      var _ = closedLater(SocketChannel.open(UnixDomainSocketAddress.of(socket)));
-    }
+    start("1.24");
     var client = inTransaction("postgres");
+    var startupPacket = "\0\0\0\027\0\3\0\0user\0postgres\0\0";
+    for (var i = 0; i < 15_000; i++) {
+      var idle = closedLater(SocketChannel.open(UnixDomainSocketAddress.of(socket)));
+      idle.write(StandardCharsets.US_ASCII.encode(startupPacket));
+      assertThat(idle.read(ByteBuffer.allocate(1024))).isPositive();
+    }
     routeElsewhere();
 
     ChildJvm.run(Eviction.class, Map.of(), List.of(socket.toString()));
 
     assertThat(client.isValid(0)).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"1.18", "1.24"})
+  void onlyConnectionsToThePreviousPrimaryAreClosed(String version) throws Exception {
+    start(version);
+    var client = inTransaction("postgres");
+    var unmanaged = inTransaction("unmanaged");
+    var console = "host=%s port=%d user=pgbouncer".formatted(host.root(), port);
+    TestInstance.run(
+        PgFixture.OS_USER, TestInstance.BINARIES.program("psql"), "-Xc", "RECONNECT", console);
+
+    Eviction.main(new String[] {socket.toString()});
+    assertThat(client.isValid(0)).isTrue();
+
+    routeElsewhere();
+    Eviction.main(new String[] {socket.toString()});
+    assertThat(client.isValid(0)).isFalse();
+    assertThat(unmanaged.isValid(0)).isTrue();
   }
 }

@@ -187,6 +187,7 @@ final class Agent {
     var status = 1;
     try {
       Thread.ofVirtual().name("java-files").start(JavaFiles::load);
+      Thread.ofPlatform().name("heap").daemon().start(new HeapTarget()::maintain);
       callbacks.start();
       boolean hasRun;
       do {

@@ -126,7 +126,7 @@ final class LauncherTest {
     assertThat(started.err()).isEmpty();
     assertThat(started.out()).contains("pid=" + started.pid());
     assertThat(started.out()).contains("-Dmatriarch.home=" + folder.resolve("home"));
-    assertThat(started.out()).contains("-XX:+UseSerialGC", "-Xmx40m", "-XX:TieredStopAtLevel=1");
+    assertThat(started.out()).contains("-XX:+UseSerialGC", "-Xmx512m", "-XX:TieredStopAtLevel=1");
     assertThat(started.out().subList(started.out().size() - 2, started.out().size()))
         .containsExactly("run", "a b.yml");
     assertThat(started.usesCache()).isFalse();

@@ -22,7 +22,7 @@ public final class JazzerEntry {
 
   private JazzerEntry() {}
 
-  /** Writes the samples into the corpus, and leaves as much heap free as the agent has. */
+  /** Writes the samples into the corpus, and leaves as much heap free as an idle agent uses. */
   public static void fuzzerInitialize() throws IOException {
     var corpus = Path.of(System.getProperty("fuzz.corpus"));
     var samples = TARGET.samples();

@@ -11,6 +11,7 @@ import dev.matriarch.actors.postgres.file.ParameterText;
 import dev.matriarch.actors.postgres.file.PidFile;
 import dev.matriarch.actors.postgres.os.PgCommand;
 import dev.matriarch.actors.postgres.os.ProcessId;
+import dev.matriarch.actors.postgres.os.ShortLines;
 import dev.matriarch.actors.postgres.process.ControlData;
 import dev.matriarch.actors.postgres.process.ControlFile;
 import dev.matriarch.actors.postgres.process.PgStart;
@@ -230,8 +231,9 @@ final class PrivateServer {
 
   private Optional<String> lastInLog(String expression) throws IOException {
     var pattern = Pattern.compile(expression);
-    try (var lines = Files.lines(directory.resolve(LOG), StandardCharsets.ISO_8859_1)) {
-      return lines
+    try (var reader = ShortLines.of(directory.resolve(LOG))) {
+      return reader
+          .lines()
           .flatMap(it -> pattern.matcher(it).results())
           .map(it -> it.group(1))
           .reduce((_, last) -> last);

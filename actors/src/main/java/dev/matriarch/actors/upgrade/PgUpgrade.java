@@ -2,15 +2,16 @@ package dev.matriarch.actors.upgrade;
 
 import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.os.PgCommand;
+import dev.matriarch.actors.postgres.os.ShortLines;
 import dev.matriarch.actors.replacement.StepFailure;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -60,7 +61,7 @@ record PgUpgrade(ScratchCluster old, ScratchCluster next) {
         ? List.of()
         : List.of(
             "Extensions have newer versions. To update them, run in psql:\n"
-                + head(read(script).lines(), 100));
+                + head(script, lines -> lines, 100));
   }
 
   /** The directories are deleted next, so the files that the output names are quoted. */
@@ -80,19 +81,22 @@ record PgUpgrade(ScratchCluster old, ScratchCluster next) {
         NAMED_FILE.matcher(failure).results().map(it -> it.group(1)).distinct().toList()) {
       var file = next.work().resolve(name);
       if (Files.isRegularFile(file)) {
-        var wanted =
-            read(file)
-                .lines()
-                .dropWhile(it -> name.endsWith(".log") && !it.matches(".*(ERROR|FATAL|error):.*"))
-                .filter(it -> !it.startsWith("--") && !it.contains("binary_upgrade_"));
-        text.append('\n').append(head(wanted, LINES_MAX));
+        UnaryOperator<Stream<String>> wanted =
+            all ->
+                all.dropWhile(
+                        it -> name.endsWith(".log") && !it.matches(".*(ERROR|FATAL|error):.*"))
+                    .filter(it -> !it.startsWith("--") && !it.contains("binary_upgrade_"));
+        text.append('\n').append(head(file, wanted, LINES_MAX));
       }
     }
     return text.toString().strip();
   }
 
-  private static String read(Path file) throws IOException {
-    return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+  private static String head(Path file, UnaryOperator<Stream<String>> wanted, int max)
+      throws IOException {
+    try (var reader = ShortLines.of(file)) {
+      return head(wanted.apply(reader.lines()), max);
+    }
   }
 
   private static String head(Stream<String> lines, int max) {

@@ -5,6 +5,7 @@ import dev.matriarch.actors.postgres.file.OwnedFile;
 import dev.matriarch.actors.postgres.file.ParameterText;
 import dev.matriarch.actors.postgres.os.PosixCalls;
 import dev.matriarch.actors.postgres.os.ProcessId;
+import dev.matriarch.actors.postgres.os.ShortLines;
 import dev.matriarch.actors.postgres.process.ServerProcesses;
 import dev.matriarch.actors.replacement.StepFailure;
 import java.io.IOException;
@@ -25,6 +26,7 @@ import java.util.regex.Pattern;
  * @param work has the socket and the log
  */
 record ScratchCluster(Programs programs, ServerFacts facts, Path directory, Path work) {
+  private static final int ERRORS_MAX = 10;
   private static final Duration END_TIMEOUT = Duration.ofSeconds(5);
   private static final int FIRST_WITH_CHECKSUMS_BY_DEFAULT = 18;
   private static final Pattern PROGRAM =
@@ -115,13 +117,17 @@ record ScratchCluster(Programs programs, ServerFacts facts, Path directory, Path
 
   private static List<String> errors(Path log, String level) throws IOException {
     var pattern = Pattern.compile("\\] %s: +(.*)".formatted(level));
-    return Files.notExists(log)
-        ? List.of()
-        : pattern
-            .matcher(new String(Files.readAllBytes(log), StandardCharsets.UTF_8))
-            .results()
-            .map(it -> it.group(1))
-            .toList();
+    if (Files.notExists(log)) {
+      return List.of();
+    }
+    try (var reader = ShortLines.of(log)) {
+      return reader
+          .lines()
+          .flatMap(it -> pattern.matcher(it).results())
+          .map(it -> it.group(1))
+          .limit(ERRORS_MAX)
+          .toList();
+    }
   }
 
   /**

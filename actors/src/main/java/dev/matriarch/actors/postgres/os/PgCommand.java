@@ -3,7 +3,6 @@ package dev.matriarch.actors.postgres.os;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -33,6 +32,7 @@ public record PgCommand(
 
   private static final int TAIL_LINES_MAX = 20;
   private static final int OUTPUT_LINES_MAX = 100_000;
+  private static final int OUTPUT_CHARS_MAX = 2 << 20;
   private static final Duration END_WAIT = Duration.ofSeconds(5);
 
   /** pgBackRest, which any script may run, quotes a malformed line even if it has a passphrase. */
@@ -116,7 +116,7 @@ public record PgCommand(
         Thread.ofVirtual()
             .start(() ->
                 readLines(
-                    process.inputReader(StandardCharsets.UTF_8),
+                    ShortLines.of(process.getInputStream()),
                     line -> {
                       listener.printed(line);
                       return true;
@@ -154,7 +154,7 @@ public record PgCommand(
   }
 
   private static void listen(Process process, Listener listener, Lines messages) {
-    var reader = process.errorReader(StandardCharsets.UTF_8);
+    var reader = ShortLines.of(process.getErrorStream());
     if (readLines(reader, line -> !listener.isNews(line), messages)) {
       listener.heardAll();
     }
@@ -224,6 +224,7 @@ public record PgCommand(
   private static final class Lines {
     private final ArrayDeque<String> lines = new ArrayDeque<>();
     private final int max;
+    private int chars;
 
     Lines(int max) {
       this.max = max;
@@ -231,8 +232,9 @@ public record PgCommand(
 
     synchronized void add(String line) {
       lines.addLast(line);
-      if (lines.size() > max) {
-        lines.removeFirst();
+      chars += line.length();
+      while (lines.size() > max || chars > OUTPUT_CHARS_MAX) {
+        chars -= lines.removeFirst().length();
       }
     }
 

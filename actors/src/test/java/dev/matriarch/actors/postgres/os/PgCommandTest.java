@@ -35,6 +35,17 @@ class PgCommandTest {
     assertThat(failure("exit 5")).isEqualTo("bash exited with status 5: no output");
   }
 
+  @Test
+  void onlyTheEndOfALargeOutputAndTheStartOfALongLineAreKept() {
+    var large = "head -c 8M /dev/zero | tr '\\0' x";
+    for (var script : List.of(large, large + " | fold -w 1000")) {
+      var output = TestInstance.run(Optional.empty(), "bash", "-c", script + "; echo; echo end");
+
+      assertThat(output.length()).isLessThan(3 << 20);
+      assertThat(output).endsWith("x\nend");
+    }
+  }
+
   private static String failure(String script) {
     return switch (PgCommand.of(Optional.empty(), List.of("bash", "-c", script))
         .runToSuccess(TIMEOUT)) {

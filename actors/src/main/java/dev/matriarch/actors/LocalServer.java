@@ -170,7 +170,9 @@ final class LocalServer {
   void perform(NodeEffect.OnOperation effect, NodeState node) {
     switch (effect) {
       case NodeEffect.Begin(var decision) ->
-          begin(node, operations.prepare(decision, node, archive.backlog()));
+          begin(
+              node,
+              operations.prepare(decision, node, archive.backlog(), archive::lastSegmentFailed));
       case NodeEffect.BeginStop(var mode) -> begin(node, operations.stop(mode, node));
       case NodeEffect.Cancel() -> current.cancel();
       case NodeEffect.MayFollow(var allowed) -> current.answer(allowed);

@@ -95,9 +95,10 @@ public final class Operations {
    * The work for any decision but a stop.
    *
    * @param backlog what the previous primary had not archived, if known
+   * @param unarchived see {@link SourceWork#starting}
    */
   public Supplier<OperationResult> prepare(
-      Decision decision, NodeState node, Optional<ArchiveBacklog> backlog) {
+      Decision decision, NodeState node, Optional<ArchiveBacklog> backlog, Consumer<Integer> unarchived) {
     copied.set(Rebuilding.Amount.UNKNOWN);
     if (node.ownSource().isEmpty()) {
       return work(decision, node, backlog);
@@ -106,7 +107,7 @@ public final class Operations {
         new SourceWork(
             host, node, node.ownSource().get(), rebuild(), leader::get, mayFollow, watching);
     var work = source.of(decision).orElseGet(() -> work(decision, node, backlog));
-    return decision instanceof Decision.StartStandby ? () -> source.starting(work) : work;
+    return decision instanceof Decision.StartStandby ? () -> source.starting(work, unarchived) : work;
   }
 
   private Supplier<OperationResult> work(

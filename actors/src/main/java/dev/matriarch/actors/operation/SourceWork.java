@@ -56,8 +56,12 @@ record SourceWork(
     return Optional.ofNullable(work);
   }
 
-  /** Starts the standby, and completes the archive if this was the primary. */
-  OperationResult starting(Supplier<OperationResult> start) {
+  /**
+   * Starts the standby, and completes the archive if this was the primary.
+   *
+   * @param unarchived gets the timeline if that fails
+   */
+  OperationResult starting(Supplier<OperationResult> start, Consumer<Integer> unarchived) {
     var before = host.control();
     var started = start.get();
     if (started.outcome() instanceof Outcome.Done
@@ -68,6 +72,7 @@ record SourceWork(
             new LastSegment(host.local(), host.dataDir(), tools.user().switchTo()).archive(control))
             instanceof Outcome.Failed(var reason)) {
       LOG.warn(reason);
+      unarchived.accept(control.checkpoint().timeline());
     }
     return started;
   }

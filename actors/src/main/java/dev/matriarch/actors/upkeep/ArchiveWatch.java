@@ -2,6 +2,7 @@ package dev.matriarch.actors.upkeep;
 
 import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.connection.PgConnection;
+import dev.matriarch.actors.postgres.data.LastSegment;
 import dev.matriarch.actors.postgres.file.ArchiveQueue;
 import dev.matriarch.actors.postgres.os.Latest;
 import dev.matriarch.actors.postgres.process.ArchiveCommands;
@@ -40,6 +41,7 @@ public final class ArchiveWatch {
   private final Problems problems;
   private final Latest<Optional<Server>> server = new Latest<>(Optional.empty());
   private final Latest<Optional<ArchiveBacklog>> own = new Latest<>(Optional.empty());
+  private volatile Optional<Integer> unarchivedTimeline = Optional.empty();
   private Optional<Thread> running = Optional.empty();
   private Duration nextAt = Duration.ZERO;
   private Optional<ArchiveBacklog> backlog = Optional.empty();
@@ -54,8 +56,17 @@ public final class ArchiveWatch {
     return backlog;
   }
 
+  /** Shows the failure until this member has left that timeline. For any thread. */
+  public void lastSegmentFailed(int timeline) {
+    unarchivedTimeline = Optional.of(timeline);
+  }
+
   /** Called after each decision. */
   public void look(NodeState node, Duration now) {
+    if (unarchivedTimeline.filter(it -> timeline(node) > it).isPresent()) {
+      unarchivedTimeline = Optional.empty();
+    }
+    problems.report("last segment", unarchivedTimeline.map(_ -> LastSegment.PROBLEM));
     var primary = primary(node);
     if (primary.isPresent()) {
       backlog = own.get().or(() -> backlog);
@@ -77,6 +88,11 @@ public final class ArchiveWatch {
           Optional.of(
               Thread.ofPlatform().daemon().name("archive").start(() -> check(primary, backup)));
     }
+  }
+
+  private static int timeline(NodeState node) {
+    return node.postgres().primary().map(it -> it.timeline())
+        .or(() -> node.postgres().standby().map(it -> it.timeline())).orElse(0);
   }
 
   private static Optional<Primary> primary(NodeState node) {

@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.matriarch.actors.TestHost;
+import dev.matriarch.actors.postgres.connection.PgConnection;
+import dev.matriarch.actors.postgres.data.LastSegment;
 import dev.matriarch.actors.postgres.os.HostClock;
+import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,6 +36,31 @@ class PgBackRestTest {
     try (var connection = server.connect();
         var statement = connection.createStatement()) {
       statement.execute(sql);
+    }
+  }
+
+  @Test
+  void theLastSegmentOfADemotedPrimaryIsArchivedAsynchronously() throws Exception {
+    assumeTrue(Files.isExecutable(PROGRAM), "without pgbackrest");
+    try (var server = TestInstance.create()) {
+      var shared = Files.createDirectory(server.root.resolve("shared"));
+      PgFixture.own(shared);
+      var user = server.user.switchTo();
+      var program =
+          "%s --repo1-path=%s --lock-path=%2$s/lock --log-level-file=off --stanza=main --pg1-path=%s"
+              .formatted(PROGRAM, shared, server.dataDir);
+      TestInstance.run(user, "sh", "-c", program + " --no-online stanza-create");
+      server.configure("archive_mode", "on");
+      server.configure(
+          "archive_command",
+          "%s --archive-async --spool-path=%s/spool archive-push %%p".formatted(program, shared));
+      var stopped = server.control();
+      var _ = server.standby();
+      var local = PgConnection.to(new Endpoint("127.0.0.1", server.port), PgFixture.SUPERUSER);
+
+      done(new LastSegment(local, server.dataDir, user).archive(stopped));
+
+      assertThat(shared.resolve("archive")).isDirectoryRecursivelyContaining("glob:**.gz");
     }
   }
 

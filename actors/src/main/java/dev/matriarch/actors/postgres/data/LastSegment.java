@@ -2,9 +2,11 @@ package dev.matriarch.actors.postgres.data;
 
 import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.connection.Sql;
+import dev.matriarch.actors.postgres.file.ArchiveQueue;
 import dev.matriarch.actors.postgres.os.PgCommand;
 import dev.matriarch.actors.postgres.process.ControlData;
 import dev.matriarch.protocol.postgres.Outcome;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -20,6 +22,11 @@ import java.util.regex.Pattern;
  * <p>It is archived only once the server runs as a standby: that never continues the segment.
  */
 public record LastSegment(PgConnection local, Path dataDir, Optional<String> osUser) {
+  /** The member's problem after a failure. {@code demote-cluster} looks for it. */
+  public static final String PROBLEM =
+      "could not archive its last WAL segment as a primary, so a cluster that follows only the"
+          + " archive may lack commits. See the agent's log";
+
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final String COMMAND =
       "SELECT setting FROM pg_settings WHERE name = 'archive_command'"
@@ -52,6 +59,23 @@ public record LastSegment(PgConnection local, Path dataDir, Optional<String> osU
                   default -> "%";
                 });
     var argv = List.of("env", "--chdir=" + dataDir, "sh", "-c", line);
+    var queue = new ArchiveQueue(dataDir);
+    try {
+      // With archive-async, pgBackRest takes only files that are queued.
+      var added = queue.add(name);
+      try {
+        return run(argv, name);
+      } finally {
+        if (added) {
+          queue.remove(name);
+        }
+      }
+    } catch (IOException e) {
+      return failed(name, e.toString());
+    }
+  }
+
+  private Outcome run(List<String> argv, String name) {
     return switch (PgCommand.of(osUser, argv).run(TIMEOUT)) {
       case PgCommand.Result.Exited(var code, _, _) when code == 0 ->
           new Outcome.Done("archived " + name);

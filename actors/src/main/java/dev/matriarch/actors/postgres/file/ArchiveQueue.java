@@ -92,16 +92,37 @@ public record ArchiveQueue(Path dataDir) {
   public boolean queueHistoryFiles(int timeline) throws IOException {
     var current = history(timeline);
     var isArchived = has(current, DONE);
-    var missing =
+    return addAll(
         names(wal(), HISTORY, "").stream()
             .filter(it -> it.equals(current) || (isArchived && it.compareTo(current) < 0))
-            // In this order, because the archiver renames the first to the second.
-            .filter(it -> !has(it, READY) && !has(it, DONE))
-            .toList();
-    for (var name : missing) {
+            .toList());
+  }
+
+  /** Returns whether any file was queued. */
+  public boolean addAll(List<String> names) throws IOException {
+    var added = false;
+    for (var name : names) {
+      added |= add(name);
+    }
+    return added;
+  }
+
+  /** Queues a file, and returns false if it already has a status. */
+  public boolean add(String name) throws IOException {
+    var isNew = hasNoStatus(name);
+    if (isNew) {
       DurableFiles.createFor(FileOwner.like(wal()), status().resolve(name + READY), "");
     }
-    return !missing.isEmpty();
+    return isNew;
+  }
+
+  public void remove(String name) throws IOException {
+    Files.deleteIfExists(status().resolve(name + READY));
+  }
+
+  /** In this order: the archiver renames the status, and a checkpoint removes the file before it. */
+  private boolean hasNoStatus(String name) {
+    return !has(name, READY) && !has(name, DONE) && Files.exists(wal().resolve(name));
   }
 
   /** Whether files of earlier timelines wait, although the archive has taken this one's history. */

@@ -1,5 +1,6 @@
 package dev.matriarch.deploy.cli.standby;
 
+import dev.matriarch.actors.postgres.data.LastSegment;
 import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.deploy.cli.client.AgentClient;
 import dev.matriarch.deploy.cli.client.CliFailure;
@@ -12,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** Adds or removes {@code standby_cluster}, and waits for the leader to take its new role. */
 record ClusterRoleChange(AgentClient agents, List<String> scopes, PrintWriter out) {
@@ -51,7 +53,18 @@ record ClusterRoleChange(AgentClient agents, List<String> scopes, PrintWriter ou
     }
 
     new Waiting(out, Optional.empty()).until(() -> obstacle(section.isPresent()));
-    return leader().name();
+    var leader = leader();
+    if (section.isPresent()
+        && leader
+            .json()
+            .path("problems")
+            .valueStream()
+            .anyMatch(it -> it.asText().equals(LastSegment.PROBLEM))) {
+      throw new CliFailure(
+          "the cluster was demoted, but %s %s, and archive that segment before you promote the other cluster."
+              .formatted(leader.name(), LastSegment.PROBLEM));
+    }
+    return leader.name();
   }
 
   private Optional<String> obstacle(boolean demotes) {
@@ -65,7 +78,9 @@ record ClusterRoleChange(AgentClient agents, List<String> scopes, PrintWriter ou
             .status(leader.get().agent())
             .filter(it -> it.path("state").asText().equals("running"));
     var role = status.map(it -> it.path("role").asText()).orElse("");
-    if (!role.equals(demotes ? "standby_leader" : "primary")) {
+    // The agent that lists the members may not have the result of the start yet.
+    var isRestarting = Set.of("stopping", "stopped", "starting").contains(leader.get().state());
+    if (isRestarting || !role.equals(demotes ? "standby_leader" : "primary")) {
       return Optional.of(
           "waiting for %s to run as %s".formatted(name, demotes ? "a standby" : "primary"));
     }

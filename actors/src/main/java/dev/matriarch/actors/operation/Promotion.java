@@ -63,8 +63,9 @@ record Promotion(PostgresHost host) {
           return new Promote.Result.NotPromoted(
               "could not enable synchronous replication: " + because);
         }
-        if (Archiver.settings(connection).isOn()) {
-          takeOverArchiving(backlog);
+        var archiver = Archiver.settings(connection);
+        if (archiver.isOn()) {
+          takeOverArchiving(backlog, order.from(), archiver.segmentBytes());
         }
         note(order.timeline());
         return new Promote(host.resources().numbers(), slots)
@@ -78,10 +79,10 @@ record Promotion(PostgresHost host) {
   }
 
   /** Before the promotion, whose checkpoint removes the segments that count as archived. */
-  private void takeOverArchiving(Optional<ArchiveBacklog> backlog) {
+  private void takeOverArchiving(Optional<ArchiveBacklog> backlog, int timeline, long segmentBytes) {
     try {
       new ArchiveQueue(host.dataDir())
-          .takeOver(backlog)
+          .takeOver(backlog, timeline, segmentBytes)
           .map(
               "the previous primary had not archived %s, and this member had already removed it"
                   ::formatted)

@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.status;
 
 import dev.matriarch.protocol.postgres.PgRole;
+import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.util.List;
 import java.util.Optional;
 
@@ -41,5 +42,18 @@ public record ArchiveBacklog(String firstSegment, List<String> historyFiles) {
                 segments.stream().anyMatch(it -> it.regionMatches(0, name, 0, TIMELINE_DIGITS)))
             .orElse("");
     return segments.stream().filter(it -> it.compareTo(first) >= 0).toList();
+  }
+
+  /**
+   * Whether the history leaves the segment's timeline before the end of the segment. Such a file
+   * differs between members and must not be archived; the next timeline has its valid part.
+   */
+  public static boolean isAbandoned(String segment, TimelineHistory history, long segmentBytes) {
+    var end = (Long.parseLong(segment, 8, 16, 16) << 32) + (Long.parseLong(segment, 16, 24, 16) + 1) * segmentBytes;
+    return history.forkOf(timelineOf(segment)).filter(it -> it.bytes() < end).isPresent();
+  }
+
+  public static int timelineOf(String segment) {
+    return Integer.parseUnsignedInt(segment, 0, TIMELINE_DIGITS, 16);
   }
 }

@@ -2,6 +2,7 @@ package dev.matriarch.actors.postgres.file;
 
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.status.ArchiveBacklog;
+import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,14 +59,16 @@ public record ArchiveQueue(Path dataDir) {
    * lose their status here; see {@link #queueHistoryFiles}.
    *
    * @param backlog of the previous primary; empty: not known, so everything is queued
+   * @param timeline that this standby is on
    * @return the first segment of the backlog, if this server has already removed it
    */
-  public Optional<String> takeOver(Optional<ArchiveBacklog> backlog) throws IOException {
+  public Optional<String> takeOver(Optional<ArchiveBacklog> backlog, int timeline, long segmentBytes) throws IOException {
+    var history = TimelineFiles.history(dataDir, timeline).orElse(TimelineHistory.EMPTY);
     var first = backlog.map(ArchiveBacklog::firstSegment);
     var segments = names(wal(), SEGMENT, "");
     var changed = false;
     for (var name : ArchiveBacklog.inherited(backlog, segments)) {
-      if (has(name, DONE)) {
+      if (has(name, DONE) && !ArchiveBacklog.isAbandoned(name, history, segmentBytes)) {
         Files.move(status().resolve(name + DONE), status().resolve(name + READY));
         changed = true;
       }

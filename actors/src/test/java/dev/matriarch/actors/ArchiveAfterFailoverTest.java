@@ -2,11 +2,20 @@ package dev.matriarch.actors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
+import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import dev.matriarch.actors.postgres.TestInstance;
 import dev.matriarch.actors.postgres.TestPlace;
 import dev.matriarch.actors.postgres.TestPrograms;
+import dev.matriarch.actors.postgres.file.ArchiveQueue;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.status.MemberStatus;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +35,7 @@ class ArchiveAfterFailoverTest {
   private static final NodeId B = new NodeId("b");
 
   private final ActorTestKit kit = TestSystem.create();
+  private TestAgent.Hub hub;
   private Path archive;
   private TestHost hostA;
   private TestHost hostB;
@@ -43,7 +53,7 @@ class ArchiveAfterFailoverTest {
             .formatted(archive);
     hostA = new TestHost("a", TestPlace.directory("matriarch-actors"), archiving);
     hostB = new TestHost("b", root, archiving + ", wal_keep_size: 16MB");
-    var hub = new TestAgent.Hub(kit);
+    hub = new TestAgent.Hub(kit);
     a = new TestAgent(kit, hostA, hub);
     a.leads(a.record(1, A, 1, Optional.empty()));
     identifier = a.systemIdentifier();
@@ -83,6 +93,41 @@ class ArchiveAfterFailoverTest {
     TestHost.eventually(
         "the copy is complete", () -> Files.mismatch(archive.resolve(missing), original) < 0);
     assertThat(awaitProblem()).contains("archive_command refused " + duplicate);
+  }
+
+  @Test
+  void theSuccessorLeavesTheBacklogAloneWhileThePreviousPrimaryIsStopping() throws Exception {
+    var duplicate = fillSegment();
+    var missing = fillSegment();
+    awaitBacklog(duplicate);
+    kit.stop(a.supervisor);
+    publishStateOfA(PgState.STOPPING);
+
+    failOver(2);
+
+    b.isReady();
+    hostB.execute("INSERT INTO t VALUES (3)");
+    awaitArchived(hostB.query("SELECT pg_walfile_name(pg_switch_wal())"));
+    assertThat(archive.resolve(duplicate)).doesNotExist();
+    var end = new Position(2, Lsn.parse(hostB.query("SELECT pg_current_wal_lsn()")));
+    assertThat(new ArchiveQueue(hostB.dataDir()).backlog(end, 16 << 20).firstSegment())
+        .isEqualTo(duplicate);
+
+    Files.copy(hostA.dataDir().resolve("pg_wal").resolve(duplicate), archive.resolve(duplicate));
+    publishStateOfA(PgState.STOPPED);
+    awaitArchived(missing);
+  }
+
+  private void publishStateOfA(PgState state) throws Exception {
+    var json =
+        new ObjectMapper()
+            .registerModules(new Jdk8Module(), new JavaTimeModule())
+            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+    var status = json.<ObjectNode>valueToTree(a.view().self()).put("state", state.text());
+    hub.ref.tell(new Members.Publish(json.treeToValue(status, MemberStatus.class)));
+    TestHost.eventually(
+        "the standby knows it",
+        () -> b.view().members().values().stream().anyMatch(it -> it.state() == state));
   }
 
   @Test

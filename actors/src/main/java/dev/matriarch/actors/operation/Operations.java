@@ -98,7 +98,10 @@ public final class Operations {
    * @param unarchived see {@link SourceWork#starting}
    */
   public Supplier<OperationResult> prepare(
-      Decision decision, NodeState node, Optional<ArchiveBacklog> backlog, Consumer<Integer> unarchived) {
+      Decision decision,
+      NodeState node,
+      Optional<ArchiveBacklog> backlog,
+      Consumer<Integer> unarchived) {
     copied.set(Rebuilding.Amount.UNKNOWN);
     if (node.ownSource().isEmpty()) {
       return work(decision, node, backlog);
@@ -107,7 +110,9 @@ public final class Operations {
         new SourceWork(
             host, node, node.ownSource().get(), rebuild(), leader::get, mayFollow, watching);
     var work = source.of(decision).orElseGet(() -> work(decision, node, backlog));
-    return decision instanceof Decision.StartStandby ? () -> source.starting(work, unarchived) : work;
+    return decision instanceof Decision.StartStandby
+        ? () -> source.starting(work, unarchived)
+        : work;
   }
 
   private Supplier<OperationResult> work(
@@ -144,9 +149,10 @@ public final class Operations {
       case Decision.Promote promote -> {
         var slots = StandbyProvisions.slots(node);
         var synchronous = node.isSynchronous();
+        var defers = ArchiveBacklog.isBeingArchived(node.members().all().values());
 
         Supplier<Promote.Result> run =
-            () -> promotion.run(promote, names, slots, backlog, fence.handOver());
+            () -> promotion.run(promote, names, slots, backlog, defers, fence.handOver());
         yield () ->
             promotion
                 .refusal(dynamic)

@@ -46,6 +46,7 @@ record Promotion(PostgresHost host) {
    * @param names for whom commits wait from the first one on
    * @param slots that are to be made
    * @param backlog what the previous primary had not archived; empty: not known
+   * @param defers whether the previous primary may still be archiving it
    * @param prepared a connection of the superuser; closed here
    */
   Promote.Result run(
@@ -53,6 +54,7 @@ record Promotion(PostgresHost host) {
       StandbyNames names,
       SortedSet<String> slots,
       Optional<ArchiveBacklog> backlog,
+      boolean defers,
       Optional<Connection> prepared) {
     try {
       var connection = prepared.isPresent() ? prepared.get() : connect();
@@ -65,7 +67,7 @@ record Promotion(PostgresHost host) {
         }
         var archiver = Archiver.settings(connection);
         if (archiver.isOn()) {
-          takeOverArchiving(backlog, order.from(), archiver.segmentBytes());
+          takeOverArchiving(backlog, order.from(), archiver.segmentBytes(), defers);
         }
         note(order.timeline());
         return new Promote(host.resources().numbers(), slots)
@@ -79,10 +81,11 @@ record Promotion(PostgresHost host) {
   }
 
   /** Before the promotion, whose checkpoint removes the segments that count as archived. */
-  private void takeOverArchiving(Optional<ArchiveBacklog> backlog, int timeline, long segmentBytes) {
+  private void takeOverArchiving(
+      Optional<ArchiveBacklog> backlog, int timeline, long segmentBytes, boolean defers) {
     try {
       new ArchiveQueue(host.dataDir())
-          .takeOver(backlog, timeline, segmentBytes)
+          .takeOver(backlog, timeline, segmentBytes, defers)
           .map(
               "the previous primary had not archived %s, and this member had already removed it"
                   ::formatted)

@@ -28,7 +28,8 @@ record WalSwitch(PostgresHost host) {
     }
     var deadline = HostClock.now().plus(PATIENCE);
     var queue = new ArchiveQueue(host.dataDir());
-    while (queue.next().filter(it -> it.compareTo(segment) <= 0).isPresent()) {
+    while (!queue.deferred().isEmpty()
+        || queue.next().filter(it -> it.compareTo(segment) <= 0).isPresent()) {
       if (HostClock.now().compareTo(deadline) > 0) {
         throw new StepFailure(
             "WAL segment %s was not archived within %d s".formatted(segment, PATIENCE.toSeconds()));

@@ -32,6 +32,9 @@ public final class ArchiveWatch {
   private static final Duration EVERY = Duration.ofSeconds(2);
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(5);
 
+  /** A previous primary that takes longer to stop is hanging. */
+  private static final Duration DEFER_MAX = Duration.ofSeconds(30);
+
   /** Only a restart changes these settings. */
   private record Server(Instant startedAt, Archiver.Settings settings) {}
 
@@ -44,6 +47,8 @@ public final class ArchiveWatch {
   private volatile Optional<Integer> unarchivedTimeline = Optional.empty();
   private Optional<Thread> running = Optional.empty();
   private Duration nextAt = Duration.ZERO;
+  private Duration deferUntil = Duration.ZERO;
+  private volatile Optional<Archiver.Stuck> lastStuck = Optional.empty();
   private Optional<ArchiveBacklog> backlog = Optional.empty();
 
   public ArchiveWatch(PostgresHost host, Problems problems) {
@@ -72,6 +77,7 @@ public final class ArchiveWatch {
       backlog = own.get().or(() -> backlog);
     } else {
       own.set(Optional.empty());
+      deferUntil = now.plus(DEFER_MAX);
       backlog = ArchiveBacklog.remembered(backlog, node.leaderStatus());
     }
     var isIdle = node.work().isIdle() && running.filter(Thread::isAlive).isEmpty();
@@ -83,16 +89,25 @@ public final class ArchiveWatch {
               .flatMap(BackupReport::repository)
               .flatMap(BackupReport.Repository::last);
 
+      var defers =
+          now.compareTo(deferUntil) < 0
+              && ArchiveBacklog.isBeingArchived(node.members().all().values());
       // On a hung disk a virtual thread would hold one of the few carriers.
       running =
           Optional.of(
-              Thread.ofPlatform().daemon().name("archive").start(() -> check(primary, backup)));
+              Thread.ofPlatform()
+                  .daemon()
+                  .name("archive")
+                  .start(() -> check(primary, backup, defers)));
     }
   }
 
   private static int timeline(NodeState node) {
-    return node.postgres().primary().map(it -> it.timeline())
-        .or(() -> node.postgres().standby().map(it -> it.timeline())).orElse(0);
+    return node.postgres()
+        .primary()
+        .map(it -> it.timeline())
+        .or(() -> node.postgres().standby().map(it -> it.timeline()))
+        .orElse(0);
   }
 
   private static Optional<Primary> primary(NodeState node) {
@@ -105,21 +120,22 @@ public final class ArchiveWatch {
                     new Primary(status.startedAt(), new Position(it.timeline(), it.flushed()))));
   }
 
-  private void check(Optional<Primary> primary, Optional<BackupReport.Backup> lastGood) {
+  private void check(
+      Optional<Primary> primary, Optional<BackupReport.Backup> lastGood, boolean defers) {
     try {
       if (lastGood.isPresent()) {
         host.archiveGap().clearIfBefore(Instant.ofEpochSecond(lastGood.get().startedAt()));
       }
       problems.report("archive", host.archiveGap().problem());
       if (primary.isPresent()) {
-        check(primary.get());
+        check(primary.get(), defers);
       }
     } catch (SQLException | IOException | UncheckedIOException e) {
       LOG.debug("could not check the queue of the WAL archiver", e);
     }
   }
 
-  private void check(Primary primary) throws SQLException, IOException {
+  private void check(Primary primary, boolean defers) throws SQLException, IOException {
     if (server.get().filter(it -> it.startedAt().equals(primary.startedAt())).isEmpty()) {
       try (var connection = connect()) {
         server.set(Optional.of(new Server(primary.startedAt(), Archiver.settings(connection))));
@@ -133,7 +149,9 @@ public final class ArchiveWatch {
     var timeline = primary.flushed().timeline();
     var current = queue.backlog(primary.flushed(), settings.segmentBytes());
     own.set(Optional.of(current));
+    var queued = !defers && queue.queueDeferred();
     if (queue.queueHistoryFiles(timeline)
+        || queued
         || (queue.hasInheritedFiles(timeline, current) && skipDuplicate(queue, timeline))) {
       RunningPostmaster.find(host.dataDir())
           .ifPresent(it -> ArchiveCommands.wakeArchiver(it.process()));
@@ -143,8 +161,12 @@ public final class ArchiveWatch {
   private boolean skipDuplicate(ArchiveQueue queue, int timeline) throws SQLException, IOException {
     try (var connection = connect()) {
       var stuck = Archiver.stuck(connection);
+      // The first attempt at a deferred segment comes long after the last success.
+      var isRepeated = stuck.equals(lastStuck);
+      lastStuck = stuck;
       var skipped =
           stuck.isPresent()
+              && isRepeated
               && queue.skipDuplicate(timeline, stuck.get().failed(), stuck.get().archived());
       if (skipped) {
         host.archiveGap()

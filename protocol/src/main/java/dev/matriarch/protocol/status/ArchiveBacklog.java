@@ -1,7 +1,9 @@
 package dev.matriarch.protocol.status;
 
 import dev.matriarch.protocol.postgres.PgRole;
+import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.timeline.TimelineHistory;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 
@@ -49,11 +51,22 @@ public record ArchiveBacklog(String firstSegment, List<String> historyFiles) {
    * differs between members and must not be archived; the next timeline has its valid part.
    */
   public static boolean isAbandoned(String segment, TimelineHistory history, long segmentBytes) {
-    var end = (Long.parseLong(segment, 8, 16, 16) << 32) + (Long.parseLong(segment, 16, 24, 16) + 1) * segmentBytes;
+    var end =
+        (Long.parseLong(segment, 8, 16, 16) << 32)
+            + (Long.parseLong(segment, 16, 24, 16) + 1) * segmentBytes;
     return history.forkOf(timelineOf(segment)).filter(it -> it.bytes() < end).isPresent();
   }
 
-  public static int timelineOf(String segment) {
+  private static int timelineOf(String segment) {
     return Integer.parseUnsignedInt(segment, 0, TIMELINE_DIGITS, 16);
+  }
+
+  /**
+   * Whether a previous primary may still be archiving: it hands over before its archiver exits. Two
+   * commands that archive the same file at once can damage it.
+   */
+  public static boolean isBeingArchived(Collection<MemberStatus> members) {
+    return members.stream()
+        .anyMatch(it -> it.state() == PgState.STOPPING && !it.role().isStandby());
   }
 }

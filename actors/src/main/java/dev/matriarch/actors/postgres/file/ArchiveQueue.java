@@ -6,10 +6,13 @@ import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The files in {@code pg_wal/archive_status} that tell the archiver what to archive.
@@ -23,6 +26,10 @@ public record ArchiveQueue(Path dataDir) {
   private static final Pattern ANY = Pattern.compile("[0-9A-F]{8}.*");
   private static final String READY = ".ready";
   private static final String DONE = ".done";
+
+  /** PostgreSQL ignores it. A primary's checkpoint queues such a segment instead of removing it. */
+  private static final String DEFERRED = ".deferred";
+
   private static final int TIMELINE_DIGITS = 8;
 
   /**
@@ -36,13 +43,29 @@ public record ArchiveQueue(Path dataDir) {
     var current =
         String.format(
             Locale.ROOT, "%08X%08X%08X", flushed.timeline(), number / perId, number % perId);
+    var deferred = deferred();
     var first =
-        names(status(), SEGMENT, READY).stream()
-            .findFirst()
+        Stream.concat(deferred.stream(), names(status(), SEGMENT, READY).stream())
+            .min(Comparator.naturalOrder())
             .filter(it -> it.compareTo(current) < 0)
             .orElse(current);
     return new ArchiveBacklog(
         first, names(wal(), HISTORY, "").stream().filter(it -> !has(it, DONE)).toList());
+  }
+
+  /** The inherited segments that are not queued yet. */
+  public List<String> deferred() throws IOException {
+    return names(status(), SEGMENT, DEFERRED).stream().filter(this::hasNoStatus).toList();
+  }
+
+  /** Returns whether any segment was queued. */
+  public boolean queueDeferred() throws IOException {
+    var names = names(status(), SEGMENT, DEFERRED);
+    var added = addAll(names);
+    for (var name : names) {
+      Files.delete(status().resolve(name + DEFERRED));
+    }
+    return added;
   }
 
   /** The file that the archiver takes next: history files first, then the oldest. */
@@ -60,16 +83,22 @@ public record ArchiveQueue(Path dataDir) {
    *
    * @param backlog of the previous primary; empty: not known, so everything is queued
    * @param timeline that this standby is on
+   * @param defers whether the segments wait for {@link #queueDeferred}
    * @return the first segment of the backlog, if this server has already removed it
    */
-  public Optional<String> takeOver(Optional<ArchiveBacklog> backlog, int timeline, long segmentBytes) throws IOException {
+  public Optional<String> takeOver(
+      Optional<ArchiveBacklog> backlog, int timeline, long segmentBytes, boolean defers)
+      throws IOException {
     var history = TimelineFiles.history(dataDir, timeline).orElse(TimelineHistory.EMPTY);
     var first = backlog.map(ArchiveBacklog::firstSegment);
     var segments = names(wal(), SEGMENT, "");
     var changed = false;
     for (var name : ArchiveBacklog.inherited(backlog, segments)) {
       if (has(name, DONE) && !ArchiveBacklog.isAbandoned(name, history, segmentBytes)) {
-        Files.move(status().resolve(name + DONE), status().resolve(name + READY));
+        Files.move(
+            status().resolve(name + DONE),
+            status().resolve(name + (defers ? DEFERRED : READY)),
+            StandardCopyOption.ATOMIC_MOVE);
         changed = true;
       }
     }
@@ -102,7 +131,7 @@ public record ArchiveQueue(Path dataDir) {
   }
 
   /** Returns whether any file was queued. */
-  public boolean addAll(List<String> names) throws IOException {
+  private boolean addAll(List<String> names) throws IOException {
     var added = false;
     for (var name : names) {
       added |= add(name);
@@ -123,7 +152,9 @@ public record ArchiveQueue(Path dataDir) {
     Files.deleteIfExists(status().resolve(name + READY));
   }
 
-  /** In this order: the archiver renames the status, and a checkpoint removes the file before it. */
+  /**
+   * In this order: the archiver renames the status, and a checkpoint removes the file before it.
+   */
   private boolean hasNoStatus(String name) {
     return !has(name, READY) && !has(name, DONE) && Files.exists(wal().resolve(name));
   }
@@ -138,18 +169,20 @@ public record ArchiveQueue(Path dataDir) {
    * Takes an inherited file out of the queue if it is probably a duplicate. An {@code
    * archive_command} that refuses to overwrite would fail on it forever, and archive nothing else.
    *
-   * <p>The previous primary archived its segments in order, so no duplicate follows a success.
+   * <p>The previous primary archived its segments in order, so no duplicate follows an inherited
+   * segment that was accepted.
    *
    * @param failed the file that the archiver has repeatedly failed on since its last success
    * @param archived the file of that success
    * @return whether it was taken out
    */
   public boolean skipDuplicate(int timeline, String failed, String archived) throws IOException {
+    var followsInherited = SEGMENT.matcher(archived).matches() && isInherited(archived, timeline);
     var isDuplicate =
         isInherited(failed, timeline)
             && has(failed, READY)
             && (HISTORY.matcher(failed).matches()
-                || (SEGMENT.matcher(failed).matches() && HISTORY.matcher(archived).matches()));
+                || (SEGMENT.matcher(failed).matches() && !followsInherited));
     if (isDuplicate) {
       Files.move(status().resolve(failed + READY), status().resolve(failed + DONE));
     }

@@ -34,7 +34,11 @@ class ArchiveTakeOverTest {
 
     var missing =
         new ArchiveQueue(data)
-            .takeOver(Optional.ofNullable(first).map(it -> new ArchiveBacklog(it, List.of())), 2, 16 << 20);
+            .takeOver(
+                Optional.ofNullable(first).map(it -> new ArchiveBacklog(it, List.of())),
+                2,
+                16 << 20,
+                false);
 
     assertThat(missing).isEmpty();
     try (var files = Files.list(status)) {
@@ -44,7 +48,8 @@ class ArchiveTakeOverTest {
 
   @ParameterizedTest
   @CsvSource({"1/2000000", "1/20000A0", "1/2FFFFF8"})
-  void segmentsFromTheEndOfAnEarlierTimelineOnAreNotQueued(String fork, @TempDir Path data) throws IOException {
+  void segmentsFromTheEndOfAnEarlierTimelineOnAreNotQueued(String fork, @TempDir Path data)
+      throws IOException {
     var status = Files.createDirectories(data.resolve("pg_wal/archive_status"));
     Files.writeString(status.resolveSibling("00000002.history"), "1\t" + fork + "\tpromoted\n");
     var complete = List.of("000000010000000100000001", "000000020000000100000002");
@@ -54,7 +59,7 @@ class ArchiveTakeOverTest {
       Files.createFile(status.resolve(segment + ".done"));
     }
 
-    var _ = new ArchiveQueue(data).takeOver(Optional.empty(), 2, 16 << 20);
+    var _ = new ArchiveQueue(data).takeOver(Optional.empty(), 2, 16 << 20, false);
 
     assertThat(complete).allMatch(it -> Files.exists(status.resolve(it + ".ready")));
     assertThat(abandoned).allMatch(it -> Files.exists(status.resolve(it + ".done")));

@@ -133,6 +133,14 @@ class FoundingTest {
   }
 
   @Test
+  void theCommandMayCreateTheDataDirectory() throws Exception {
+    var host = host("b", "", method("mkdir \"$to\" && " + copying(), ""));
+    PgFixture.own(host.root());
+
+    done(host.postgres.restore(host.dynamic()));
+  }
+
+  @Test
   void whatFailsIsKeptAndNotMultiplied() throws Exception {
     var host = host("b", "", method(copying() + "; echo no space; exit 3", ""));
 

@@ -22,12 +22,20 @@ public record FoundingProgram(
 
   public Outcome run() {
     try {
-      if (NewDataDir.prepare(dataDir, user.switchTo()) instanceof Preparation.Refused(var reason)) {
-        return new Outcome.Failed(reason);
-      }
+      var outcome =
+          switch (NewDataDir.prepare(dataDir, user.switchTo())) {
+            case Preparation.Refused(var reason) -> new Outcome.Failed(reason);
+            case Preparation.Ready(var directory) -> directory.fillBy(this::runCommand);
+          };
+      return outcome instanceof Outcome.Done && !Files.exists(dataDir.resolve("PG_VERSION"))
+          ? new Outcome.Failed("the command succeeded but left no data in " + dataDir)
+          : outcome;
     } catch (IOException e) {
       return new Outcome.Failed("could not prepare %s: %s".formatted(dataDir, e));
     }
+  }
+
+  private Outcome runCommand() {
     var argv = new ArrayList<>(method.words());
     if (method.takesParameters()) {
       argv.add("--scope=" + scope);
@@ -36,11 +44,8 @@ public record FoundingProgram(
     }
     var command = new PgCommand(user.switchTo(), argv, user.environment());
     return switch (new LongProgram(method.name(), true).run(command)) {
-      case PgCommand.Result.Exited(var code, _, _)
-          when code == 0 && Files.exists(dataDir.resolve("PG_VERSION")) ->
-          new Outcome.Done("%s has populated %s".formatted(method.name(), dataDir));
       case PgCommand.Result.Exited(var code, _, _) when code == 0 ->
-          new Outcome.Failed("the command succeeded but left no data in " + dataDir);
+          new Outcome.Done("%s has populated %s".formatted(method.name(), dataDir));
       case PgCommand.Result.Exited(var code, _, var said) ->
           new Outcome.Failed("the command exited with status %d: %s".formatted(code, said));
       case PgCommand.Result.TimedOut(var after, _) ->

@@ -19,7 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 
 /**
  * Has a program of the operator fill an empty data directory. What it leaves is taken for a copy of
@@ -42,8 +42,10 @@ public record ReplicaScript(
   public Outcome from(Endpoint leader, SourceWatch watch) {
     return run(
         Optional.of(leader),
-        command -> {
-          var outcome = watch.during(() -> command.runToSuccess(SourceWatch.UNTIL_ENDED));
+        (directory, command) -> {
+          var outcome =
+              watch.during(
+                  () -> directory.fillBy(() -> command.runToSuccess(SourceWatch.UNTIL_ENDED)));
           return outcome instanceof Outcome.Failed(var reason)
               ? new Outcome.Failed(watch.ended().orElse(reason))
               : outcome;
@@ -53,10 +55,13 @@ public record ReplicaScript(
   /** As {@link #from}; the program gets an empty {@code --connstring}. */
   public Outcome withoutLeader() {
     var program = new LongProgram(method.name(), false);
-    return run(Optional.empty(), command -> command.outcome(program.run(command)));
+    return run(
+        Optional.empty(),
+        (directory, command) -> directory.fillBy(() -> command.outcome(program.run(command))));
   }
 
-  private Outcome run(Optional<Endpoint> leader, Function<PgCommand, Outcome> runner) {
+  private Outcome run(
+      Optional<Endpoint> leader, BiFunction<NewDataDir, PgCommand, Outcome> runner) {
     try {
       return switch (NewDataDir.prepare(settings.dataDir(), osUser)) {
         case Preparation.Refused(var reason) -> new Outcome.Failed(reason);
@@ -69,14 +74,16 @@ public record ReplicaScript(
   }
 
   private Outcome fill(
-      NewDataDir directory, Optional<Endpoint> leader, Function<PgCommand, Outcome> runner)
+      NewDataDir directory,
+      Optional<Endpoint> leader,
+      BiFunction<NewDataDir, PgCommand, Outcome> runner)
       throws IOException {
     var succeeded = false;
     try {
       mark.set(RebuildMark.Work.CLONE, settings.dataDir());
       var environment = Map.of("PGPASSFILE", settings.pgpass().toString());
       var command = new PgCommand(osUser, argv(leader), environment);
-      if (runner.apply(command) instanceof Outcome.Failed(var reason)) {
+      if (runner.apply(directory, command) instanceof Outcome.Failed(var reason)) {
         return new Outcome.Failed(
             "%s: %s; its partial output was removed".formatted(method.name(), reason));
       }

@@ -12,10 +12,13 @@ import dev.matriarch.protocol.record.Generation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ReplicaScriptTest {
   /** Nobody is asked: the scripts are done before. */
@@ -107,5 +110,23 @@ class ReplicaScriptTest {
       assertThat(folder.resolve("data")).doesNotExist();
       assertThat(new RebuildMark(folder).isSet()).isFalse();
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"mkdir DATA && cp -a DATA.backup/. DATA", "cp -a DATA.backup DATA"})
+  void aScriptMayCreateTheDirectory(String script) throws IOException {
+    Files.createFile(Files.createDirectory(folder.resolve("data.backup")).resolve("PG_VERSION"));
+
+    assertThat(make(script, "")).isInstanceOf(Outcome.Done.class);
+
+    assertThat(Files.getPosixFilePermissions(folder.resolve("data")))
+        .isEqualTo(PosixFilePermissions.fromString("rwx------"));
+  }
+
+  @Test
+  void aScriptThatFailsForAnotherReasonRunsOnce() throws IOException {
+    assertThat(make("echo ran >>DATA.runs; exit 1", "")).isInstanceOf(Outcome.Failed.class);
+
+    assertThat(folder.resolve("data.runs")).hasContent("ran");
   }
 }

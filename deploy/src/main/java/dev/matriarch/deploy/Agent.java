@@ -134,6 +134,10 @@ final class Agent {
         }
         warnings.forEach(it -> LOG.warn("{}: {}", source, it));
         settings.postgresql().ifPresent(it -> it.withoutPassword().forEach(LOG::warn));
+        var missingFiles = MemberMarker.of(settings).flatMap(MemberMarker::obstacle);
+        if (missingFiles.isPresent()) {
+          yield cannotStart(missingFiles.get());
+        }
         var exit = LeftStore.of(settings);
         exit.warning().ifPresent(it -> LOG.warn("{}: {}", source, it));
         var obstacle =
@@ -246,6 +250,7 @@ final class Agent {
       Priority.raise();
     } finally {
       ServiceNotice.tell(ServiceNotice.READY);
+      MemberMarker.of(file.get()).ifPresent(MemberMarker::write);
       restart.resumeAfterStart();
     }
   }

@@ -10,9 +10,11 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import org.apache.pekko.actor.ActorSystem;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -49,6 +51,43 @@ final class AgentTest {
     assertFails(agent, "could not start the agent");
   }
 
+  @Test
+  void aMemberWhoseVolumeIsMissingDoesNotStartAsANewOne() throws Exception {
+    var state = Files.createDirectory(folder.resolve("service"));
+    var volume = folder.resolve("volume");
+    var voter = volume.resolve("state/voter.json");
+    var agent = witness();
+    agent.environment().put("STATE_DIRECTORY", state.toString());
+    runUntil(
+        agent,
+        () -> {
+          try (var markers = Files.newDirectoryStream(state, "member-*")) {
+            return markers.iterator().hasNext();
+          }
+        });
+
+    var unmounted = Files.move(volume, folder.resolve("unmounted"));
+    assertFails(agent.start(), "member a has run on this host before");
+    assertThat(volume).doesNotExist();
+
+    Files.move(unmounted, volume);
+    Files.deleteIfExists(voter); // as after the removal of the cluster
+    runUntil(agent, () -> Files.exists(voter));
+  }
+
+  private static void runUntil(ProcessBuilder builder, Callable<Boolean> done) throws Exception {
+    var agent = builder.start();
+    try {
+      var deadline = Instant.now().plus(Duration.ofMinutes(2));
+      while (!done.call()) {
+        assertThat(agent.waitFor(Duration.ofMillis(50))).as("the agent has exited").isFalse();
+        assertThat(Instant.now()).isBefore(deadline);
+      }
+    } finally {
+      agent.destroyForcibly().waitFor();
+    }
+  }
+
   private static void assertFails(Process agent, String message) throws InterruptedException {
     try {
       assertThat(agent.waitFor(Duration.ofMinutes(2))).isTrue();
@@ -70,7 +109,8 @@ final class AgentTest {
                 .formatted(freePort(), folder, freePort()));
     var command = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
     command.addAll(List.of(options));
-    command.addAll(List.of("-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path")));
+    command.addAll(
+        List.of("-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path")));
     command.addAll(List.of(Matriarch.class.getName(), "run", file.toString()));
     return new ProcessBuilder(command).redirectErrorStream(true);
   }

@@ -95,9 +95,9 @@ final class LocalServer {
     streamRetry = context.spawn(WalReceiverRetry.create(), "stream-retry");
     arriving =
         new ArrivingWal(host::local, end -> inbox.send(at -> new NodeInput.WalReceived(at, end)));
-    rehearsals = new RehearsalWatch(host, inbox);
     current = new CurrentOperation(context, inbox, this::ended);
     operations = new Operations(host, inbox, guardian::started, current::mayFollow);
+    rehearsals = new RehearsalWatch(host, inbox, operations::fenceWith);
     sync = new SyncKeeper(host, inbox);
     writes = new WriteAttempts(host, inbox);
     chores = new PrimaryChores(host, inbox, problems, now);

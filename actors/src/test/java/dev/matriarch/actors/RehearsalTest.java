@@ -8,6 +8,8 @@ import dev.matriarch.actors.postgres.HostResources;
 import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.TestPlace;
 import dev.matriarch.actors.postgres.data.Promote;
+import dev.matriarch.actors.postgres.fence.StandbyFence;
+import dev.matriarch.actors.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
 import dev.matriarch.protocol.election.state.LeaseView;
@@ -21,6 +23,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -90,7 +93,14 @@ class RehearsalTest {
   }
 
   private static Rehearsal rehearse() {
-    return new FailoverRehearsal(hostB.postgres, hostB.dynamic(), Map.of()).run();
+    return rehearse(hostB.postgres);
+  }
+
+  private static Rehearsal rehearse(PostgresHost host) {
+    var dynamic = hostB.dynamic();
+    Function<Tools, StandbyFence> fences =
+        it -> new StandbyFence(host.fencePlace(it), () -> host.fencedStart(it, dynamic), _ -> {});
+    return new FailoverRehearsal(host, fences, dynamic, Map.of()).run();
   }
 
   private static void replicate(String sql) throws Exception {
@@ -134,7 +144,7 @@ class RehearsalTest {
     var file = Files.writeString(hostB.root().resolve("wrong.yml"), text);
     var wrong = ((SettingsResult.Loaded) SettingsLoader.load(file)).settings();
     var host = new PostgresHost(() -> wrong, hostB.postgres.resources());
-    assertThat(new FailoverRehearsal(host, hostB.dynamic(), Map.of()).run().failure().orElseThrow())
+    assertThat(rehearse(host).failure().orElseThrow())
         .startsWith("cannot be fenced or promoted: ")
         .endsWith("password authentication failed for user \"postgres\"");
   }
@@ -156,11 +166,7 @@ class RehearsalTest {
   void aGuardianThatDoesNotRunPreventsAFence() throws Exception {
     var broken = script(hostB.root().resolve("guardian"), "echo no bash >&2; exit 127");
     var host = new PostgresHost(() -> hostB.agent, HostResources.of(() -> hostB.agent, broken));
-    assertThat(
-            new FailoverRehearsal(host, hostB.dynamic(), Map.of())
-                .run()
-                .fenceFailure()
-                .orElseThrow())
+    assertThat(rehearse(host).fenceFailure().orElseThrow())
         .endsWith("exited with status 127: no bash");
   }
 

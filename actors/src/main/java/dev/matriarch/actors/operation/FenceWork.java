@@ -7,7 +7,9 @@ import dev.matriarch.actors.postgres.fence.FetchWal;
 import dev.matriarch.actors.postgres.fence.StandbyFence;
 import dev.matriarch.actors.postgres.guardian.Guardian;
 import dev.matriarch.actors.postgres.process.PgBinaries;
+import dev.matriarch.actors.postgres.process.PgStart;
 import dev.matriarch.actors.postgres.process.PostgresInstallation;
+import dev.matriarch.actors.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
 import dev.matriarch.protocol.model.Position;
@@ -20,6 +22,7 @@ import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Fences the local standby and lets it fetch WAL, for the supervisor's operations. It keeps the
@@ -120,7 +123,8 @@ final class FenceWork {
   Optional<Connection> handOver() {
     inUse.lock();
     try {
-      return fence.flatMap(StandbyFence::handOver);
+      // A fence that was only rehearsed has no sessions.
+      return fence.filter(_ -> settings.isPresent()).flatMap(StandbyFence::handOver);
     } finally {
       inUse.unlock();
     }
@@ -137,24 +141,28 @@ final class FenceWork {
     return switch (host.resources().tools().find()) {
       case PostgresInstallation.Search.Missing(var reason) ->
           fence.<Made>map(Made.Ready::new).orElse(new Made.Missing(reason));
-      case PostgresInstallation.Search.Found(var tools)
-          when binaries.equals(Optional.of(tools.binaries())) ->
-          new Made.Ready(fence.orElseThrow());
-      case PostgresInstallation.Search.Found(var tools) -> {
-        fence.ifPresent(StandbyFence::close);
-        binaries = Optional.of(tools.binaries());
-        var made =
-            new StandbyFence(
-                host.fencePlace(tools),
-                () -> {
-                  host.logPaths(tools);
-                  return host.fencedStart(tools, settings.orElseThrow());
-                },
-                watching);
-        fence = Optional.of(made);
-        yield new Made.Ready(made);
-      }
+      case PostgresInstallation.Search.Found(var tools) -> new Made.Ready(fenceWith(tools));
     };
+  }
+
+  /** The fence of failovers and of their rehearsals. */
+  StandbyFence fenceWith(Tools tools) {
+    inUse.lock();
+    try {
+      if (!binaries.equals(Optional.of(tools.binaries()))) {
+        fence.ifPresent(StandbyFence::close);
+        Supplier<PgStart> start =
+            () -> {
+              host.logPaths(tools);
+              return host.fencedStart(tools, settings.orElseThrow());
+            };
+        fence = Optional.of(new StandbyFence(host.fencePlace(tools), start, watching));
+        binaries = Optional.of(tools.binaries());
+      }
+      return fence.orElseThrow();
+    } finally {
+      inUse.unlock();
+    }
   }
 
   private static OperationResult result(Operation operation, StandbyFence.Result result) {

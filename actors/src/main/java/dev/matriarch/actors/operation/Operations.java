@@ -5,10 +5,12 @@ import dev.matriarch.actors.postgres.StartCheck;
 import dev.matriarch.actors.postgres.Upstream;
 import dev.matriarch.actors.postgres.data.Promote;
 import dev.matriarch.actors.postgres.data.Rewind;
+import dev.matriarch.actors.postgres.fence.StandbyFence;
 import dev.matriarch.actors.postgres.guardian.Guardian;
 import dev.matriarch.actors.postgres.os.Latest;
 import dev.matriarch.actors.postgres.os.NodeInbox;
 import dev.matriarch.actors.postgres.process.ControlFile;
+import dev.matriarch.actors.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.StandbyProvisions;
@@ -231,6 +233,11 @@ public final class Operations {
                 node.dynamic(),
                 node.isSynchronous(),
                 StandbyProvisions.dispensableSenders(node));
+  }
+
+  /** The fence that these operations use. Blocks while it is in use. */
+  public StandbyFence fenceWith(Tools tools) {
+    return fence.fenceWith(tools);
   }
 
   /** The progress of the clone or rewind. */

@@ -4,6 +4,7 @@ import dev.matriarch.actors.postgres.conf.ConfPlace;
 import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.data.Promote;
 import dev.matriarch.actors.postgres.fence.FenceRehearsal;
+import dev.matriarch.actors.postgres.fence.StandbyFence;
 import dev.matriarch.actors.postgres.file.DurableFiles;
 import dev.matriarch.actors.postgres.file.OwnedFile;
 import dev.matriarch.actors.postgres.os.PgCommand;
@@ -24,16 +25,21 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /**
  * Does on a running standby all that a fence and a promotion need, and changes nothing. It blocks;
  * an interrupt ends it early, and the result means nothing then.
  *
+ * @param fences returns the fence that a failover would use
  * @param standbys the other standbys: in a failover this one may fetch WAL from any, or follow it
  */
 public record FailoverRehearsal(
-    PostgresHost host, DynamicSettings dynamic, Map<NodeId, Endpoint> standbys) {
+    PostgresHost host,
+    Function<Tools, StandbyFence> fences,
+    DynamicSettings dynamic,
+    Map<NodeId, Endpoint> standbys) {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final Duration PEER_TIMEOUT = Duration.ofSeconds(2);
 
@@ -74,7 +80,7 @@ public record FailoverRehearsal(
 
   private Optional<String> sessions(Tools tools) {
     try {
-      return new FenceRehearsal(host.fencePlace(tools)).run();
+      return new FenceRehearsal(fences.apply(tools)).run();
     } catch (SQLException e) {
       return Optional.of(refused(e));
     }

@@ -298,8 +298,8 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
         new PgConf(ConfPlace.of(settings()), tools.binaries().version()),
         resources.numbers(),
         resources.mark(),
-        local(),
-        PgConnection.localReplication(settings()));
+        this::local,
+        () -> PgConnection.localReplication(settings()));
   }
 
   /** Writes the configuration of a server that follows nobody. */

@@ -2,7 +2,9 @@ package dev.matriarch.actors.upkeep;
 
 import dev.matriarch.actors.postgres.FailoverRehearsal;
 import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.actors.postgres.fence.StandbyFence;
 import dev.matriarch.actors.postgres.os.NodeInbox;
+import dev.matriarch.actors.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
@@ -22,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,15 +46,17 @@ public final class RehearsalWatch {
 
   private final PostgresHost host;
   private final NodeInbox inbox;
+  private final Function<Tools, StandbyFence> fences;
   private RehearsalSchedule schedule = new RehearsalSchedule();
   private Optional<Thread> running = Optional.empty();
   private final Set<Endpoint> known = new HashSet<>();
   private List<Object> settings = List.of();
   private Optional<String> logged = Optional.empty();
 
-  public RehearsalWatch(PostgresHost host, NodeInbox inbox) {
+  public RehearsalWatch(PostgresHost host, NodeInbox inbox, Function<Tools, StandbyFence> fences) {
     this.host = host;
     this.inbox = inbox;
+    this.fences = fences;
   }
 
   /** Called at every turn; returns what the member reports. */
@@ -139,7 +144,7 @@ public final class RehearsalWatch {
 
   /** On a platform thread: on a hung disk a virtual one would hold one of the few carriers. */
   private void start(NodeState node, Map<NodeId, Endpoint> standbys, Duration now) {
-    var rehearsal = new FailoverRehearsal(host, node.dynamic(), standbys);
+    var rehearsal = new FailoverRehearsal(host, fences, node.dynamic(), standbys);
     var guarded = node.readings().guardian().present();
     schedule.started(now);
     running =

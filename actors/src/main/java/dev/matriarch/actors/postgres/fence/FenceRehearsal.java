@@ -7,17 +7,19 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** The logins, queries and signals of a fence on a running standby, without their effects. */
-public record FenceRehearsal(StandbyFence.Place place) {
+public record FenceRehearsal(StandbyFence fence) {
   /** Longer than in a fence: a busy host is not a broken one. */
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   /**
-   * Uses new sessions, because those that are kept open would hide a login that no longer works.
+   * Opens new sessions with the fence's own logins, as the fence does when it has lost its
+   * sessions. Those that are kept open would hide a login that no longer works.
    *
    * @return what failed
    * @throws SQLException if a login or a query fails
    */
   public Optional<String> run() throws SQLException {
+    var place = fence.place();
     try (var sessions = new FenceSessions(place.superuser(), place.replication())) {
       sessions.open(TIMEOUT, TIMEOUT);
       var state = sessions.state();

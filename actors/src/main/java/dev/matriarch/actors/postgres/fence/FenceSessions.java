@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 
 /**
  * The two connections by which a fence is watched: a superuser's, and one of the replication
@@ -112,11 +113,12 @@ final class FenceSessions implements AutoCloseable {
     }
   }
 
-  FenceSessions(PgConnection superuser, PgConnection replication) {
-    local = new KeptConnection(() -> superuser.open(PgConnection.SHORT_JOB, STATEMENT_TIMEOUT));
+  FenceSessions(Supplier<PgConnection> superuser, Supplier<PgConnection> replication) {
+    local =
+        new KeptConnection(() -> superuser.get().open(PgConnection.SHORT_JOB, STATEMENT_TIMEOUT));
     walSender =
         new KeptConnection(
-            () -> replication.openReplication(PgConnection.SHORT_JOB, LOGIN_TIMEOUT));
+            () -> replication.get().openReplication(PgConnection.SHORT_JOB, LOGIN_TIMEOUT));
   }
 
   /** As {@link #open(Duration, Duration)}, for whoever watches a fence and has no time. */

@@ -62,7 +62,7 @@ public final class StandbyFence implements AutoCloseable {
   /**
    * The local PostgreSQL.
    *
-   * @param superuser how to connect to it; also the address at which it is heard
+   * @param superuser how to connect to it; asked at each login, because a reload can change that
    * @param replication the same with a role that may replicate
    */
   public record Place(
@@ -70,8 +70,8 @@ public final class StandbyFence implements AutoCloseable {
       PgConf conf,
       TimelineNumbers numbers,
       RebuildMark mark,
-      PgConnection superuser,
-      PgConnection replication) {}
+      Supplier<PgConnection> superuser,
+      Supplier<PgConnection> replication) {}
 
   /**
    * How long each step may take.

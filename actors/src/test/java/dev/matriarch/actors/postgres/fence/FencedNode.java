@@ -61,8 +61,8 @@ public final class FencedNode implements AutoCloseable {
             new PgConf(node.dataDir(), TestInstance.BINARIES.version()),
             node.numbers(),
             node.mark(),
-            PgConnection.local(node.settings()),
-            PgConnection.localReplication(node.settings()));
+            () -> PgConnection.local(node.settings()),
+            () -> PgConnection.localReplication(node.settings()));
     return new StandbyFence(place, this::start, guardians::add);
   }
 

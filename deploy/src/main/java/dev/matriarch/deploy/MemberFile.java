@@ -157,9 +157,8 @@ final class MemberFile implements Supplier<AgentSettings> {
       return;
     }
     var name = role.orElseThrow().username();
-    try (var _ =
-        PgConnection.local(now.postgresql().orElseThrow())
-            .open(PgConnection.SHORT_JOB, PgConnection.STATEMENT_TIMEOUT)) {
+    try {
+      PgConnection.local(now.postgresql().orElseThrow()).checkLogin();
       LOG.info("PostgreSQL accepts the new password of role '{}'", name);
     } catch (SQLException e) {
       LOG.warn(

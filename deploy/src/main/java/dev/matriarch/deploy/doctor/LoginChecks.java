@@ -26,7 +26,7 @@ final class LoginChecks {
     var findings = new ArrayList<Finding>();
     findings.add(
         RunningPostmaster.find(settings.dataDir()).isPresent()
-            ? attempt("superuser", "the local server", () -> open(PgConnection.local(settings)))
+            ? attempt("superuser", "the local server", PgConnection.local(settings)::checkLogin)
             : notRunning("this host"));
     var servers = peers.stream().filter(it -> it.service() == Peer.Service.POSTGRESQL).toList();
     Concurrently.map(servers, it -> remote(settings, dynamic, it)).forEach(findings::addAll);
@@ -49,11 +49,7 @@ final class LoginChecks {
         attempt(
             settings.rewind().isPresent() ? "rewind" : "superuser",
             peer.name() + " for pg_rewind",
-            () -> open(PgConnection.to(peer.address(), role))));
-  }
-
-  private static void open(PgConnection server) throws SQLException {
-    server.open(PgConnection.SHORT_JOB, PgConnection.STATEMENT_TIMEOUT).close();
+            PgConnection.to(peer.address(), role)::checkLogin));
   }
 
   private static Finding attempt(String role, String server, Login login) {

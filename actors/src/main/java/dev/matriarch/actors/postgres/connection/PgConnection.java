@@ -63,6 +63,8 @@ public record PgConnection(
   /** {@code invalid_authorization_specification}: mostly, no line of pg_hba.conf fits. */
   private static final String REFUSED = "28000";
 
+  private static final String WRONG_PASSWORD = "28P01";
+
   private static final Map<String, PGProperty> TLS_FILES =
       Map.of(
           "sslcert", PGProperty.SSL_CERT,
@@ -72,8 +74,8 @@ public record PgConnection(
   /** Which way was the last that worked: each refusal is a line in the server's log. */
   private static final Map<PgConnection, Way> WAYS = new ConcurrentHashMap<>();
 
-  /** Those that were last refused over TCP and admitted by the socket. */
-  private static final Set<PgConnection> BY_SOCKET = ConcurrentHashMap.newKeySet();
+  /** Those that were last refused over TCP and admitted by the socket, with the refusals. */
+  private static final Map<PgConnection, List<SQLException>> BY_SOCKET = new ConcurrentHashMap<>();
 
   private record Way(Endpoint server, SslMode encryption) {}
 
@@ -177,6 +179,17 @@ public record PgConnection(
     return connection;
   }
 
+  /** Logs in once. A rejected password is thrown even if the socket then admits the agent. */
+  public void checkLogin() throws SQLException {
+    BY_SOCKET.remove(this);
+    open(SHORT_JOB, STATEMENT_TIMEOUT).close();
+    for (var refusal : BY_SOCKET.getOrDefault(this, List.of())) {
+      if (WRONG_PASSWORD.equals(refusal.getSQLState())) {
+        throw refusal;
+      }
+    }
+  }
+
   /** As {@link #open}, to another server on this host, and only by its Unix socket. */
   public Connection openBySocket(Path dataDir, Duration answerTimeout) throws SQLException {
     var properties = properties(SHORT_JOB, answerTimeout);
@@ -266,7 +279,7 @@ public record PgConnection(
   }
 
   private Connection connect(Properties properties) throws SQLException {
-    var socket = BY_SOCKET.contains(this) ? own : socketOf;
+    var socket = BY_SOCKET.containsKey(this) ? own : socketOf;
     if (socket.isPresent()) {
       var connection = LocalSocket.open(socket.get(), database, properties);
       if (connection.isPresent()) {
@@ -282,6 +295,11 @@ public record PgConnection(
         return connection;
       } catch (SQLException e) {
         var _ = WAYS.remove(this);
+        if (refusals.isEmpty() && WRONG_PASSWORD.equals(e.getSQLState())) {
+          // The data may be older or newer than the password, and the socket may need none.
+          refusals.add(e);
+          break;
+        }
         if (refusals.isEmpty() && !REFUSED.equals(e.getSQLState())) {
           throw e;
         }
@@ -291,7 +309,7 @@ public record PgConnection(
     if (socket.isEmpty() && own.isPresent()) {
       var connection = LocalSocket.open(own.get(), database, properties);
       if (connection.isPresent()) {
-        BY_SOCKET.add(this);
+        BY_SOCKET.put(this, refusals);
         return connection.get();
       }
     }

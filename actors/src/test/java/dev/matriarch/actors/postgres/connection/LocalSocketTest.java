@@ -103,6 +103,21 @@ class LocalSocketTest {
     PgFixture.eventually(() -> admitsWithoutPassword());
   }
 
+  @Test
+  void aRejectedPasswordDoesNotLockTheAgentOutAndIsStillReported() throws Exception {
+    var agent =
+        new PgConnection(
+            node.endpoint(),
+            Optional.empty(),
+            Optional.empty(),
+            "postgres",
+            new Credentials("postgres", Optional.of("newer than the data")),
+            Optional.of(node.dataDir()));
+    assertThat(isBySocket(agent)).isTrue();
+    agent.openReplication("test", PATIENCE).close();
+    assertThatThrownBy(agent::checkLogin).hasMessageContaining("password authentication failed");
+  }
+
   private static boolean admitsWithoutPassword() {
     try {
       return isBySocket(as(Optional.empty()));

@@ -52,6 +52,14 @@ final class FollowerRules {
       case Promoting _ -> new Stop(true, whoLeads(goal));
       case Primary _ -> primaryBehind(view, goal);
       case Standby standby -> standbyBehind(view, goal, standby);
+      // The agent's password may be newer than the data, and arrive only with the WAL.
+      case Silent(var identifier, var primary, var since)
+          when !primary
+              && identifier.isPresent()
+              && view.sealed() == HaView.Seal.CLOSED
+              && since.compareTo(view.patience().brokenStream()) >= 0
+              && startingBehind(view, goal) instanceof Decision.Follow follow ->
+          follow;
       case Silent(_, var primary, _) ->
           primary ? primaryBehind(view, goal) : new Stay("PostgreSQL does not respond");
     };

@@ -105,6 +105,20 @@ class FollowerRulesTest extends HaPolicySpace {
   }
 
   @Test
+  void aStandbyThatRefusesItsAgentGetsWalAndConfirmsNoCommit() {
+    var view =
+        view(
+            new Instance.Silent(Optional.of(OURS), false, Duration.ofHours(1)),
+            standbyAt(FORK, TIMELINE - 1).build().lease(),
+            new HaView.GuardianDeadline.None());
+    view.sealed = HaView.Seal.CLOSED;
+    assertThat(HaPolicy.decide(view.build()))
+        .isEqualTo(new Decision.Follow(OTHER, false, "b is the leader"));
+    view.sealed = HaView.Seal.OPEN;
+    assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Stay.class);
+  }
+
+  @Test
   void oneThatIsCutOffAndNotMeasuredYetMayHoldMoreThanItShows() {
     var view = standbyAt(FORK, TIMELINE - 1);
     view.sealed = HaView.Seal.CLOSED;

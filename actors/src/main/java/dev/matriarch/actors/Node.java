@@ -134,6 +134,7 @@ public final class Node {
   private final ActorRef<Supervisor.Command> supervisor;
   private final ActorRef<Operator.Command> operator;
   private final Optional<ActorRef<LeaderProbe.Command>> probe;
+  private final Optional<PostgresHost> host;
   private boolean anotherLeads;
 
   private Node(ActorContext<Command> context, Parts parts) {
@@ -192,7 +193,7 @@ public final class Node {
                 members.keySet(),
                 settings.bootstrap().dcs(),
                 !settings.virtualIps().isEmpty()));
-    var host =
+    host =
         settings
             .postgresql()
             .map(_ ->
@@ -268,7 +269,10 @@ public final class Node {
         ElectionWarmUp.begin(context.getSystem());
         yield Behaviors.same();
       }
-      case Reloaded() -> pass(new Supervisor.Task(NodeTask.CONFIGURE));
+      case Reloaded() -> {
+        host.ifPresent(it -> it.resources().reloadRequested().set(true));
+        yield pass(new Supervisor.Task(NodeTask.CONFIGURE));
+      }
       case IsIdle(var replyTo) -> pass(new Supervisor.IsIdle(replyTo));
       case PostgresLeft _, TookTooLong(), NobodyLeads() -> Behaviors.same();
     };

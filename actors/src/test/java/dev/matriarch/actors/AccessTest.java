@@ -9,12 +9,14 @@ import dev.matriarch.actors.postgres.PgFixture;
 import dev.matriarch.actors.postgres.StartCheck;
 import dev.matriarch.actors.postgres.TestInstance;
 import dev.matriarch.actors.postgres.connection.PgConnection;
+import dev.matriarch.actors.postgres.connection.ServedCertificates;
 import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.actors.postgres.process.PgReload;
 import dev.matriarch.actors.postgres.sql.ReplicationProtocol;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.node.state.NodeTask;
+import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import java.nio.file.Files;
@@ -118,6 +120,25 @@ class AccessTest {
     assertAllLoginsWork();
     assertThat(asAgent("SELECT string_agg(DISTINCT type, ' ') FROM pg_hba_file_rules"))
         .isEqualTo("hostssl");
+  }
+
+  @Test
+  void aRequestedReloadLoadsARenewedCertificateAlthoughNoSettingHasChanged() throws Exception {
+    assertThat(ServedCertificates.of(host.endpoint())).isEmpty();
+    makeServerCertificate();
+    var tls = Map.<String, Object>of("ssl", "on");
+    configure(tls);
+    var first = ServedCertificates.of(host.endpoint());
+    assertThat(first).hasSize(1);
+
+    makeServerCertificate();
+    assertThat(host.postgres.configure(dynamic(tls), RestoreLimit.NONE))
+        .isEqualTo(new Outcome.Done("unchanged"));
+    assertThat(ServedCertificates.of(host.endpoint())).isEqualTo(first);
+
+    host.postgres.resources().reloadRequested().set(true);
+    configure(tls);
+    assertThat(ServedCertificates.of(host.endpoint())).hasSize(1).isNotEqualTo(first);
   }
 
   private void makeServerCertificate() {

@@ -19,6 +19,7 @@ import dev.matriarch.deploy.callback.Callbacks;
 import dev.matriarch.deploy.cli.Version;
 import dev.matriarch.deploy.tls.AgentTls;
 import dev.matriarch.deploy.tls.Expiry;
+import dev.matriarch.deploy.tls.ServedExpiry;
 import dev.matriarch.http.RestServer;
 import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Identity;
@@ -72,6 +73,7 @@ final class Agent {
 
   private final Callbacks callbacks;
   private final Reloader reloader;
+  private final ServedExpiry servedExpiry = new ServedExpiry();
   private final AgentRestart restart;
   private final Instant started = Instant.now();
 
@@ -285,7 +287,7 @@ final class Agent {
   private Map<String, Instant> certificates() {
     return Stream.concat(
             tls.stream().flatMap(it -> it.credentials().expiries().stream()),
-            file.restExpiries().stream())
+            Stream.concat(file.restExpiries().stream(), servedExpiry.get(file.get()).stream()))
         .collect(Collectors.toMap(Expiry::key, Expiry::at));
   }
 

@@ -13,6 +13,7 @@ import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.protocol.record.Generation;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
 /**
@@ -22,6 +23,7 @@ import java.util.function.Supplier;
  * @param generation of the newest record that is known here
  * @param proposedGeneration the ID with which an operator is having the local data accepted
  * @param startsDespitePause the agent would start any data that is put into the data directory
+ * @param reloadRequested an operator has requested a reload that PostgreSQL has not received yet
  */
 public record HostResources(
     GuardianHome guardian,
@@ -33,7 +35,8 @@ public record HostResources(
     SlotFiles slotFiles,
     Latest<Optional<Generation>> generation,
     Latest<Optional<Long>> proposedGeneration,
-    Latest<Boolean> startsDespitePause) {
+    Latest<Boolean> startsDespitePause,
+    AtomicBoolean reloadRequested) {
   /**
    * That of an agent.
    *
@@ -54,6 +57,7 @@ public record HostResources(
         new SlotFiles(settings.dataDir()),
         generation,
         new Latest<>(Optional.empty()),
-        new Latest<>(false));
+        new Latest<>(false),
+        new AtomicBoolean());
   }
 }

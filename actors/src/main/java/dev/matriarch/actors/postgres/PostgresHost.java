@@ -289,7 +289,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
    * @param limit for a standby
    */
   public Outcome configure(DynamicSettings dynamic, RestoreLimit limit) {
-    return withTools(tools -> files().configure(tools, dynamic, limit));
+    return withTools(tools -> files().configure(tools, dynamic, limit, resources.reloadRequested()));
   }
 
   public StandbyFence.Place fencePlace(Tools tools) {

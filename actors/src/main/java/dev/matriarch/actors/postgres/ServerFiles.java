@@ -36,6 +36,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -113,8 +114,14 @@ public record ServerFiles(
     return new PgPass(settings.pgpass()).write(passEntries(), settings.dataDir());
   }
 
-  /** Writes what is new for a server that runs, and has it read that. */
-  Outcome configure(Tools tools, DynamicSettings dynamic, RestoreLimit limit) {
+  /**
+   * Writes the files of a running server, and reloads it if one has changed.
+   *
+   * @param requested forces the reload, and is cleared by it: PostgreSQL also reads certificates
+   *     and other files that the agent does not write
+   */
+  Outcome configure(
+      Tools tools, DynamicSettings dynamic, RestoreLimit limit, AtomicBoolean requested) {
     if (writePasswords() instanceof Outcome.Failed failed) {
       return failed;
     }
@@ -141,6 +148,7 @@ public record ServerFiles(
         case PgConf.Result.Written(var its) -> changed |= its;
       }
     }
+    changed |= requested.getAndSet(false);
     return changed ? new PgReload(settings.dataDir()).run() : new Outcome.Done("unchanged");
   }
 

@@ -102,7 +102,8 @@ public final class SyncScene implements AutoCloseable {
             site.slotFiles(),
             site.generation(),
             site.proposedGeneration(),
-            new Latest<>(false)));
+            new Latest<>(false),
+            site.reloadRequested()));
   }
 
   /** The primary waits for nobody, its standby streams, and an agent has noted that. */

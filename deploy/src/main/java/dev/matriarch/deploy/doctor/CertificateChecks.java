@@ -2,7 +2,7 @@ package dev.matriarch.deploy.doctor;
 
 import static dev.matriarch.deploy.doctor.Check.CERTIFICATES;
 
-import dev.matriarch.config.settings.RestApiSettings;
+import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.deploy.tls.Credentials;
 import dev.matriarch.deploy.tls.Expiry;
 import java.time.Instant;
@@ -19,9 +19,13 @@ import java.util.stream.Stream;
 public final class CertificateChecks {
   private CertificateChecks() {}
 
-  static List<Finding> expiry(Optional<Credentials> tls, RestApiSettings rest, Instant now) {
+  static List<Finding> expiry(Optional<Credentials> tls, AgentSettings settings, Instant now) {
     var findings =
-        Stream.concat(tls.stream().flatMap(it -> it.expiries().stream()), Expiry.of(rest).stream())
+        Stream.of(
+                tls.stream().flatMap(it -> it.expiries().stream()),
+                Expiry.of(settings.restApi()).stream(),
+                Expiry.served(settings).stream())
+            .flatMap(it -> it)
             .map(it -> expiry(it, now))
             .toList();
     return findings.isEmpty() ? List.of(CERTIFICATES.ok("no certificate is configured")) : findings;

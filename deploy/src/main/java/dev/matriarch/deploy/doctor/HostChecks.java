@@ -59,7 +59,7 @@ public record HostChecks(
 
   private MemberReport report(
       List<Finding> findings, List<Peer> peers, Account account, boolean usesTls) {
-    findings.addAll(CertificateChecks.expiry(tls, settings.restApi(), Instant.now()));
+    findings.addAll(CertificateChecks.expiry(tls, settings, Instant.now()));
     findings.addAll(new DirectoryChecks(settings, account).run(file));
     findings.addAll(AddressChecks.of(settings.virtualIps(), account));
     var version = settings.postgresql().flatMap(it -> installation(it, findings));

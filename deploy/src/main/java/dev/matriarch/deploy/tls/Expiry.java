@@ -1,7 +1,11 @@
 package dev.matriarch.deploy.tls;
 
+import dev.matriarch.actors.postgres.connection.PgConnection;
+import dev.matriarch.actors.postgres.connection.ServedCertificates;
+import dev.matriarch.actors.postgres.process.RunningPostmaster;
 import dev.matriarch.config.pem.PemContext;
 import dev.matriarch.config.pem.PemFile;
+import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.RestApiSettings;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
@@ -37,6 +41,16 @@ public record Expiry(String key, X509Certificate certificate) {
                 files.caFile().flatMap(it -> read("restapi.cafile", it))))
         .flatMap(Optional::stream)
         .toList();
+  }
+
+  /** Asks the local PostgreSQL. Empty if it is not running or does not use TLS. */
+  public static Optional<Expiry> served(AgentSettings settings) {
+    return settings
+        .postgresql()
+        .filter(it -> RunningPostmaster.find(it.dataDir()).isPresent())
+        .map(it -> ServedCertificates.of(PgConnection.local(it).server()))
+        .filter(it -> !it.isEmpty())
+        .map(it -> of("postgresql.parameters.ssl_cert_file", it));
   }
 
   private static Optional<Expiry> read(String key, Path file) {

@@ -8,6 +8,7 @@ import dev.matriarch.actors.postgres.os.BlockingWork;
 import dev.matriarch.actors.postgres.os.NodeInbox;
 import dev.matriarch.actors.postgres.sql.Checkpoint;
 import dev.matriarch.actors.postgres.sql.MemberSlots;
+import dev.matriarch.actors.postgres.sql.Roles;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Lsn;
@@ -56,7 +57,7 @@ public final class PrimaryChores {
     /** The next agent will know those slots to be members'; empty: it may not. */
     record SlotsNoted(Optional<Set<String>> names) implements Report {}
 
-    record RolesDone(boolean done) implements Report {}
+    record RolesDone(int timeline, boolean done) implements Report {}
   }
 
   private final PostgresHost host;
@@ -65,6 +66,7 @@ public final class PrimaryChores {
   private final SlotKeeper slots;
   private final LogicalSlotKeeper logicalSlots;
   private Optional<Integer> checkpointed = Optional.empty();
+  private Optional<Integer> rolesMadeOn = Optional.empty();
   private boolean checkpointing;
   private boolean makingRoles;
   private boolean rehearsed;
@@ -109,9 +111,10 @@ public final class PrimaryChores {
       }
       case Report.SlotsDone() -> slots.done();
       case Report.SlotsNoted(var names) -> notes.done(names);
-      case Report.RolesDone(var done) -> {
+      case Report.RolesDone(var timeline, var done) -> {
         makingRoles = false;
         adopting = adopting && !done;
+        rolesMadeOn = Optional.of(timeline).filter(_ -> done);
       }
     }
   }
@@ -139,7 +142,7 @@ public final class PrimaryChores {
         if (node.lease() instanceof LeaseView.Mine mine && mine.record().timeline() == timeline) {
           adopting = adopting || mine.record().systemIdentifier().isEmpty();
           if (node.work().isIdle()) {
-            finishFounding(now);
+            makeRoles(node, timeline, now);
           }
           rehearseStart(node.dynamic());
         }
@@ -158,14 +161,23 @@ public final class PrimaryChores {
 
   /**
    * The agent that made this cluster may have ended before the roles were there; and a PostgreSQL
-   * that was adopted may never have had them.
+   * that was adopted may never have had them. Neither may a promoted standby cluster, so missing
+   * roles are also created once on each timeline.
    */
-  private void finishFounding(Duration now) {
-    if (makingRoles
-        || now.minus(rolesAt).compareTo(EVERY) < 0
-        || !(adopting
+  private void makeRoles(NodeState node, int timeline, Duration now) {
+    if (makingRoles || now.minus(rolesAt).compareTo(EVERY) < 0) {
+      return;
+    }
+    var isNew =
+        adopting
             || host.resources().mark().isOf(RebuildMark.Work.INITDB)
-            || host.resources().mark().isOf(RebuildMark.Work.RESTORED))) {
+            || host.resources().mark().isOf(RebuildMark.Work.RESTORED);
+    var isUnchecked =
+        checkpointed.isPresent()
+            && !checkpointed.equals(rolesMadeOn)
+            && !node.isPaused()
+            && !node.isForeign(node.instance(now));
+    if (!isNew && !isUnchecked) {
       return;
     }
     makingRoles = true;
@@ -173,14 +185,21 @@ public final class PrimaryChores {
     BlockingWork.start(
         "roles",
         () -> {
-          var made = host.firstRoles();
+          var made = isNew ? host.firstRoles() : createMissingRoles();
           if (made instanceof Outcome.Failed(var reason)) {
             LOG.warn("could not create the agent's roles: {}", reason);
           }
-          return new Report.RolesDone(made instanceof Outcome.Done);
+          return new Report.RolesDone(timeline, made instanceof Outcome.Done);
         },
         reports,
-        e -> failed("could not create the agent's roles", e, new Report.RolesDone(false)));
+        e ->
+            failed("could not create the agent's roles", e, new Report.RolesDone(timeline, false)));
+  }
+
+  private Outcome createMissingRoles() throws SQLException {
+    try (var connection = host.local().open(PgConnection.SHORT_JOB, STATEMENT_TIMEOUT)) {
+      return Roles.createMissing(connection, host.settings());
+    }
   }
 
   /**

@@ -44,27 +44,46 @@ public final class Roles {
    *     functions belong to one database
    */
   public static Outcome ensure(Connection connection, PostgresSettings settings) {
-    return ensure(connection, settings, false);
+    return inTransaction(connection, () -> ensureBoth(connection, settings));
   }
 
   /** As {@link #ensure}, for restored data, in which the superuser may have an older password. */
   public static Outcome ensureWithSuperuser(Connection connection, PostgresSettings settings) {
-    return ensure(connection, settings, true);
+    return inTransaction(
+        connection,
+        () -> {
+          ensureRole(connection, settings.superuser(), "LOGIN", "rolcanlogin");
+          ensureBoth(connection, settings);
+        });
   }
 
-  private static Outcome ensure(
-      Connection connection, PostgresSettings settings, boolean includesSuperuser) {
+  /** As {@link #ensure}, but leaves existing roles alone: their passwords may be the newer ones. */
+  public static Outcome createMissing(Connection connection, PostgresSettings settings) {
+    return inTransaction(
+        connection,
+        () -> {
+          var lacksRewind = !exists(connection, settings.rewind().orElse(settings.superuser()));
+          if (!exists(connection, settings.replication())) {
+            ensureReplication(connection, settings);
+          }
+          if (lacksRewind) {
+            ensureRewind(connection, settings);
+          }
+        });
+  }
+
+  private interface Change {
+    void run() throws SQLException;
+  }
+
+  private static Outcome inTransaction(Connection connection, Change change) {
     try {
       connection.setAutoCommit(false);
       try {
         for (var set : SESSION) {
           execute(connection, set);
         }
-        if (includesSuperuser) {
-          ensureRole(connection, settings.superuser(), "LOGIN", "rolcanlogin");
-        }
-        ensureReplication(connection, settings);
-        ensureRewind(connection, settings);
+        change.run();
         connection.commit();
         return new Outcome.Done("the replication and rewind roles exist");
       } catch (SQLException e) {
@@ -77,6 +96,12 @@ public final class Roles {
       return new Outcome.Failed(
           "could not create the replication and rewind roles: " + e.getMessage());
     }
+  }
+
+  private static void ensureBoth(Connection connection, PostgresSettings settings)
+      throws SQLException {
+    ensureReplication(connection, settings);
+    ensureRewind(connection, settings);
   }
 
   private static void ensureReplication(Connection connection, PostgresSettings settings)
@@ -124,8 +149,7 @@ public final class Roles {
       Connection connection, Credentials role, String attributes, String condition)
       throws SQLException {
     var name = quote(role.username());
-    if (!ask(
-        connection, "SELECT EXISTS (SELECT FROM pg_roles WHERE rolname = ?)", role.username())) {
+    if (!exists(connection, role)) {
       execute(connection, "CREATE ROLE %s %s".formatted(name, attributes));
     } else if (!ask(
         connection,
@@ -137,6 +161,11 @@ public final class Roles {
       var verifier = PasswordUtil.encodeScramSha256(role.password().get().toCharArray());
       execute(connection, "ALTER ROLE %s PASSWORD '%s'".formatted(name, verifier));
     }
+  }
+
+  private static boolean exists(Connection connection, Credentials role) throws SQLException {
+    return ask(
+        connection, "SELECT EXISTS (SELECT FROM pg_roles WHERE rolname = ?)", role.username());
   }
 
   /** Compares with the stored verifier, by making one of the same salt. */

@@ -1,0 +1,55 @@
+package dev.matriarch.actors;
+
+import static dev.matriarch.actors.postgres.PgFixture.assertDone;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.actors.postgres.TestPlace;
+import dev.matriarch.actors.postgres.os.HostClock;
+import dev.matriarch.protocol.election.state.LeaseView;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** The data lacks the rewind role of the member's file, as that of a standby cluster may. */
+@Tag("postgres")
+class RewindRoleTest {
+  private TestHost host;
+
+  @BeforeEach
+  void start() throws Exception {
+    var rewind = "    rewind: {username: rewinder, password: secret}\n";
+    host = new TestHost("a", TestPlace.directory("matriarch-actors"), "", rewind);
+    assertDone(
+        host.postgres.initialise(host.dynamic(), () -> HostClock.bootMillis() + 600_000, _ -> {}));
+    host.execute("DROP OWNED BY rewinder; DROP ROLE rewinder");
+  }
+
+  @AfterEach
+  void close() throws Exception {
+    host.close();
+  }
+
+  @Test
+  void aPromotionCreatesItAndLeavesOtherPasswordsAlone() throws Exception {
+    host.execute("ALTER ROLE repl PASSWORD 'newer than the file'");
+    var password = "SELECT rolpassword FROM pg_authid WHERE rolname = 'repl'";
+    var before = host.query(password);
+    var identifier = Optional.of(host.query("SELECT system_identifier FROM pg_control_system()"));
+    assertDone(host.postgres.stop(false));
+    var kit = TestSystem.create();
+    try {
+      var agent = new TestAgent(kit, host, new TestAgent.Hub(kit));
+      agent.hears(new LeaseView.Vacant(Optional.of(agent.record(1, host.name(), 1, identifier))));
+      agent.decides("running as a standby; the cluster has no leader");
+      agent.leads(agent.record(2, host.name(), 2, identifier));
+      var granted =
+          "SELECT has_function_privilege('rewinder', 'pg_read_binary_file(text)', 'execute')";
+      TestHost.eventually("the rewind role", () -> host.answers(granted, "t"));
+      assertThat(host.query(password)).isEqualTo(before);
+    } finally {
+      kit.shutdownTestKit();
+    }
+  }
+}

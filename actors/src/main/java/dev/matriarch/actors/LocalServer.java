@@ -21,6 +21,7 @@ import dev.matriarch.actors.upkeep.GuardianKeeper;
 import dev.matriarch.actors.upkeep.PrimaryChores;
 import dev.matriarch.actors.upkeep.Problems;
 import dev.matriarch.actors.upkeep.RehearsalWatch;
+import dev.matriarch.actors.upkeep.RewindLoginWatch;
 import dev.matriarch.actors.upkeep.SyncKeeper;
 import dev.matriarch.actors.upkeep.WalReceiverRetry;
 import dev.matriarch.actors.upkeep.WriteAttempts;
@@ -73,6 +74,7 @@ final class LocalServer {
   private final WriteAttempts writes;
   private final PrimaryChores chores;
   private final RehearsalWatch rehearsals;
+  private final RewindLoginWatch rewindLogin;
   private final Problems problems = new Problems();
   private final ArchiveWatch archive;
   private final Backups backups;
@@ -98,6 +100,7 @@ final class LocalServer {
     current = new CurrentOperation(context, inbox, this::ended);
     operations = new Operations(host, inbox, guardian::started, current::mayFollow);
     rehearsals = new RehearsalWatch(host, inbox, operations::fenceWith);
+    rewindLogin = new RewindLoginWatch(host, problems);
     sync = new SyncKeeper(host, inbox);
     writes = new WriteAttempts(host, inbox);
     chores = new PrimaryChores(host, inbox, problems, now);
@@ -212,6 +215,7 @@ final class LocalServer {
   Upkeep keepUp(NodeState node, Duration now) {
     guardian.decided(node);
     chores.look(node, now);
+    rewindLogin.look(node, now);
     operations.turn(node, now);
     var backup = backups.look(node, now);
     archive.look(node, now);

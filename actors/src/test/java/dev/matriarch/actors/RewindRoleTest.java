@@ -3,9 +3,17 @@ package dev.matriarch.actors;
 import static dev.matriarch.actors.postgres.PgFixture.assertDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.actors.operation.RefusedRewinds;
 import dev.matriarch.actors.postgres.TestPlace;
+import dev.matriarch.actors.postgres.data.Rewind;
+import dev.matriarch.actors.postgres.data.RewindLogin;
 import dev.matriarch.actors.postgres.os.HostClock;
+import dev.matriarch.actors.upkeep.Problems;
+import dev.matriarch.actors.upkeep.RewindLoginWatch;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.state.server.Failures;
+import dev.matriarch.protocol.node.SourceRules;
+import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -51,5 +59,33 @@ class RewindRoleTest {
     } finally {
       kit.shutdownTestKit();
     }
+  }
+
+  @Test
+  void aRepeatedRefusalIsReportedUntilTheLoginWorks() throws Exception {
+    var problems = new Problems();
+    var watch = new RewindLoginWatch(host.postgres, problems);
+    watch.check(host.endpoint());
+    assertThat(problems.with(Failures.NONE)).isEmpty();
+    watch.check(host.endpoint());
+    assertThat(problems.with(Failures.NONE).getFirst()).contains("pg_rewind", "rewinder");
+    assertDone(host.postgres.firstRoles());
+    watch.check(host.endpoint());
+    assertThat(problems.with(Failures.NONE)).isEmpty();
+  }
+
+  @Test
+  void aLastingRefusalLeadsToACloneUnlessThatWouldBeRefusedToo() throws Exception {
+    var rewinds = new RefusedRewinds();
+    var login = new RewindLogin(host.settings(), host.endpoint());
+    var refused = new Rewind.Result.Refused("no role");
+    var limit = SourceRules.REFUSAL_MAX;
+    assertThat(rewinds.after(refused, login, 1, Duration.ZERO)).isEqualTo(refused);
+    assertThat(rewinds.after(refused, login, 2, limit)).as("a new leader").isEqualTo(refused);
+    host.execute("ALTER ROLE repl NOLOGIN");
+    assertThat(rewinds.after(refused, login, 2, limit.plus(limit))).isEqualTo(refused);
+    host.execute("ALTER ROLE repl LOGIN");
+    assertThat(rewinds.after(refused, login, 2, limit.plus(limit)))
+        .isEqualTo(new Rewind.Result.Cannot("no role"));
   }
 }

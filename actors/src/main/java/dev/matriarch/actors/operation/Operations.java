@@ -5,8 +5,10 @@ import dev.matriarch.actors.postgres.StartCheck;
 import dev.matriarch.actors.postgres.Upstream;
 import dev.matriarch.actors.postgres.data.Promote;
 import dev.matriarch.actors.postgres.data.Rewind;
+import dev.matriarch.actors.postgres.data.RewindLogin;
 import dev.matriarch.actors.postgres.fence.StandbyFence;
 import dev.matriarch.actors.postgres.guardian.Guardian;
+import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.actors.postgres.os.Latest;
 import dev.matriarch.actors.postgres.os.NodeInbox;
 import dev.matriarch.actors.postgres.process.ControlFile;
@@ -67,6 +69,7 @@ public final class Operations {
   private final Latest<Optional<NodeId>> leader = new Latest<>(Optional.empty());
 
   private final FenceWork fence;
+  private final RefusedRewinds refusedRewinds = new RefusedRewinds();
   private final FirstWalFile firstWalFile;
   private final RestoreWatch restores;
   private Duration fencePreparedAt = Duration.ZERO;
@@ -400,7 +403,7 @@ public final class Operations {
     var rebuild = rebuild();
     return () ->
         upstream
-            .map(it -> rebuild.rewind(dynamic, it, timeline, leader::get, mayFollow, watching))
+            .map(it -> refusedRewinds.after(rebuild.rewind(dynamic, it, timeline, leader::get, mayFollow, watching), new RewindLogin(host.settings(), it.postgres()), node.term(), HostClock.now()))
             .map(it -> rewound(it, against))
             .orElseGet(() -> OperationResult.of(Operation.REWIND, OperationResult.unheard(source)));
   }
@@ -419,6 +422,7 @@ public final class Operations {
               Operation.REWIND,
               new Outcome.Failed(why),
               new Learned.Judged(Rejoin.REWIND, against, Optional.of(why)));
+      case Rewind.Result.Refused(var why) -> rewound(new Rewind.Result.TryAgain(why), against);
       case Rewind.Result.Cannot(var why) ->
           new OperationResult(
               Operation.REWIND,

@@ -15,7 +15,18 @@ public final class SourceRules {
   /** More than a moment's cut, for a copy begins anew; commits may wait for this node, though. */
   public static final Duration SILENCE_MAX = Duration.ofSeconds(10);
 
+  /** Time for an operator to correct the login for pg_rewind, which costs less than a clone. */
+  public static final Duration REFUSAL_MAX = Duration.ofMinutes(5);
+
   private SourceRules() {}
+
+  /**
+   * Whether a member is cloned because the source keeps refusing the login for pg_rewind. Its data
+   * is not moved aside for a clone that would be refused too.
+   */
+  public static boolean clonesInstead(Duration refusedFor, boolean admitsClone) {
+    return admitsClone && refusedFor.compareTo(REFUSAL_MAX) >= 0;
+  }
 
   /**
    * The standby to clone instead of the leader: one with the {@code clonefrom} tag, or one on the

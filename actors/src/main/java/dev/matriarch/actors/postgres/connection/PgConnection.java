@@ -179,6 +179,11 @@ public record PgConnection(
     return connection;
   }
 
+  /** Whether the server has refused the role, its password or its access to the database. */
+  public static boolean isRefusal(SQLException failure) {
+    return String.valueOf(failure.getSQLState()).matches("28...|42501|08004");
+  }
+
   /** Logs in once. A rejected password is thrown even if the socket then admits the agent. */
   public void checkLogin() throws SQLException {
     BY_SOCKET.remove(this);

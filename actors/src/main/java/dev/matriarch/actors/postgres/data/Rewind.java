@@ -63,6 +63,9 @@ public record Rewind(
     /** The source did not answer, is not ready or does not lead; nothing was changed. */
     record TryAgain(String why) implements Result {}
 
+    /** The source has refused the login; nothing was changed. */
+    record Refused(String why) implements Result {}
+
     /** It will not work next time either; nothing was changed. Clone anew. */
     record Cannot(String why) implements Result {}
 
@@ -89,7 +92,7 @@ public record Rewind(
     }
     var unready = watch.during(() -> checkpointOf(source));
     if (unready.isPresent()) {
-      return new Result.TryAgain(watch.ended().or(() -> unready).get());
+      return watch.ended().<Result>map(Result.TryAgain::new).orElse(unready.get());
     }
     try (var passFile = SecretFile.passFile(agentDir, source.server(), source.role(), osUser)) {
       mark.set(RebuildMark.Work.REWIND, dataDir);
@@ -104,7 +107,8 @@ public record Rewind(
         IncarnationFile.restore(dataDir, incarnation);
       }
       switch (result) {
-        case Result.NotRequired _, Result.TryAgain _, Result.Cannot _ -> mark.clear();
+        case Result.NotRequired _, Result.TryAgain _, Result.Refused _, Result.Cannot _ ->
+            mark.clear();
         case Result.Done _, Result.Broken _ -> {}
       }
       return result;
@@ -118,23 +122,29 @@ public record Rewind(
    * pg_rewind reads the source's timeline from its control file, where a promotion shows only after
    * the next checkpoint; before that it would find nothing to do.
    */
-  private static Optional<String> checkpointOf(Source source) {
+  private static Optional<Result> checkpointOf(Source source) {
     var target = PgConnection.to(source.server(), source.role());
     try (var connection = target.open(PgConnection.SHORT_JOB, CHECKPOINT_TIMEOUT)) {
       if (!source.mayBeStandby()
           && Sql.row(connection, "SELECT pg_is_in_recovery()", row -> row.getBoolean(1))) {
-        return Optional.of("%s is not a primary yet".formatted(source.server()));
+        return Optional.of(
+            new Result.TryAgain("%s is not a primary yet".formatted(source.server())));
       }
       checkpointIfAllowed(connection);
       var timeline = Checkpoint.timeline(connection);
       return timeline == source.timeline()
           ? Optional.empty()
           : Optional.of(
-              "%s is on timeline %d, expected %d"
-                  .formatted(source.server(), timeline, source.timeline()));
+              new Result.TryAgain(
+                  "%s is on timeline %d, expected %d"
+                      .formatted(source.server(), timeline, source.timeline())));
     } catch (SQLException e) {
       return Optional.of(
-          "could not run a checkpoint on %s: %s".formatted(source.server(), e.getMessage()));
+          PgConnection.isRefusal(e)
+              ? new Result.Refused(RewindLogin.describe(source.server(), e))
+              : new Result.TryAgain(
+                  "could not run a checkpoint on %s: %s"
+                      .formatted(source.server(), e.getMessage())));
     }
   }
 

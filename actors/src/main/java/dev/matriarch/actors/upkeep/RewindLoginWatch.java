@@ -1,0 +1,56 @@
+package dev.matriarch.actors.upkeep;
+
+import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.actors.postgres.data.RewindLogin;
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.status.MemberStatus;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * Reports that the leader refuses the login for pg_rewind. A former primary needs that login even
+ * after a clean switchover. No promotion does, so it is not part of the forecast.
+ */
+public final class RewindLoginWatch {
+  private static final Duration EVERY = Duration.ofSeconds(30);
+  private static final String SUBJECT = "rewind login";
+
+  private final PostgresHost host;
+  private final Problems problems;
+  private final AtomicBoolean refusedBefore = new AtomicBoolean();
+  private Optional<Thread> running = Optional.empty();
+  private Duration nextAt = Duration.ZERO;
+
+  public RewindLoginWatch(PostgresHost host, Problems problems) {
+    this.host = host;
+    this.problems = problems;
+  }
+
+  /** Called by the supervisor at every turn. */
+  public void look(NodeState node, Duration now) {
+    var leader =
+        node.leaderStatus()
+            .filter(it -> it.ready() && !node.holdsLease() && node.postgres().standby().isPresent())
+            .flatMap(MemberStatus::postgres);
+    if (leader.isEmpty() || !host.settings().rewinds(node.dynamic())) {
+      nextAt = now.plus(EVERY);
+      report(Optional.empty());
+    } else if (now.compareTo(nextAt) >= 0 && running.filter(Thread::isAlive).isEmpty()) {
+      nextAt = now.plus(EVERY);
+      running = Optional.of(Thread.ofVirtual().name(SUBJECT).start(() -> check(leader.get())));
+    }
+  }
+
+  /** Logs in once, and blocks meanwhile. */
+  public void check(Endpoint leader) {
+    report(new RewindLogin(host.settings(), leader).refusal());
+  }
+
+  /** One refusal is not reported: an operator may be changing the password. */
+  private void report(Optional<String> refusal) {
+    var isRepeated = refusedBefore.getAndSet(refusal.isPresent());
+    problems.report(SUBJECT, refusal.filter(_ -> isRepeated).map("cannot use pg_rewind: "::concat));
+  }
+}

@@ -349,6 +349,7 @@ final class SwitchoverRules {
         node.dynamic().synchronous().mode(),
         node.dynamic().maximumLagOnFailoverBytes(),
         node.dynamic().pause(),
-        node.readings().storeFailure());
+        node.readings().storeFailure(),
+        !node.followsSource());
   }
 }

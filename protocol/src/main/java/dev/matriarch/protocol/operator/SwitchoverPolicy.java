@@ -26,6 +26,12 @@ public final class SwitchoverPolicy {
     record Refuse(OperatorAnswer answer) implements Verdict {}
   }
 
+  /** Replaying this much takes seconds, in which the cluster accepts no writes. */
+  private static final long REPLAY_MAX_BYTES = 256L << 20;
+
+  /** Smaller differences in replay change from one status to the next. */
+  private static final long REPLAY_STEP_BYTES = 32L << 20;
+
   private SwitchoverPolicy() {}
 
   /** On the leader. */
@@ -88,7 +94,9 @@ public final class SwitchoverPolicy {
             view.self(),
             considered,
             it -> objection(kind, it, view).isEmpty(),
-            Comparator.comparingLong(view::lagBytes).reversed())
+            Comparator.comparingLong((MemberStatus it) -> it.toReplay() / REPLAY_STEP_BYTES)
+                .thenComparingLong(view::lagBytes)
+                .reversed())
         .<Verdict>map(Verdict.HandOver::new)
         .orElseGet(() ->
             refuse(
@@ -105,10 +113,21 @@ public final class SwitchoverPolicy {
     return kind == Kind.SWITCHOVER && view.mode() != SyncMode.OFF && view.sync().isPresent();
   }
 
-  /** A manual failover may lose logical slots. */
+  /** A manual failover may lose logical slots, and may have to wait for replay. */
   private static Optional<String> objection(Kind kind, MemberStatus member, SwitchoverView view) {
     return objection(member, view)
-        .or(() -> kind == Kind.SWITCHOVER ? lostSlots(member, view) : Optional.empty());
+        .or(() ->
+            kind == Kind.SWITCHOVER
+                ? lostSlots(member, view).or(() -> replayBacklog(member, view))
+                : Optional.empty());
+  }
+
+  private static Optional<String> replayBacklog(MemberStatus member, SwitchoverView view) {
+    return Optional.of(member.toReplay())
+        .filter(it -> view.promotes() && it > Math.max(REPLAY_MAX_BYTES, view.lagMaxBytes()))
+        .map(it ->
+            "%s has %d MB of WAL to replay first; wait, or use `matriarch failover`"
+                .formatted(member.node(), it >> 20));
   }
 
   private static Optional<String> lostSlots(MemberStatus member, SwitchoverView view) {

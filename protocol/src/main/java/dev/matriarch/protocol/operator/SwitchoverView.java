@@ -22,6 +22,7 @@ import java.util.SortedMap;
  * @param mode as configured
  * @param lagMaxBytes how much WAL a candidate may lack
  * @param storeFailure why the leader's calls to etcd fail, if they do
+ * @param promotes false in a standby cluster, whose next leader remains a standby
  */
 public record SwitchoverView(
     NodeId self,
@@ -33,7 +34,8 @@ public record SwitchoverView(
     SyncMode mode,
     long lagMaxBytes,
     boolean paused,
-    Optional<String> storeFailure) {
+    Optional<String> storeFailure,
+    boolean promotes) {
 
   boolean isSynchronous(MemberStatus member) {
     return sync.filter(member::isIn).isPresent();

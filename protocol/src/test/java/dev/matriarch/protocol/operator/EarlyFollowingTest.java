@@ -92,7 +92,8 @@ class EarlyFollowingTest {
             SyncMode.QUORUM,
             0,
             false,
-            Optional.empty());
+            Optional.empty(),
+            true);
     return EarlyFollowing.isClose(B, gone, view);
   }
 

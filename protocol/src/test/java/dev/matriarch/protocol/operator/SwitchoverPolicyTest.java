@@ -40,6 +40,7 @@ class SwitchoverPolicyTest {
   private final TreeMap<NodeId, MemberStatus> others = new TreeMap<>();
   private boolean primary = true;
   private boolean paused;
+  private boolean promotes = true;
   private Optional<String> storeFailure = Optional.empty();
   private SyncMode mode = SyncMode.OFF;
   private Optional<SyncSet> sync = Optional.empty();
@@ -158,6 +159,20 @@ class SwitchoverPolicyTest {
   }
 
   @Test
+  void aStandbyWithMuchWalToReplayIsPassedOverOrRefused() {
+    streaming(C, 9_500);
+    others.put(B, StandbyStatus.replaying(B, ADDRESS.orElseThrow(), 100 << 20, 0));
+    assertThat(judge(Kind.SWITCHOVER)).isEqualTo(new Verdict.HandOver(C));
+    assertThat(judge(Kind.SWITCHOVER, B)).isEqualTo(new Verdict.HandOver(B));
+
+    others.put(B, StandbyStatus.replaying(B, ADDRESS.orElseThrow(), 300 << 20, 0));
+    assertThat(judge(Kind.SWITCHOVER, B)).satisfies(refusedWith("b has 300 MB of WAL to replay"));
+    assertThat(judge(Kind.FAILOVER, B)).isEqualTo(new Verdict.HandOver(B));
+    promotes = false;
+    assertThat(judge(Kind.SWITCHOVER, B)).isEqualTo(new Verdict.HandOver(B));
+  }
+
+  @Test
   void aWitnessIsRefused() {
     others.put(B, status(B, Optional.empty(), 0, Tags.NONE, Optional.empty()));
     assertThat(judge(Kind.SWITCHOVER, B)).satisfies(refusedWith("b is a witness"));
@@ -258,7 +273,8 @@ class SwitchoverPolicyTest {
         mode,
         LAG_MAX,
         paused,
-        storeFailure);
+        storeFailure,
+        promotes);
   }
 
   private static Consumer<Verdict> refused(String text) {

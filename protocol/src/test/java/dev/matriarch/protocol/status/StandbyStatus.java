@@ -26,6 +26,7 @@ public final class StandbyStatus {
         node,
         replication,
         received,
+        received,
         tags,
         postgres,
         ready,
@@ -41,6 +42,7 @@ public final class StandbyStatus {
     return of(
         node,
         Optional.empty(),
+        100,
         100,
         Tags.NONE,
         Optional.empty(),
@@ -64,10 +66,28 @@ public final class StandbyStatus {
         Optional.empty());
   }
 
+  /** A streaming standby whose replay is behind. */
+  public static MemberStatus replaying(
+      NodeId node, Endpoint postgres, long received, long replayed) {
+    return of(
+        node,
+        Optional.of("streaming"),
+        received,
+        replayed,
+        Tags.NONE,
+        Optional.of(postgres),
+        false,
+        Optional.empty(),
+        Optional.empty(),
+        PgRole.REPLICA,
+        1);
+  }
+
   private static MemberStatus of(
       NodeId node,
       Optional<String> replication,
       long received,
+      long replayed,
       Tags tags,
       Optional<Endpoint> postgres,
       boolean ready,
@@ -86,7 +106,7 @@ public final class StandbyStatus {
         Optional.of(timeline),
         Optional.empty(),
         Optional.of(new Lsn(received)),
-        Optional.of(new Lsn(received)),
+        Optional.of(new Lsn(replayed)),
         replication,
         Optional.empty(),
         Optional.empty(),

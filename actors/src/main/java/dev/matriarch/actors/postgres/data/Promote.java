@@ -12,7 +12,9 @@ import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.slf4j.Logger;
@@ -29,6 +31,29 @@ public record Promote(TimelineNumbers numbers, SortedSet<String> slots) {
   private static final Duration POLL_EVERY = Duration.ofMillis(5);
   private static final Duration CALL_EVERY = Duration.ofMillis(25);
   private static final Duration TELL_EVERY = Duration.ofSeconds(10);
+
+  /** Short queries have ended by then, and so has the replay of most promotions. */
+  private static final Duration CONFLICT_GRACE = Duration.ofMillis(200);
+
+  /**
+   * PostgreSQL names the sessions that block replay only for locks, and only in pg_locks. For other
+   * conflicts all that could be the cause are terminated; a cancel would not end an idle
+   * transaction.
+   */
+  private static final String END_CONFLICTS =
+      """
+      SELECT a.pid, s.wait_event, pg_terminate_backend(a.pid)
+        FROM pg_stat_get_activity(NULL) s, pg_stat_get_activity(NULL) a
+       WHERE s.backend_type = 'startup' AND a.backend_type = 'client backend'
+         AND a.pid <> pg_backend_pid()
+         AND CASE WHEN s.wait_event_type = 'Lock'
+                    THEN a.pid IN (
+                      SELECT h.pid FROM pg_locks w JOIN pg_locks h USING (database, relation)
+                       WHERE w.mode = 'AccessExclusiveLock' AND NOT w.granted AND h.granted)
+                  WHEN s.wait_event = 'RecoveryConflictSnapshot' THEN a.backend_xmin IS NOT NULL
+                  WHEN s.wait_event IN ('RecoveryConflictTablespace', 'BufferPin', 'BufferCleanup')
+                    THEN a.xact_start IS NOT NULL END\
+      """;
 
   private static final String PROMOTE =
       "SELECT CASE WHEN pg_is_in_recovery() THEN pg_promote(false)::text END";
@@ -95,6 +120,8 @@ public record Promote(TimelineNumbers numbers, SortedSet<String> slots) {
     var replay = new Standstill<Lsn>(standstill);
     var calledAt = System.nanoTime();
     var toldAt = calledAt;
+    var graceEnd = calledAt + CONFLICT_GRACE.toNanos();
+    var terminated = new HashSet<String>();
     for (var at = replayed(connection); at.isPresent(); at = replayed(connection)) {
       var now = System.nanoTime();
       replay.saw(at.get(), now);
@@ -103,6 +130,9 @@ public record Promote(TimelineNumbers numbers, SortedSet<String> slots) {
             "WAL replay has been stalled at %s for %s".formatted(at.get(), standstill));
       }
       if (now - calledAt > CALL_EVERY.toNanos()) {
+        if (now - graceEnd > 0) {
+          endConflicts(connection, terminated);
+        }
         callAgain();
         calledAt = now;
       }
@@ -113,6 +143,22 @@ public record Promote(TimelineNumbers numbers, SortedSet<String> slots) {
       Thread.sleep(POLL_EVERY);
     }
     return Optional.empty();
+  }
+
+  /** The cluster accepts no writes while replay waits for {@code max_standby_streaming_delay}. */
+  private static void endConflicts(Connection connection, Set<String> terminated) {
+    try {
+      for (var row : Sql.rows(connection, END_CONFLICTS, Sql::columns)) {
+        if (terminated.add(row.get(0))) {
+          LOG.info(
+              "terminated process {}: a recovery conflict ({}) was delaying the promotion",
+              row.get(0),
+              row.get(1));
+        }
+      }
+    } catch (SQLException e) {
+      LOG.debug("could not terminate the sessions that block WAL replay", e);
+    }
   }
 
   /**
@@ -160,6 +206,7 @@ public record Promote(TimelineNumbers numbers, SortedSet<String> slots) {
     var _ = replayed(connection);
     Sql.execute(connection, "EXPLAIN " + PROMOTE);
     Sql.execute(connection, "EXPLAIN " + WAL_FILE);
+    Sql.execute(connection, "EXPLAIN " + END_CONFLICTS);
     if (MemberSlots.createOnStandby(connection, new TreeSet<>())
         instanceof Outcome.Failed(var reason)) {
       return Optional.of(reason);

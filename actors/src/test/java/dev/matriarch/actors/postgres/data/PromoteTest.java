@@ -8,6 +8,7 @@ import dev.matriarch.actors.postgres.PgFixture;
 import dev.matriarch.actors.postgres.PgFixture.Node;
 import dev.matriarch.actors.postgres.ServerLogsOnFailure;
 import dev.matriarch.actors.postgres.connection.PgConnection;
+import dev.matriarch.actors.postgres.connection.Sql;
 import dev.matriarch.actors.postgres.file.FileOwner;
 import dev.matriarch.actors.postgres.os.PosixCalls;
 import dev.matriarch.actors.postgres.os.ProcessId;
@@ -31,6 +32,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @ExtendWith(ServerLogsOnFailure.class)
 @Tag("postgres")
@@ -115,6 +118,40 @@ class PromoteTest {
               it -> assertThat(it.took()).isLessThan(Duration.ofSeconds(2)));
     } finally {
       postmaster.signal(PosixCalls.SIGCONT);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          relation                 | ALTER TABLE t ADD m int    | SELECT 1
+          RecoveryConflictSnapshot | DELETE FROM t WHERE n = 1  | VACUUM t
+          Buffer%                  | BEGIN; INSERT INTO t VALUES (0); ROLLBACK | VACUUM t
+          """)
+  void aReaderThatBlocksReplayIsTerminatedAndAnIdleSessionStays(
+      String conflict, String change, String cleanup) throws Exception {
+    b.configure("max_standby_streaming_delay = -1", "max_standby_archive_delay = -1");
+    b.execute("SELECT pg_reload_conf()");
+    a.execute("CREATE TABLE t AS SELECT generate_series(1, 10) AS n");
+    eventually(() -> b.query("SELECT count(*) FROM pg_class WHERE relname = 't'").equals("1"));
+    try (var reader = b.open();
+        var idle = b.open();
+        var agent = b.open()) {
+      Sql.execute(reader, "BEGIN; DECLARE c CURSOR FOR SELECT * FROM t; FETCH c");
+      a.execute(change);
+      a.execute(cleanup);
+      a.execute("CREATE TABLE later ()");
+      var waits = "SELECT count(*) FROM pg_stat_activity WHERE wait_event LIKE '" + conflict + "'";
+      eventually(() -> b.query(waits + " AND backend_type = 'startup'").equals("1"));
+      a.stop();
+
+      assertThat(new Promote(b.numbers(), new TreeSet<>()).run(agent, 1, 2, LONG))
+          .isInstanceOf(Promote.Result.Promoted.class);
+      b.execute("TABLE later");
+      assertThat(reader.isValid(0)).isFalse();
+      assertThat(idle.isValid(0)).isTrue();
     }
   }
 

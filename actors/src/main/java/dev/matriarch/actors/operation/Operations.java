@@ -26,6 +26,7 @@ import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.settings.DynamicSettings;
@@ -36,6 +37,7 @@ import dev.matriarch.protocol.timeline.RestoreLimit;
 import dev.matriarch.protocol.timeline.TimelineOwnership;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
@@ -229,8 +231,9 @@ public final class Operations {
   }
 
   public Supplier<OperationResult> stop(StopMode mode, NodeState node) {
+    var slots = node.postgres().status().map(InstanceStatus::slots).orElse(List.of());
     return () ->
-        new Shutdown(host, inbox)
+        new Shutdown(host, inbox, slots)
             .run(
                 mode,
                 node.dynamic(),
@@ -403,7 +406,12 @@ public final class Operations {
     var rebuild = rebuild();
     return () ->
         upstream
-            .map(it -> refusedRewinds.after(rebuild.rewind(dynamic, it, timeline, leader::get, mayFollow, watching), new RewindLogin(host.settings(), it.postgres()), node.term(), HostClock.now()))
+            .map(it ->
+                refusedRewinds.after(
+                    rebuild.rewind(dynamic, it, timeline, leader::get, mayFollow, watching),
+                    new RewindLogin(host.settings(), it.postgres()),
+                    node.term(),
+                    HostClock.now()))
             .map(it -> rewound(it, against))
             .orElseGet(() -> OperationResult.of(Operation.REWIND, OperationResult.unheard(source)));
   }

@@ -13,9 +13,11 @@ import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.lifecycle.state.server.StopMode;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -23,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The blocking work of each {@link StopMode}. */
-record Shutdown(PostgresHost host, NodeInbox inbox) {
+record Shutdown(PostgresHost host, NodeInbox inbox, List<ReplicationSlot> slots) {
   private static final Duration SICK_STOP_TIMEOUT = Duration.ofSeconds(1);
   private static final Logger LOG = LoggerFactory.getLogger(Shutdown.class);
 
@@ -45,7 +47,7 @@ record Shutdown(PostgresHost host, NodeInbox inbox) {
     var outcome =
         switch (mode) {
           case IMMEDIATE -> host.stop(true);
-          case FAST -> host.stop(false);
+          case FAST -> host.stopFast(slots);
           case FAILING -> stopSick();
           case DRAINING -> stopDraining(drain, dispensableSenders, true, _ -> {});
           case HAND_OVER_ONCE_WRITTEN ->
@@ -98,7 +100,8 @@ record Shutdown(PostgresHost host, NodeInbox inbox) {
   private Outcome stopDraining(
       Duration drain, Set<Integer> dispensable, boolean sent, Consumer<ControlData> written) {
     var timeout = host.settings().pgCtlTimeout();
-    return new DrainingStop(host.dataDir(), drain, timeout, this::state, dispensable, sent, written)
+    return new DrainingStop(
+            host.dataDir(), drain, timeout, this::state, slots, dispensable, sent, written)
         .run();
   }
 

@@ -21,6 +21,7 @@ import dev.matriarch.actors.postgres.process.RunningPostmaster;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.sync.IncarnationName;
 import dev.matriarch.protocol.sync.StandbyNames;
@@ -30,6 +31,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -251,10 +253,14 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
   }
 
   public Outcome stop(boolean immediate) {
-    if (immediate) {
-      return new PgStop(dataDir(), PgStop.Mode.IMMEDIATE, IMMEDIATE_STOP_TIMEOUT).run();
-    }
-    var fast = new PgStop(dataDir(), PgStop.Mode.FAST, settings().pgCtlTimeout()).run();
+    return immediate
+        ? new PgStop(dataDir(), PgStop.Mode.IMMEDIATE, IMMEDIATE_STOP_TIMEOUT).run()
+        : stopFast(List.of());
+  }
+
+  /** See {@link PgStop#run(List)}. After {@code pg_ctl_timeout} the shutdown becomes immediate. */
+  public Outcome stopFast(List<ReplicationSlot> slots) {
+    var fast = new PgStop(dataDir(), PgStop.Mode.FAST, settings().pgCtlTimeout()).run(slots);
     return switch (fast) {
       case Outcome.Done done -> done;
       case Outcome.Failed cancelled when Thread.currentThread().isInterrupted() -> cancelled;
@@ -289,7 +295,8 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
    * @param limit for a standby
    */
   public Outcome configure(DynamicSettings dynamic, RestoreLimit limit) {
-    return withTools(tools -> files().configure(tools, dynamic, limit, resources.reloadRequested()));
+    return withTools(
+        tools -> files().configure(tools, dynamic, limit, resources.reloadRequested()));
   }
 
   public StandbyFence.Place fencePlace(Tools tools) {

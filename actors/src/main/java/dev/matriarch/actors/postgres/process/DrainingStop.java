@@ -5,6 +5,7 @@ import dev.matriarch.actors.postgres.os.PosixCalls;
 import dev.matriarch.actors.postgres.os.ProcessExit;
 import dev.matriarch.actors.postgres.os.ProcessId;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.postgres.ReplicationSlot;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -24,6 +25,7 @@ import java.util.function.Supplier;
  *     behind another and then the others; and after it all of them
  * @param timeout after it PostgreSQL is stopped at once, whatever it is doing
  * @param state what the control file says; empty: it cannot be read
+ * @param slots as they were before the stop
  * @param dispensable the process IDs of WAL senders that are ended at once
  * @param sent whether {@code written} waits until all that stream from here have all WAL; if not,
  *     what is left of the server keeps still for a moment from then on ({@link Attempt#keepStill}).
@@ -36,6 +38,7 @@ public record DrainingStop(
     Duration drain,
     Duration timeout,
     Supplier<Optional<ControlData.State>> state,
+    List<ReplicationSlot> slots,
     Set<Integer> dispensable,
     boolean sent,
     Consumer<ControlData> written) {
@@ -84,8 +87,7 @@ public record DrainingStop(
     private final long began = System.nanoTime();
     private long ends = began + timeout.toNanos();
     private long nextLook = began + LOOK_EVERY.toNanos();
-    private Optional<Long> blockedSince = Optional.empty();
-    private boolean cut;
+    private final SenderDrain blockers = new SenderDrain(drain, slots);
     private boolean checkpointed;
     private boolean told;
 
@@ -117,7 +119,9 @@ public record DrainingStop(
           return ended(
               PgStop.Mode.FAST,
               "stopped (fast) in %d ms%s"
-                  .formatted((System.nanoTime() - began) / 1_000_000, cut ? "; " + LACKING : ""));
+                  .formatted(
+                      (System.nanoTime() - began) / 1_000_000,
+                      blockers.hasTerminated() ? "; " + LACKING : ""));
         }
         tellOnceWritten();
         if (told || checkpointed || unreadable) {
@@ -133,7 +137,7 @@ public record DrainingStop(
             PgStop.Mode.IMMEDIATE,
             "stopped (immediate) because the shutdown checkpoint took too long");
       }
-      var isLacking = cut || ServerProcesses.isSending(postmaster);
+      var isLacking = blockers.hasTerminated() || ServerProcesses.isSending(postmaster);
       return ended(
           PgStop.Mode.IMMEDIATE,
           "stopped; " + (isLacking ? LACKING : "the archiver or another process had not exited"));
@@ -212,22 +216,7 @@ public record DrainingStop(
         ends = Math.min(ends, System.nanoTime() + limit.toNanos());
       } else if (seen.equals(Optional.of(ControlData.State.IN_PRODUCTION))
           && ShutdownBlockers.areAllThatIsLeft(postmaster)) {
-        unblock();
-      }
-    }
-
-    /** Told at each look: one that is just telling its client of the end needs a second word. */
-    private void unblock() {
-      var now = System.nanoTime();
-      var since = blockedSince.orElse(now);
-      blockedSince = Optional.of(since);
-      if (now - since >= drain.toNanos()) {
-        var senders =
-            now - since >= 2 * drain.toNanos()
-                ? ShutdownBlockers.all(postmaster)
-                : ShutdownBlockers.behind(postmaster);
-        senders.forEach(it -> it.signal(PosixCalls.SIGTERM));
-        cut |= !senders.isEmpty();
+        blockers.unblock(postmaster);
       }
     }
   }

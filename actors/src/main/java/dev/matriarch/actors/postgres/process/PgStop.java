@@ -5,6 +5,7 @@ import dev.matriarch.actors.postgres.os.PosixCalls;
 import dev.matriarch.actors.postgres.os.ProcessExit;
 import dev.matriarch.actors.postgres.os.ProcessId;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.postgres.ReplicationSlot;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -26,6 +27,9 @@ public record PgStop(Path dataDir, Mode mode, Duration timeout) {
 
   private static final Duration LOOK_EVERY = Duration.ofMillis(250);
 
+  /** How long WAL senders may delay the shutdown checkpoint of a primary. */
+  private static final Duration DRAIN = Duration.ofSeconds(5);
+
   /** How PostgreSQL shuts down (PostgreSQL documentation, "Shutting Down the Server"). */
   public enum Mode {
     /** Ends the sessions, writes a checkpoint, lets the standbys have all. */
@@ -42,16 +46,22 @@ public record PgStop(Path dataDir, Mode mode, Duration timeout) {
 
   /** Done means that no process of the server is left that a client could talk to. */
   public Outcome run() {
+    return run(List.of());
+  }
+
+  /** As {@link #run()}, and names those of the server's slots that have blocked the shutdown. */
+  public Outcome run(List<ReplicationSlot> slots) {
     var running = RunningPostmaster.find(dataDir);
     if (running.isEmpty()) {
       return withoutOrphans("PostgreSQL is not running");
     }
     var postmaster = running.get().process();
     var began = System.nanoTime();
+    var blockers = new SenderDrain(DRAIN, slots);
     postmaster.signal(mode.signal);
     postmaster.signal(PosixCalls.SIGCONT); // one that was frozen would never see the other
     try {
-      if (!hasEnded(postmaster)) {
+      if (!hasEnded(postmaster, blockers)) {
         if (mode == Mode.FAST) {
           return new Outcome.Failed(
               "PostgreSQL (process %d) is still shutting down after %s"
@@ -69,9 +79,11 @@ public record PgStop(Path dataDir, Mode mode, Duration timeout) {
       return new Outcome.Failed("canceled while PostgreSQL was shutting down");
     }
     var done =
-        "stopped (%s) in %d ms"
+        "stopped (%s) in %d ms%s"
             .formatted(
-                mode.name().toLowerCase(Locale.ROOT), (System.nanoTime() - began) / 1_000_000);
+                mode.name().toLowerCase(Locale.ROOT),
+                (System.nanoTime() - began) / 1_000_000,
+                blockers.summary());
     return PidFile.isGone(dataDir) ? new Outcome.Done(done) : withoutOrphans(done);
   }
 
@@ -81,7 +93,7 @@ public record PgStop(Path dataDir, Mode mode, Duration timeout) {
    * more, and waits for them for ever. That happens to standbys where everything on a host is told
    * to end at the same time.
    */
-  private boolean hasEnded(ProcessId postmaster) throws InterruptedException {
+  private boolean hasEnded(ProcessId postmaster, SenderDrain blockers) throws InterruptedException {
     if (mode == Mode.IMMEDIATE || timeout.compareTo(PROMPT) <= 0) {
       return ProcessExit.await(postmaster, timeout);
     }
@@ -92,6 +104,12 @@ public record PgStop(Path dataDir, Mode mode, Duration timeout) {
     var exit = ProcessExit.watch(postmaster);
     for (var left = timeout.minus(PROMPT); left.isPositive(); left = left.minus(LOOK_EVERY)) {
       ArchiveCommands.cancelAtShutdown(dataDir, postmaster);
+      if (ShutdownBlockers.areAllThatIsLeft(postmaster)
+          && ControlFile.read(dataDir)
+              .filter(it -> it.state() == ControlData.State.IN_PRODUCTION)
+              .isPresent()) {
+        blockers.unblock(postmaster);
+      }
       if (ProcessExit.await(exit, LOOK_EVERY)) {
         return true;
       }

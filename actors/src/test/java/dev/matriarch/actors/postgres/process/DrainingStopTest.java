@@ -205,6 +205,26 @@ class DrainingStopTest {
         .isGreaterThan(control(primary).checkpoint().lsn());
   }
 
+  @ParameterizedTest(name = "update_process_title = {0}")
+  @ValueSource(strings = {"on", "off"})
+  void everyFastStopEndsCleanlyDespiteASilentConsumerAndNamesItsSlot(String titles)
+      throws Exception {
+    var primary = postgres.copy("primary");
+    primary.configure(
+        "wal_level = logical", "wal_sender_timeout = 0", "update_process_title = " + titles);
+    primary.start();
+    primary.query("SELECT pg_create_logical_replication_slot('sub', 'test_decoding')::text");
+    var standby = postgres.standby("standby", primary);
+    freeze(Long.toString(subscriber(primary)));
+    primary.execute("CREATE TABLE t AS SELECT 1 AS x");
+
+    var stop = new PgStop(primary.dataDir(), PgStop.Mode.FAST, PgFixture.PATIENCE);
+    assertThat(detail(stop.run(primary.status().slots()))).endsWith("blocked by slot sub");
+    assertThat(control(primary).state()).isEqualTo(ControlData.State.SHUT_DOWN);
+    assertThat(Lsn.parse(standby.query("SELECT pg_last_wal_receive_lsn()")))
+        .isGreaterThan(control(primary).checkpoint().lsn());
+  }
+
   /** PostgreSQL waits a minute for what such a client has to say, although it would refuse it. */
   @Tag("timing")
   @Test
@@ -330,6 +350,7 @@ class DrainingStopTest {
             DRAIN,
             PgFixture.PATIENCE,
             () -> Optional.of(control(primary).state()),
+            List.of(),
             Set.of(),
             sent,
             written)

@@ -111,7 +111,7 @@ public record ServerFiles(
   }
 
   private Outcome writePasswords() {
-    return new PgPass(settings.pgpass()).write(passEntries(), settings.dataDir());
+    return PgPass.write(settings);
   }
 
   /**
@@ -356,18 +356,5 @@ public record ServerFiles(
     var answer = new AtomicReference<Optional<Boolean>>(Optional.empty());
     return () ->
         answer.updateAndGet(it -> it.or(() -> Optional.of(slow.getAsBoolean()))).orElseThrow();
-  }
-
-  private List<PgPass.Entry> passEntries() {
-    var entries = new ArrayList<PgPass.Entry>();
-    for (var role :
-        List.of(
-            settings.replication(),
-            settings.rewind().orElse(settings.superuser()),
-            settings.superuser())) {
-      role.password()
-          .ifPresent(it -> entries.add(new PgPass.Entry("*", "*", "*", role.username(), it)));
-    }
-    return entries;
   }
 }

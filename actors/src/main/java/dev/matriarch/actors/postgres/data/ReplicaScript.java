@@ -4,6 +4,7 @@ import dev.matriarch.actors.postgres.file.GenerationFile;
 import dev.matriarch.actors.postgres.file.IncarnationFile;
 import dev.matriarch.actors.postgres.file.NewDataDir;
 import dev.matriarch.actors.postgres.file.NewDataDir.Preparation;
+import dev.matriarch.actors.postgres.file.PgPass;
 import dev.matriarch.actors.postgres.file.RebuildMark;
 import dev.matriarch.actors.postgres.os.PgCommand;
 import dev.matriarch.config.settings.PostgresSettings;
@@ -81,6 +82,9 @@ public record ReplicaScript(
     var succeeded = false;
     try {
       mark.set(RebuildMark.Work.CLONE, settings.dataDir());
+      if (PgPass.write(settings) instanceof Outcome.Failed failed) {
+        return failed;
+      }
       var environment = Map.of("PGPASSFILE", settings.pgpass().toString());
       var command = new PgCommand(osUser, argv(leader), environment);
       if (runner.apply(directory, command) instanceof Outcome.Failed(var reason)) {

@@ -1,9 +1,11 @@
 package dev.matriarch.actors.postgres.file;
 
+import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -37,6 +39,17 @@ public record PgPass(Path file) {
     public String toString() {
       return "Entry[" + host + ":" + port + ":" + database + ":" + user + "]";
     }
+  }
+
+  /** Writes {@code postgresql.pgpass} for the agent's roles. The data directory must exist. */
+  public static Outcome write(PostgresSettings settings) {
+    var entries = new ArrayList<Entry>();
+    var superuser = settings.superuser();
+    for (var role :
+        List.of(settings.replication(), settings.rewind().orElse(superuser), superuser)) {
+      role.password().ifPresent(it -> entries.add(new Entry("*", "*", "*", role.username(), it)));
+    }
+    return new PgPass(settings.pgpass()).write(entries, settings.dataDir());
   }
 
   /**

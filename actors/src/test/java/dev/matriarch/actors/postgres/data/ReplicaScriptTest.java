@@ -46,7 +46,7 @@ class ReplicaScriptTest {
             postgresql:
               listen: 10.0.0.1
               data_dir: %s
-              authentication: {replication: {username: repl icator}}
+              authentication: {replication: {username: repl icator, password: new}}
               create_replica_methods: [own, basebackup]
               own: {command: %s 'of its own', retries: 2%s}
             """
@@ -57,6 +57,7 @@ class ReplicaScriptTest {
         .hasSize(2)
         .last()
         .isEqualTo(new ReplicaMethod.Copy());
+    Files.createDirectories(agent.cluster().dataDir());
     return new ReplicaScript(
             (ReplicaMethod.Script) agent.scripts().replicaMethods().getFirst(),
             Optional.empty(),
@@ -82,6 +83,12 @@ class ReplicaScriptTest {
             "--retries=2",
             folder.resolve("data.matriarch/pgpass").toString());
     assertThat(new RebuildMark(folder).isSet()).as("until it was seen consistent").isTrue();
+  }
+
+  @Test
+  void theProgramGetsThePasswordsInEffect() throws IOException {
+    assertThat(make("cp \"$PGPASSFILE\" DATA/PG_VERSION", "")).isInstanceOf(Outcome.Done.class);
+    assertThat(folder.resolve("data/PG_VERSION")).hasContent("*:*:*:repl icator:new");
   }
 
   @Test

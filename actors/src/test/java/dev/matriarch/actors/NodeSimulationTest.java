@@ -152,6 +152,18 @@ class NodeSimulationTest {
     assertThat(node.holds("b")).isEqualTo(seconds(55));
   }
 
+  @Test
+  void theSlotOfAnUnreachableMemberIsDroppedAfterItsTimeToLive() {
+    var node = new SimulatedNode(Map.of("member_slots_ttl", 60));
+    node.runs(seconds(5));
+    node.loses(SimulatedNode.OTHER);
+    node.runs(seconds(70));
+    holdsNoWal(node, "b");
+    assertThat(node.slotProblems())
+        .containsOnlyOnce(
+            "dropping the inactive slot b: its member has not streamed for member_slots_ttl");
+  }
+
   /** PostgreSQL goes on when an agent is started again. */
   @Test
   void theSlotOfAMemberThatWasTakenOutGoesAfterItsTimeToLiveAndNobodyElses() {

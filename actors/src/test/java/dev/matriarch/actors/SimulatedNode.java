@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.SimulatedServer.Disk;
 import dev.matriarch.actors.SimulatedServer.State;
+import dev.matriarch.actors.upkeep.Problems;
 import dev.matriarch.actors.upkeep.SlotKeeper;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.StandbyProvisions;
@@ -88,7 +89,7 @@ final class SimulatedNode {
   }
 
   private SlotKeeper newSlotKeeper() {
-    return new SlotKeeper(notedSlots, now, slotProblems::add);
+    return new SlotKeeper(notedSlots, now, new Problems(), slotProblems::add);
   }
 
   /** Its agent is started again while nothing is being done, and has heard nobody yet. */

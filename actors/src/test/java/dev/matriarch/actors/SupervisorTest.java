@@ -213,8 +213,9 @@ class SupervisorTest {
         "the slot is dropped",
         () ->
             hostA.answers(
-                "SELECT string_agg(slot_name, ' ' ORDER BY slot_name) FROM pg_replication_slots",
-                "b backup c"));
+                "SELECT string_agg(slot_name, ' ') FROM pg_replication_slots WHERE slot_name NOT IN"
+                    + " ('b', 'c')",
+                "backup"));
     TestHost.eventually("its name is forgotten", () -> noted.read().equals(members));
   }
 

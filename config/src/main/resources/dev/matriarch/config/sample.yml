@@ -71,7 +71,7 @@ bootstrap:
                                      # at least 1; 0 disables the check
     on_disk_full: hand_over          # hand_over: switch over to a member with free space; stay: remain the leader
     disk_full_leads_at_least: 600    # minimum time as the leader before a full disk causes a switchover; at least 10
-    member_slots_ttl: 30min          # how long the replication slot of a removed member is kept
+    member_slots_ttl: 30min          # how long the replication slot of an absent member is kept
     postgresql:
       use_pg_rewind: true            # false: a diverged former primary is reinitialized instead
       use_slots: true                # a replication slot for every member

@@ -84,7 +84,8 @@ public final class PrimaryChores {
         new SlotNotes(
             host.resources().guardian().controlDir(),
             names -> reports.accept(new Report.SlotsNoted(names)));
-    slots = new SlotKeeper(notes.names(), now, it -> LOG.warn("replication slots: {}", it));
+    slots =
+        new SlotKeeper(notes.names(), now, problems, it -> LOG.warn("replication slots: {}", it));
     logicalSlots = new LogicalSlotKeeper(host, inbox, problems, notes.names());
   }
 

@@ -3,7 +3,9 @@ package dev.matriarch.actors.upkeep;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.StandbyProvisions;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.slot.SlotExpiry;
 import dev.matriarch.protocol.slot.SlotPlan;
 import dev.matriarch.protocol.slot.SlotView;
 import java.time.Duration;
@@ -22,6 +24,8 @@ public final class SlotKeeper {
   private static final Duration EVERY = Duration.ofSeconds(2);
 
   private final Consumer<String> log;
+  private final Problems shown;
+  private SlotExpiry expiry = SlotExpiry.NONE;
   private SortedMap<String, Duration> lastWanted = new TreeMap<>();
   private List<String> problems = List.of();
   private Duration plannedAt = Duration.ZERO;
@@ -40,7 +44,8 @@ public final class SlotKeeper {
    * @param before {@link #ofMembers} of that agent
    * @param log gets each problem once, when it appears
    */
-  public SlotKeeper(Set<String> before, Duration now, Consumer<String> log) {
+  public SlotKeeper(Set<String> before, Duration now, Problems shown, Consumer<String> log) {
+    this.shown = shown;
     this.log = log;
     before.forEach(it -> lastWanted.put(it, now));
   }
@@ -92,12 +97,24 @@ public final class SlotKeeper {
 
   /** On a new primary at once: the others stream by them from the first moment on. */
   private Optional<SlotPlan> plan(NodeState node, Optional<Integer> usedOn, Duration now) {
-    if (making || (madeOn.equals(usedOn) && now.minus(plannedAt).compareTo(EVERY) < 0)) {
+    var hasReturned = expiry.abandoned().stream().anyMatch(it -> node.members().of(it).isPresent());
+    if (making
+        || (madeOn.equals(usedOn) && !hasReturned && now.minus(plannedAt).compareTo(EVERY) < 0)) {
       return Optional.empty();
     }
     plannedAt = now;
     plannedOn = usedOn;
-    var plan = SlotPlan.of(StandbyProvisions.slotView(node), lastWanted, now);
+    var view = StandbyProvisions.slotView(node);
+    expiry = expiry.next(view, now);
+    shown.report(
+        "member slots",
+        expiry.abandoned().stream()
+            .map(NodeId::value)
+            .reduce((some, next) -> some + ", " + next)
+            .map(it ->
+                "has dropped the replication slot of %s. A member that returns is reinitialized if the WAL that it needs is gone"
+                    .formatted(it)));
+    var plan = SlotPlan.of(view, expiry, lastWanted, now);
     lastWanted = plan.lastWanted();
     plan.problems().stream().filter(it -> !problems.contains(it)).forEach(log);
     problems = plan.problems();

@@ -62,7 +62,7 @@ class SlotKeeperTest {
     node.lease(new LeaseView.Theirs(OLD, Samples.record(1)));
     node.heard(new TreeMap<>(Map.of(OLD, Statuses.handingOver(OLD, followers))));
     node.lease(new LeaseView.Vacant(Optional.empty()));
-    var keeper = new SlotKeeper(Set.of(), NOW, _ -> {});
+    var keeper = new SlotKeeper(Set.of(), NOW, new Problems(), _ -> {});
     node.see(standbyWithSlot());
 
     assertThat(keeper.look(node.state(), NOW)).isEmpty();

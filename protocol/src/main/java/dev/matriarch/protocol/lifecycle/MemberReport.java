@@ -97,7 +97,12 @@ public final class MemberReport {
         agent.rehearsal(),
         agent.replacedAlive(),
         Optional.of(
-                Stream.concat(agent.problems().stream(), FeedRules.problem(node).stream()).toList())
+                Stream.of(
+                        agent.problems().stream(),
+                        FeedRules.problem(node).stream(),
+                        SlotRules.problem(node).stream())
+                    .flatMap(it -> it)
+                    .toList())
             .filter(it -> !it.isEmpty()),
         primary.flatMap(_ -> agent.archiveBacklog()),
         agent.backup(),

@@ -3,6 +3,7 @@ package dev.matriarch.protocol.lifecycle;
 import dev.matriarch.protocol.election.state.Departure;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.SlotWatch;
+import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -109,6 +110,18 @@ final class SlotRules {
     return node.postgres()
         .status()
         .map(it -> new SlotReport(limited(node, it.slots()), ready(node, node.slots().copies())));
+  }
+
+  /** For operators: the slot, the agent's or a user's, whose WAL is filling the local disk. */
+  static Optional<String> problem(NodeState node) {
+    var end = StandbyProvisions.walEnd(node).orElse(Lsn.ZERO);
+    var space = node.writes().disk().space();
+    return node.postgres().status().map(InstanceStatus::slots).orElse(List.of()).stream()
+        .max(Comparator.comparingLong(it -> it.retainedBytes(end)))
+        .filter(slot -> space.filter(it -> it.isThreatenedBy(slot.retainedBytes(end))).isPresent())
+        .map(it ->
+            "is running out of disk space, because the replication slot %s retains WAL. Let its consumer catch up, add space, or drop the slot on the primary"
+                .formatted(it.name()));
   }
 
   /** Slots that other members depend on come first. */

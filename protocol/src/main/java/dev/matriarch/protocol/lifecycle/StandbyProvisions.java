@@ -2,6 +2,7 @@ package dev.matriarch.protocol.lifecycle;
 
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
+import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.postgres.InstanceStatus;
@@ -81,7 +82,17 @@ public final class StandbyProvisions {
         node.postgres().status().map(InstanceStatus::slots).orElse(List.of()),
         standby.flatMap(InstanceStatus.Standby::replayed),
         standby.filter(InstanceStatus.Standby::isStreaming).isPresent(),
-        node.isPaused() || node.isInMaintenance());
+        node.isPaused() || node.isInMaintenance(),
+        node.members().all(),
+        walEnd(node),
+        node.writes().disk().space());
+  }
+
+  static Optional<Lsn> walEnd(NodeState node) {
+    return node.postgres()
+        .primary()
+        .map(InstanceStatus.Primary::flushed)
+        .or(() -> node.postgres().standby().flatMap(InstanceStatus.Standby::replayed));
   }
 
   public static SlotView.Place place(NodeState node) {

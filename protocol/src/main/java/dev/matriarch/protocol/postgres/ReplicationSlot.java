@@ -75,6 +75,11 @@ public record ReplicationSlot(
         && (isPhysical() || confirmed().isPresent());
   }
 
+  /** The WAL that it retains on a server whose WAL ends at {@code end}. */
+  public long retainedBytes(Lsn end) {
+    return restartLsn.filter(_ -> !lost).map(it -> it.bytesBehind(end)).orElse(0L);
+  }
+
   /** The position up to which the consumer of a logical slot has confirmed changes. */
   public Optional<Lsn> confirmed() {
     return decoding.flatMap(Decoding::confirmed);

@@ -9,9 +9,25 @@ package dev.matriarch.protocol.postgres;
 public record WalSpace(long freeBytes, long segmentBytes) {
   private static final int ROOMY_SEGMENTS = 16;
 
+  /** Healthy consumers lag by this much. */
+  private static final int HARMLESS_SEGMENTS = 4;
+
   /** Whether the next segment cannot be created. */
   public boolean isFull() {
     return freeBytes < segmentBytes;
+  }
+
+  /**
+   * Whether this much retained WAL is about to fill the disk: it has taken four fifths of the space
+   * that it could take, or half of it on a disk with little room.
+   */
+  public boolean isExhaustedBy(long retainedBytes) {
+    return isThreatenedBy(retainedBytes) && retainedBytes > freeBytes * (isRoomy() ? 4 : 1);
+  }
+
+  /** Whether this much retained WAL has taken a third of the space that it could take. */
+  public boolean isThreatenedBy(long retainedBytes) {
+    return retainedBytes > HARMLESS_SEGMENTS * segmentBytes && retainedBytes > freeBytes / 2;
   }
 
   /** Whether a primary could write here for a good while. */

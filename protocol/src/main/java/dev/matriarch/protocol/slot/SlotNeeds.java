@@ -120,7 +120,8 @@ public final class SlotNeeds {
                     view.leaderSlots()
                         .flatMap(it -> it.find(name))
                         .filter(ReplicationSlot::isPhysical)
-                        .flatMap(ReplicationSlot::restartLsn));
+                        // A copy of a slot that retains nothing must retain nothing either.
+                        .flatMap(it -> it.restartLsn().or(view::replayed)));
     return view.replayed()
         .filter(_ -> view.leader().isPresent() || view.place() == SlotView.Place.STANDBY_LEADER)
         .flatMap(own -> known.map(it -> it.compareTo(own) < 0 ? it : own));

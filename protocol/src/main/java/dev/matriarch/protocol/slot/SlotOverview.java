@@ -80,10 +80,7 @@ public record SlotOverview(
 
   /** The WAL that a slot retains on the member that has it. */
   public static long retainedBytes(ReplicationSlot slot, MemberStatus member) {
-    return slot.restartLsn()
-        .filter(_ -> !slot.lost())
-        .flatMap(from -> member.newest().map(from::bytesBehind))
-        .orElse(0L);
+    return member.newest().map(slot::retainedBytes).orElse(0L);
   }
 
   private Verdict judge(String name, Set<NodeId> readyOn) {

@@ -17,12 +17,16 @@ import java.util.TreeMap;
  * is active, temporary, logical or ignored.
  *
  * @param steps in the order in which they are to be taken
- * @param problems slots that are needed and cannot be created, each with advice
+ * @param problems for the log: slots that cannot be created, or that lose their WAL
+ * @param fillingDisk the slots that are dropped to free space, which takes a checkpoint
  * @param lastWanted when each slot was needed last; input of the next plan. It also has the slots
  *     of former members, as long as they exist
  */
 public record SlotPlan(
-    List<Step> steps, List<String> problems, SortedMap<String, Duration> lastWanted) {
+    List<Step> steps,
+    List<String> problems,
+    List<String> fillingDisk,
+    SortedMap<String, Duration> lastWanted) {
 
   /** WAL is removed by the segment, so smaller steps would only cost connections. */
   private static final int ADVANCE_BITS = 20;
@@ -51,8 +55,11 @@ public record SlotPlan(
    * @param before {@link #lastWanted} of the previous plan
    * @param now on the same monotonic clock
    */
-  public static SlotPlan of(SlotView view, Map<String, Duration> before, Duration now) {
-    var plan = new SlotPlan(new ArrayList<>(), new ArrayList<>(), new TreeMap<>(before));
+  public static SlotPlan of(
+      SlotView view, SlotExpiry expiry, Map<String, Duration> before, Duration now) {
+    var plan =
+        new SlotPlan(
+            new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), new TreeMap<>(before));
     if (view.place() == SlotView.Place.PROMOTED_NOW) {
       return plan;
     }
@@ -74,7 +81,10 @@ public record SlotPlan(
     for (var slot : view.existing()) {
       var last = plan.lastWanted.get(slot.name());
       var need = needs.getOrDefault(slot.name(), Need.RETIRED);
-      if (last != null && (need == Need.RETIRED || need == Need.UNUSED)) {
+      if (last != null && plan.release(view, expiry, slot)) {
+        needs.remove(slot.name());
+        plan.recreate(view, expiry, slot.name(), need);
+      } else if (last != null && (need == Need.RETIRED || need == Need.UNUSED)) {
         if (last.compareTo(expired) <= 0 && view.mayDrop(slot)) {
           plan.steps.add(new Step.Drop(slot.name()));
         } else if (!slot.awaited()) {
@@ -83,7 +93,7 @@ public record SlotPlan(
       }
     }
     needs.forEach((name, need) -> {
-      if (need == Need.SERVED || need == Need.AWAITED || need == Need.SPARE) {
+      if (isProvided(expiry, name, need)) {
         plan.provide(view, name, need);
       } else if (need == Need.UNDECIDED) {
         view.find(name).filter(ReplicationSlot::isPhysical).ifPresent(it -> plan.advance(view, it));
@@ -92,9 +102,52 @@ public record SlotPlan(
     return plan;
   }
 
+  /** Some versions of PostgreSQL reject {@code synchronized_standby_slots} with a missing slot. */
+  private static boolean isProvided(SlotExpiry expiry, String name, Need need) {
+    return need == Need.AWAITED
+        || need == Need.SPARE
+        || (need == Need.SERVED && !expiry.isAbandoned(name));
+  }
+
+  /** Drops a slot of the agent that retains too much, or for too long; returns whether it did. */
+  private boolean release(SlotView view, SlotExpiry expiry, ReplicationSlot slot) {
+    var name = slot.name();
+    if (!view.isIdle(slot) || view.settings().slots().physical().contains(name)) {
+      return false;
+    }
+    String why;
+    if (view.fillsDisk(slot)) {
+      why = "its WAL is about to fill the disk";
+      fillingDisk.add(name);
+    } else if (expiry.isExpired(name)
+        && !view.paused()
+        && (slot.restartLsn().isPresent() || slot.holdsRows())) {
+      why = "its member has not streamed for member_slots_ttl";
+    } else {
+      return false;
+    }
+    steps.add(new Step.Drop(name));
+    problems.add("dropping the inactive slot %s: %s".formatted(name, why));
+    return true;
+  }
+
+  /** A new slot begins at the last checkpoint, and could retain as much as the old one. */
+  private void recreate(SlotView view, SlotExpiry expiry, String name, Need need) {
+    if (isProvided(expiry, name, need)) {
+      steps.add(create(view, name, need));
+      var onStandby = view.place() != SlotView.Place.PRIMARY;
+      (onStandby ? view.replayed() : view.end())
+          .filter(_ -> need != Need.AWAITED)
+          .ifPresent(it -> steps.add(new Step.Advance(name, it, onStandby)));
+    }
+  }
+
+  private static Step create(SlotView view, String name, Need need) {
+    return new Step.Create(name, view.place() == SlotView.Place.PRIMARY && need != Need.AWAITED);
+  }
+
   private void provide(SlotView view, String name, Need need) {
-    var create =
-        new Step.Create(name, view.place() == SlotView.Place.PRIMARY && need != Need.AWAITED);
+    var create = create(view, name, need);
     var found = view.find(name);
     if (found.isEmpty()) {
       steps.add(create);

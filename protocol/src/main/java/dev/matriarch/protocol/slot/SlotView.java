@@ -4,10 +4,12 @@ import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
+import dev.matriarch.protocol.postgres.WalSpace;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.SlotReport;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -22,7 +24,10 @@ import java.util.SortedMap;
  * @param existing the slots of the local server
  * @param replayed of a standby on the record's timeline
  * @param streams whether this standby streams the record's timeline
- * @param paused the operator manages this server, so nothing is dropped
+ * @param paused the operator manages this server, so slots are dropped only to save its disk
+ * @param reachable the members that report a status, on any timeline
+ * @param end of the WAL that a primary has flushed, or a standby has replayed
+ * @param space on the disk of the local WAL
  */
 public record SlotView(
     NodeId self,
@@ -35,7 +40,10 @@ public record SlotView(
     List<ReplicationSlot> existing,
     Optional<Lsn> replayed,
     boolean streams,
-    boolean paused) {
+    boolean paused,
+    Map<NodeId, MemberStatus> reachable,
+    Optional<Lsn> end,
+    Optional<WalSpace> space) {
 
   /** What the node is to the others. */
   public enum Place {
@@ -69,6 +77,11 @@ public record SlotView(
   /** Whether the agent may drop the slot now, provided that the slot is the agent's. */
   boolean mayDrop(ReplicationSlot slot) {
     return !paused && isIdle(slot);
+  }
+
+  boolean fillsDisk(ReplicationSlot slot) {
+    return end.flatMap(at -> space.filter(it -> it.isExhaustedBy(slot.retainedBytes(at))))
+        .isPresent();
   }
 
   boolean isIdle(ReplicationSlot slot) {

@@ -6,10 +6,17 @@ import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.Observation;
+import dev.matriarch.protocol.postgres.ReplicationSlot;
+import dev.matriarch.protocol.postgres.WalSpace;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.VoterSet;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -46,5 +53,24 @@ class SlotRulesTest {
             Optional.of(node.now.minus(silence)));
     node.take(new NodeInput.Leadership(node.now, view));
     return node.state.slots().yieldsUntil().orElseThrow().minus(node.now);
+  }
+
+  @Test
+  void aSlotThatFillsTheDiskIsNamed() {
+    var primary = DrivenNode.undecided();
+    var end = new Lsn(1L << 30);
+    var slots = List.of(ReplicationSlot.physical("forgotten", Optional.of(Lsn.ZERO)));
+    var role = new InstanceStatus.Primary(1, end, end);
+    primary.see(
+        new Observation.Seen.Up(
+            new InstanceStatus(
+                Samples.ID, 150_000, Instant.EPOCH, role, List.of(), List.of(), slots),
+            false));
+    primary.take(
+        new NodeInput.SpaceMeasured(primary.now, Optional.of(new WalSpace(3L << 30, 1 << 24))));
+    assertThat(SlotRules.problem(primary.state)).isEmpty();
+    primary.take(
+        new NodeInput.SpaceMeasured(primary.now, Optional.of(new WalSpace(1L << 30, 1 << 24))));
+    assertThat(SlotRules.problem(primary.state).orElseThrow()).contains("slot forgotten");
   }
 }

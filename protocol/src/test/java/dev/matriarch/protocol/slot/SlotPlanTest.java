@@ -133,7 +133,7 @@ class SlotPlanTest {
             new SlotView.Peer(false, noStream, Optional.empty()))) {
       for (var scene : List.of(primary(), standby(idle("c", 1)))) {
         scene.has(idle("b", REPLAYED), idle("c", 1)).peers.put(C, peer);
-        assertThat(SlotPlan.of(scene.view(), Map.of("c", NOW), NOW).steps())
+        assertThat(SlotPlan.of(scene.view(), SlotExpiry.NONE, Map.of("c", NOW), NOW).steps())
             .containsExactly(new Drop("c"));
         assertThat(SlotNeeds.ofPrimary(scene.view())).containsExactly("b");
       }
@@ -160,10 +160,14 @@ class SlotPlanTest {
     for (var scene : List.of(primary(), standby(idle("c", 1)))) {
       var view = scene.has(idle("b", REPLAYED), idle("c", 1), idle("gone", 1)).view();
       var young =
-          SlotPlan.of(view, Map.of("gone", NOW.minus(TTL).plusNanos(1), "dropped", NOW), NOW);
+          SlotPlan.of(
+              view,
+              SlotExpiry.NONE,
+              Map.of("gone", NOW.minus(TTL).plusNanos(1), "dropped", NOW),
+              NOW);
       assertThat(young.steps()).isEmpty();
       assertThat(young.lastWanted()).containsOnlyKeys("b", "c", "gone").containsEntry("c", NOW);
-      assertThat(SlotPlan.of(view, Map.of("gone", NOW.minus(TTL)), NOW).steps())
+      assertThat(SlotPlan.of(view, SlotExpiry.NONE, Map.of("gone", NOW.minus(TTL)), NOW).steps())
           .containsExactly(new Drop("gone"));
     }
   }
@@ -173,7 +177,7 @@ class SlotPlanTest {
     var scene =
         primary(with(idle("b", 1), true, false), idle("c", 1), logical(1, 700, false, false));
     scene.peers.put(new NodeId("cdc"), new SlotView.Peer(false, Tags.NONE, Optional.empty()));
-    var plan = SlotPlan.of(scene.view(), Map.of(), NOW);
+    var plan = SlotPlan.of(scene.view(), SlotExpiry.NONE, Map.of(), NOW);
     assertThat(plan.steps()).isEmpty();
     assertThat(plan.problems()).hasSize(2).allMatch(it -> it.contains("Drop or rename"));
     assertThat(plan.lastWanted()).doesNotContainKey("cdc");
@@ -205,7 +209,7 @@ class SlotPlanTest {
                   (bits & 8) != 0 ? List.of(ignored) : List.of(),
                   true,
                   SlotSettings.Copying.NONE);
-          if (SlotPlan.of(scene.view(), Map.of("former", Duration.ZERO), NOW)
+          if (SlotPlan.of(scene.view(), SlotExpiry.NONE, Map.of("former", Duration.ZERO), NOW)
               .steps()
               .contains(new Drop(name))) {
             dropped++;
@@ -220,6 +224,6 @@ class SlotPlanTest {
   }
 
   private static List<SlotPlan.Step> steps(SlotScene scene) {
-    return SlotPlan.of(scene.view(), Map.of(), NOW).steps();
+    return SlotPlan.of(scene.view(), SlotExpiry.NONE, Map.of(), NOW).steps();
   }
 }

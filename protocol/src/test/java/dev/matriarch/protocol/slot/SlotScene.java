@@ -8,9 +8,11 @@ import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
+import dev.matriarch.protocol.postgres.WalSpace;
 import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.Rebuilding;
 import dev.matriarch.protocol.status.SlotReport;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +37,8 @@ public final class SlotScene {
   Optional<MemberStatus> leader = Optional.empty();
   boolean streams = true;
   boolean paused;
+  Optional<WalSpace> space = Optional.empty();
+  final Map<NodeId, MemberStatus> reachable = new TreeMap<>();
   final SortedMap<NodeId, SlotView.Peer> peers = new TreeMap<>();
 
   private SlotScene() {
@@ -59,6 +63,7 @@ public final class SlotScene {
   }
 
   SlotScene hears(MemberStatus status) {
+    reachable.put(status.node(), status);
     peers.put(status.node(), new SlotView.Peer(false, status.tags(), Optional.of(status)));
     return this;
   }
@@ -92,7 +97,10 @@ public final class SlotScene {
         existing,
         Optional.of(megabytes(REPLAYED)).filter(_ -> place != SlotView.Place.PRIMARY),
         streams,
-        paused);
+        paused,
+        reachable,
+        Optional.of(megabytes(REPLAYED)),
+        space);
   }
 
   static Lsn megabytes(long count) {
@@ -164,7 +172,33 @@ public final class SlotScene {
 
   static MemberStatus status(
       NodeId node, PgRole role, int timeline, Tags tags, Optional<SlotReport> slots) {
-    var end = Optional.of(megabytes(REPLAYED));
+    return status(
+        node,
+        role,
+        timeline,
+        tags,
+        slots,
+        Optional.of("streaming").filter(_ -> role == PgRole.REPLICA),
+        Optional.empty(),
+        REPLAYED);
+  }
+
+  /** Member c, which does not stream. */
+  static MemberStatus notStreaming(
+      Optional<String> state, Optional<Rebuilding> rebuilding, int replayed) {
+    return status(C, PgRole.REPLICA, 1, Tags.NONE, Optional.empty(), state, rebuilding, replayed);
+  }
+
+  private static MemberStatus status(
+      NodeId node,
+      PgRole role,
+      int timeline,
+      Tags tags,
+      Optional<SlotReport> slots,
+      Optional<String> state,
+      Optional<Rebuilding> rebuilding,
+      int replayed) {
+    var end = Optional.of(megabytes(replayed));
     return new MemberStatus(
         node,
         "0.1.0",
@@ -172,12 +206,12 @@ public final class SlotScene {
         Optional.of(new Endpoint(node.value(), 5432)),
         PgState.RUNNING,
         role,
-        Optional.empty(),
+        rebuilding,
         Optional.of(timeline),
         Optional.empty(),
         end,
         end,
-        Optional.of("streaming").filter(_ -> role == PgRole.REPLICA),
+        state,
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),

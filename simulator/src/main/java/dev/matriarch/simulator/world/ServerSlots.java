@@ -5,10 +5,12 @@ import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
+import dev.matriarch.protocol.postgres.WalSpace;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.slot.AwaitedSlots;
 import dev.matriarch.protocol.slot.LogicalPlan;
+import dev.matriarch.protocol.slot.SlotExpiry;
 import dev.matriarch.protocol.slot.SlotNames;
 import dev.matriarch.protocol.slot.SlotPlan;
 import dev.matriarch.protocol.slot.SlotView;
@@ -38,6 +40,11 @@ final class ServerSlots {
   private static final long PLAN_EVERY_US = 400_000;
   private static final long UNRESERVED = -1;
 
+  /** During the faults, the plan sees this disk for the last quarter of each period. */
+  private static final WalSpace FULL = new WalSpace(0, 1 << SCALE_BITS);
+
+  private static final long FULL_EVERY_US = 8_000_000;
+
   /** The state of the logical slot on one server. */
   enum Logical {
     ABSENT,
@@ -62,6 +69,7 @@ final class ServerSlots {
   private Set<String> inUse = Set.of();
   private Map<String, Duration> lastWanted = Map.of();
   private Optional<Wal> lastWal = Optional.empty();
+  private SlotExpiry expiry = SlotExpiry.NONE;
   private long lastRun;
   private long plannedUs;
 
@@ -202,7 +210,8 @@ final class ServerSlots {
     plannedUs = world.time.nowUs();
     update();
     var view = view(node, created);
-    var plan = SlotPlan.of(view, lastWanted, host.now());
+    expiry = expiry.next(view, host.now());
+    var plan = SlotPlan.of(view, expiry, lastWanted, host.now());
     lastWanted = plan.lastWanted();
     plan.steps().forEach(this::take);
     var before = logical;
@@ -249,7 +258,7 @@ final class ServerSlots {
   }
 
   /** The agent's view, with the definition of the logical slot. */
-  private static SlotView view(NodeState node, boolean created) {
+  private SlotView view(NodeState node, boolean created) {
     var view = StandbyProvisions.slotView(node);
     var logical = new TreeMap<>(Map.of(LOGICAL, new SlotSettings.Logical("", "", created)));
     var settings =
@@ -268,6 +277,10 @@ final class ServerSlots {
         view.existing(),
         view.replayed().map(it -> scaled(it.bytes())),
         view.streams(),
-        view.paused());
+        view.paused(),
+        view.reachable(),
+        view.end().map(it -> scaled(it.bytes())),
+        Optional.of(FULL)
+            .filter(_ -> world.hostile && plannedUs % FULL_EVERY_US > FULL_EVERY_US * 3 / 4));
   }
 }

@@ -67,6 +67,10 @@ public final class MemberSlots {
                 failed);
       }
     }
+    if (!plan.fillingDisk().isEmpty()) {
+      // The checkpoint continues if the statement times out.
+      attempt("wait for a checkpoint", () -> Sql.execute(connection, "CHECKPOINT"), done, failed);
+    }
     return failed.isEmpty()
         ? new Outcome.Done(String.join(", ", done))
         : new Outcome.Failed(String.join("; ", failed));

@@ -6,10 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.actors.postgres.PgFixture;
 import dev.matriarch.actors.postgres.PgFixture.Node;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
+import dev.matriarch.protocol.postgres.WalSpace;
+import dev.matriarch.protocol.slot.SlotExpiry;
 import dev.matriarch.protocol.slot.SlotPlan;
 import dev.matriarch.protocol.slot.SlotView;
 import java.io.IOException;
@@ -60,6 +63,32 @@ class MemberSlotsTest {
     assertThat(apply(List.of("b"), third.lastWanted(), Duration.ofHours(9)).steps()).isEmpty();
     node.execute("SELECT pg_drop_replication_slot('foreigner')");
     node.execute("SELECT pg_drop_replication_slot('b')");
+  }
+
+  @Test
+  void theWalOfASlotThatFillsTheDiskIsRemovedAtOnce() throws Exception {
+    node.execute("ALTER SYSTEM RESET max_slot_wal_keep_size");
+    node.execute("ALTER SYSTEM SET wal_keep_size = 0");
+    node.execute("SELECT pg_reload_conf()");
+    apply(List.of("dead"), Map.of(), TTL);
+    var segment =
+        node.dataDir()
+            .resolve("pg_wal")
+            .resolve(
+                node.query("SELECT pg_walfile_name(pg_logical_emit_message(false, 'x', 'x'))"));
+    for (var i = 0; i < 2; i++) {
+      node.execute("SELECT pg_switch_wal()");
+      node.execute("CHECKPOINT");
+    }
+    assertThat(segment).exists();
+    try (var connection = node.open()) {
+      assertDone(
+          MemberSlots.apply(
+              connection,
+              plan(List.of("dead"), Map.of(), TTL, Optional.of(new WalSpace(0, 1 << 20)))));
+    }
+    assertThat(names()).doesNotContain("dead");
+    assertThat(segment).doesNotExist();
   }
 
   @Test
@@ -136,6 +165,15 @@ class MemberSlotsTest {
   private static SlotPlan plan(
       Collection<String> wanted, Map<String, Duration> lastWanted, Duration now)
       throws SQLException {
+    return plan(wanted, lastWanted, now, Optional.empty());
+  }
+
+  private static SlotPlan plan(
+      Collection<String> wanted,
+      Map<String, Duration> lastWanted,
+      Duration now,
+      Optional<WalSpace> space)
+      throws SQLException {
     var peers = new TreeMap<NodeId, SlotView.Peer>();
     wanted.forEach(
         it -> peers.put(new NodeId(it), new SlotView.Peer(false, Tags.NONE, Optional.empty())));
@@ -151,8 +189,11 @@ class MemberSlotsTest {
             node.status().slots(),
             Optional.empty(),
             false,
-            false);
-    return SlotPlan.of(view, lastWanted, now);
+            false,
+            Map.of(),
+            Optional.of(Lsn.parse(node.query("SELECT pg_current_wal_flush_lsn()"))),
+            space);
+    return SlotPlan.of(view, SlotExpiry.NONE.next(view, now), lastWanted, now);
   }
 
   private static List<String> names() throws SQLException {

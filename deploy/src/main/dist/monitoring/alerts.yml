@@ -51,6 +51,13 @@ groups:
         annotations:
           summary: "{{ $labels.scope }}: {{ $labels.name }} is not streaming"
           manual: operation/troubleshooting.md#replica-is-not-streaming
+      - alert: MatriarchReplicaStalled
+        expr: max by (scope, name) (max_over_time(matriarch_replica_stalled[1m])) > 0
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.scope }}: {{ $labels.name }} is stalled{{ with printf "matriarch_replica_stalled{scope=%q,name=%q}" $labels.scope $labels.name | query }}: {{ . | first | label "reason" }}{{ end }}'
+          manual: operation/troubleshooting.md#replica-is-not-streaming
       - alert: MatriarchReplicaBehind
         expr: max by (scope) (patroni_xlog_location) - on (scope) group_right () (patroni_xlog_received_location > 0) > 268435456
         for: 5m

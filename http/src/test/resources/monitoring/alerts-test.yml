@@ -99,7 +99,14 @@ tests:
       - {series: 'patroni_primary{scope="copy", name="c"}', values: '0x40'}
       - {series: 'patroni_standby_leader{scope="copy", name="c"}', values: '1x40'}
       - {series: 'matriarch_replicating{scope="copy", name="c"}', values: '1x20 0x20'}
+      - {series: 'matriarch_replica_stalled{scope="well", name="b", reason="no such file"}', values: '1x20 stale'}
     alert_rule_test:
+      - {eval_time: 35m, alertname: MatriarchReplicaStalled}
+      - eval_time: 15m
+        alertname: MatriarchReplicaStalled
+        exp_alerts:
+          - exp_labels: {scope: well, name: b, severity: warning}
+            exp_annotations: {summary: 'well: b is stalled: no such file', manual: 'operation/troubleshooting.md#replica-is-not-streaming'}
       - {eval_time: 35m, alertname: MatriarchSlotLost}
       - {eval_time: 35m, alertname: MatriarchNoPrimary}
       - {eval_time: 15m, alertname: MatriarchSourceNotReplicating}

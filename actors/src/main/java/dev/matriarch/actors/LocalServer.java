@@ -22,6 +22,7 @@ import dev.matriarch.actors.upkeep.PrimaryChores;
 import dev.matriarch.actors.upkeep.Problems;
 import dev.matriarch.actors.upkeep.RehearsalWatch;
 import dev.matriarch.actors.upkeep.RewindLoginWatch;
+import dev.matriarch.actors.upkeep.StallWatch;
 import dev.matriarch.actors.upkeep.SyncKeeper;
 import dev.matriarch.actors.upkeep.WalReceiverRetry;
 import dev.matriarch.actors.upkeep.WriteAttempts;
@@ -80,6 +81,7 @@ final class LocalServer {
   private final Backups backups;
   private final ConfigurationWatch configuration;
   private final PgBouncerKeeper pgBouncer;
+  private final StallWatch stalls;
   private final VirtualAddresses addresses;
 
   LocalServer(
@@ -103,6 +105,7 @@ final class LocalServer {
     rewindLogin = new RewindLoginWatch(host, problems);
     sync = new SyncKeeper(host, inbox);
     writes = new WriteAttempts(host, inbox);
+    stalls = new StallWatch(host, inbox);
     chores = new PrimaryChores(host, inbox, problems, now);
     archive = new ArchiveWatch(host, problems);
     backups = new Backups(host, problems);
@@ -216,6 +219,7 @@ final class LocalServer {
     guardian.decided(node);
     chores.look(node, now);
     rewindLogin.look(node, now);
+    stalls.look(node, now);
     operations.turn(node, now);
     var backup = backups.look(node, now);
     archive.look(node, now);

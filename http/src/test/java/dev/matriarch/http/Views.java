@@ -87,6 +87,7 @@ public final class Views {
   private Optional<Lsn> leaderEnd = Optional.empty();
   private Optional<Map<String, Object>> scheduledRestart = Optional.empty();
   private boolean hangs;
+  private Optional<String> trouble = Optional.empty();
   private Optional<SlotReport> slots = Optional.empty();
   private Optional<List<PoolerReport>> poolers = Optional.empty();
   private Optional<BackupReport> backup = Optional.empty();
@@ -163,6 +164,11 @@ public final class Views {
 
   public Views detail(InstanceDetail newDetail) {
     detail = newDetail;
+    return this;
+  }
+
+  public Views trouble(String text) {
+    trouble = Optional.of(text);
     return this;
   }
 
@@ -471,7 +477,7 @@ public final class Views {
             .or(() -> Optional.of(Long.valueOf(node.value().substring(2))))
             .filter(_ -> sync.isPresent()),
         Optional.of(Ability.FREE),
-        Optional.empty(),
+        trouble.filter(_ -> node.equals(self)),
         Optional.empty(),
         Optional.empty(),
         leaderEnd.filter(_ -> node.equals(self)),

@@ -55,9 +55,16 @@ record WalComparison(PostgresHost host) {
               .filter(_ -> follows)
               .flatMap(_ -> removed(upstream).gap())
               .map(it ->
-                  result(
-                      new RejoinRules.Verdict.Unfit(it.rejoin(isNewCopy), it.text(isNewCopy)),
-                      against))
+                  removed(upstream).hasArchive()
+                      ? new OperationResult(
+                          Operation.JUDGE,
+                          new Outcome.Done(
+                              "the leader has removed WAL that the standby needs; waiting for the"
+                                  + " archive"),
+                          new Learned.NeedsArchive(it, against))
+                      : result(
+                          new RejoinRules.Verdict.Unfit(it.rejoin(isNewCopy), it.text(isNewCopy)),
+                          against))
               .orElse(result);
         }
       };

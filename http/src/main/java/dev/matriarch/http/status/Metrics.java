@@ -187,7 +187,23 @@ final class Metrics {
         it -> Optional.of((double) Math.max(0, it.view().self().tags().failoverPriority())));
   }
 
+  /** A clone that is copying data is making progress, whatever has failed before. */
+  private void addStall() {
+    picture
+        .map(NodeSnapshot::view)
+        .filter(it -> !it.leader().equals(Optional.of(it.self().node())))
+        .map(NodeView::self)
+        .filter(it -> it.rebuilding().filter(work -> work.amount().isKnown()).isEmpty())
+        .flatMap(MemberStatus::trouble)
+        .ifPresent(it -> {
+          var name = "matriarch_replica_stalled";
+          text.head(name, "1 while a replica cannot start, stream or replay WAL", "gauge");
+          text.sample(name, Map.of("reason", it), "1");
+        });
+  }
+
   private void addTopology() {
+    addStall();
     flag(
         "matriarch_replicating",
         "1 if the replica is streaming, or is not because of its nostream tag or its delay",

@@ -51,7 +51,7 @@ class MonitoringTest {
         (Metrics.page(Views.IDENTITY, views.picture())
                 + Metrics.page(
                     Views.IDENTITY,
-                    Views.replica().picture(),
+                    Views.replica().trouble("no such file").picture(),
                     Optional.empty(),
                     Map.of("restapi.certfile", Instant.EPOCH)))
             .lines()

@@ -86,7 +86,9 @@ public final class MemberReport {
         agent.life().joinedWith(),
         node.reported().local().flatMap(it -> it.replication().incarnation()),
         Optional.of(ability(node, now)),
-        WriteRules.status(node, now).trouble().or(() -> trouble(node)),
+        WriteRules.status(node, now)
+            .trouble()
+            .or(() -> StallRules.trouble(node, trouble(node), now)),
         node.instance(now) instanceof Instance.Standby it
             ? it.source().map(WalSource::node)
             : Optional.empty(),
@@ -121,7 +123,7 @@ public final class MemberReport {
     return Optional.of(MemberStatus.FROM_ARCHIVE).filter(_ -> isArchiveOnly(node));
   }
 
-  private static boolean isArchiveOnly(NodeState node) {
+  static boolean isArchiveOnly(NodeState node) {
     return node.ownSource()
         .map(it -> it.hosts().isEmpty())
         .orElse(node.readings().tags().noStream());
@@ -184,7 +186,14 @@ public final class MemberReport {
                       .flatMap(_ -> node.rejoining().obstacle());
               case Observation.Seen.Unusable(var reason) -> Optional.of(reason);
               default -> node.failures().last();
-            });
+            })
+        // Nothing is observed for a moment after each attempt.
+        .or(() ->
+            node.failures()
+                .last()
+                .or(node.rejoining()::obstacle)
+                .filter(_ ->
+                    node.postgres().observed().isEmpty() && node.rejoining().stall().isPresent()));
   }
 
   /** As the leader's agent or server reported it before the standby was observed. */

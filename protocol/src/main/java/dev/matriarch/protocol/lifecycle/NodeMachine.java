@@ -85,6 +85,7 @@ public record NodeMachine(
         HoldRules.checkpointEnded(turn);
         SwitchoverRules.checkpointEnded(turn, done);
       }
+      case NodeInput.CauseLogged(_, var cause) -> StallRules.logged(turn, cause);
       case NodeInput.TransactionsListed(_, var oldest) -> HoldRules.listed(turn, oldest);
       case NodeInput.PoolersReported(_, var poolers) -> turn.clients = turn.clients.with(poolers);
       case NodeInput.AddressGone(_, var since) -> VirtualIpRules.gone(turn, since);

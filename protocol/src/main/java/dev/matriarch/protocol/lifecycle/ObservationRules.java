@@ -38,6 +38,7 @@ final class ObservationRules {
       turn.failures = turn.failures.roleReached();
       turn.rejoining = turn.rejoining.streaming();
     }
+    StallRules.observed(turn);
     switch (observation.seen()) {
       case Observation.Seen.Up _ -> {
         turn.work = turn.work.settled(true);

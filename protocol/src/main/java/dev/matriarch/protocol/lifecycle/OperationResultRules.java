@@ -57,6 +57,7 @@ final class OperationResultRules {
       // It accepts connections, and the other members need not wait for the next observation.
       case START_PRIMARY -> turn.reported = turn.reported.running();
       case CRASH_RECOVERY -> turn.retries = turn.retries.withFailedRecoveries(0);
+      case REWIND -> turn.rejoining = turn.rejoining.with(Optional.empty());
       case CLONE -> {
         turn.retries = turn.retries.allowCopy();
         turn.rejoining = turn.rejoining.copied();
@@ -122,6 +123,7 @@ final class OperationResultRules {
       case OperationResult.Learned.Nothing() -> {}
       case OperationResult.Learned.Judged judged ->
           turn.rejoining = turn.rejoining.judged(judged, turn.now);
+      case OperationResult.Learned.NeedsArchive found -> learn(turn, StallRules.judge(turn, found));
       case OperationResult.Learned.Held() -> {
         // An observation that hangs may be in progress, and the next one would wait for it.
         var killed =

@@ -10,6 +10,7 @@ import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.node.state.WritePathVerdict;
 import dev.matriarch.protocol.status.Rebuilding;
+import java.time.Duration;
 import java.util.Optional;
 
 /** Begins and cancels operations on PostgreSQL. */
@@ -28,7 +29,8 @@ final class OperationRules {
         .operation()
         .ifPresent(operation -> {
           turn.walFence = turn.walFence.begun(decision);
-          turn.work = turn.work.begun(decision, rebuilding(turn.node(), decision), turn.now);
+          turn.work =
+              turn.work.begun(decision, rebuilding(turn.node(), decision, turn.now), turn.now);
           turn.tasks = turn.tasks.begun(operation, turn.dynamic);
           if (decision instanceof Decision.Follow(var upstream, _, _)) {
             turn.retries = turn.retries.following(upstream);
@@ -56,8 +58,12 @@ final class OperationRules {
             });
   }
 
-  private static Optional<Rebuilding> rebuilding(NodeState node, Decision decision) {
-    var why = node.rejoining().obstacle().orElse(decision.because());
+  private static Optional<Rebuilding> rebuilding(NodeState node, Decision decision, Duration now) {
+    var why =
+        node.rejoining()
+            .obstacle()
+            .or(() -> StallRules.damage(node, now))
+            .orElse(decision.because());
     return switch (decision) {
       case Decision.Clone(var leader, var ofLeader, _) -> {
         var source =

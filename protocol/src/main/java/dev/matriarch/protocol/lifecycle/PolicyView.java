@@ -15,6 +15,7 @@ import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.timeline.Rejoin;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -53,9 +54,13 @@ final class PolicyView {
             && node.orders().incarnation().isEmpty(),
         node.work().busy(),
         node.retries().waiting(goal.nextLeader().or(goal::parent).or(node::upstream), now),
-        node.upstream()
-            .flatMap(
-                it -> node.rejoining().against(new OperationResult.Against(it, node.term()), now)),
+        StallRules.damage(node, now)
+            .map(_ -> Rejoin.CLONE)
+            .or(() ->
+                node.upstream()
+                    .flatMap(it ->
+                        node.rejoining()
+                            .against(new OperationResult.Against(it, node.term()), now))),
         node.eligibility().crashes(),
         node.postgres().observed().filter(Observation::isTooSmall).isPresent(),
         isUnfounded(node),

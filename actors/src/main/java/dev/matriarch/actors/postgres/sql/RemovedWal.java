@@ -20,20 +20,19 @@ public record RemovedWal(PgConnection standby, PgConnection leader) {
   private static final Logger LOG = LoggerFactory.getLogger(RemovedWal.class);
 
   /**
-   * Where all ends that a standby holds which has replayed it, and has no archive. The events are
-   * those of a startup process that waits for WAL from anywhere (PostgreSQL documentation, "Wait
-   * Events"); while they are looked at no more is replayed, so they are looked at first.
+   * Where all ends that a standby holds which has replayed it. The events are those of a startup
+   * process that waits for WAL from anywhere (PostgreSQL documentation, "Wait Events"); while they
+   * are looked at no more is replayed, so they are looked at first.
    */
   private static final String END =
       """
       SELECT pg_last_wal_replay_lsn()::text
-      WHERE current_setting('restore_command') = ''
-        AND current_setting('primary_conninfo') <> ''
+      WHERE current_setting('primary_conninfo') <> ''
         AND EXISTS (
           SELECT FROM pg_stat_activity
           WHERE backend_type = 'startup'
             AND wait_event IN
-              ('RecoveryRetrieveRetryInterval', 'RecoveryWalAll', 'RecoveryWalStream'))
+              ('RecoveryRetrieveRetryInterval', 'RecoveryWalAll', 'RecoveryWalStream', 'RestoreCommand'))
       """;
 
   /** The name of a file of WAL ends with the upper half of its position, and its number in that. */
@@ -54,6 +53,15 @@ public record RemovedWal(PgConnection standby, PgConnection leader) {
       LOG.debug(
           "could not determine whether {} has removed WAL: {}", leader.server(), e.toString());
       return Optional.empty();
+    }
+  }
+
+  /** Whether the standby may yet get that WAL from an archive; true if that is unknown. */
+  public boolean hasArchive() {
+    try (var connection = standby.open(PgConnection.SHORT_JOB, PgConnection.STATEMENT_TIMEOUT)) {
+      return !Sql.value(connection, "SHOW restore_command").equals(Optional.of(""));
+    } catch (SQLException _) {
+      return true;
     }
   }
 

@@ -75,6 +75,9 @@ public sealed interface NodeInput {
 
   record CheckpointEnded(Duration now, boolean done) implements NodeInput {}
 
+  /** PostgreSQL's log gives this reason for a replica's lack of progress. */
+  record CauseLogged(Duration now, String cause) implements NodeInput {}
+
   record TransactionsListed(Duration now, List<String> oldest) implements NodeInput {}
 
   /** The state of a PgBouncer process on this host has changed. */

@@ -1,6 +1,7 @@
 package dev.matriarch.protocol.lifecycle.state.server;
 
 import dev.matriarch.protocol.node.state.Operation;
+import dev.matriarch.protocol.postgres.ServerLog;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -21,7 +22,12 @@ public record Failures(Optional<String> last, Map<Operation, String> problems) {
 
   public Failures failed(Operation operation, String why) {
     var errors = why.lines().filter(ERROR.asPredicate()).toList();
-    var text = String.join(" | ", errors.isEmpty() ? why.strip().lines().toList() : errors);
+    var starts = operation == Operation.START_PRIMARY || operation == Operation.START_STANDBY;
+    var text =
+        ServerLog.cause(why, false)
+            .filter(_ -> starts)
+            .orElseGet(
+                () -> String.join(" | ", errors.isEmpty() ? why.strip().lines().toList() : errors));
     var all = new HashMap<>(problems);
     description(operation).ifPresent(it -> all.put(operation, it + ": " + text));
     return new Failures(

@@ -5,6 +5,7 @@ import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.timeline.Rejoin;
+import dev.matriarch.protocol.timeline.WalGap;
 import java.util.Optional;
 
 /** How an operation ended, and what is known now that was not known before. */
@@ -16,6 +17,11 @@ public record OperationResult(Operation operation, Outcome outcome, Learned lear
   /** What an operation found out. */
   public sealed interface Learned {
     record Nothing() implements Learned {}
+
+    /**
+     * The leader has removed WAL that the standby needs, but there is a {@code restore_command}.
+     */
+    record NeedsArchive(WalGap gap, Against against) implements Learned {}
 
     /**
      * How the data directory can follow a leader.

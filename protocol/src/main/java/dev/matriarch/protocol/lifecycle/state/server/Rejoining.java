@@ -11,8 +11,12 @@ import java.util.Optional;
  * @param isNewCopy the data was cloned and has not streamed since, so another clone would not help
  */
 public record Rejoining(
-    Optional<Judgement> judgement, Optional<String> obstacle, boolean isNewCopy) {
-  public static final Rejoining UNKNOWN = new Rejoining(Optional.empty(), Optional.empty(), false);
+    Optional<Judgement> judgement,
+    Optional<String> obstacle,
+    boolean isNewCopy,
+    Optional<Stall> stall) {
+  public static final Rejoining UNKNOWN =
+      new Rejoining(Optional.empty(), Optional.empty(), false, Optional.empty());
 
   private static final Duration FOLLOW_HOLDS = Duration.ofSeconds(10);
 
@@ -32,25 +36,31 @@ public record Rejoining(
     return new Rejoining(
         Optional.of(new Judgement(result.against(), result.rejoin(), now)),
         result.obstacle(),
-        isNewCopy);
+        isNewCopy,
+        stall);
   }
 
   public Rejoining dataChanged() {
-    return new Rejoining(Optional.empty(), Optional.empty(), isNewCopy);
+    return new Rejoining(Optional.empty(), Optional.empty(), isNewCopy, stall);
+  }
+
+  public Rejoining with(Optional<Stall> next) {
+    return new Rejoining(judgement, obstacle, isNewCopy, next);
   }
 
   public Rejoining copied() {
-    return new Rejoining(judgement, obstacle, true);
+    return new Rejoining(judgement, obstacle, true, Optional.empty());
   }
 
   /** The fence may have found more WAL than was compared. */
   public Rejoining measured() {
-    return new Rejoining(judgement.filter(it -> it.rejoin() != Rejoin.FOLLOW), obstacle, isNewCopy);
+    return new Rejoining(
+        judgement.filter(it -> it.rejoin() != Rejoin.FOLLOW), obstacle, isNewCopy, stall);
   }
 
   /** The standby streams, which refutes any judgement that it cannot. */
   public Rejoining streaming() {
     return new Rejoining(
-        judgement.filter(it -> it.rejoin() == Rejoin.FOLLOW), Optional.empty(), false);
+        judgement.filter(it -> it.rejoin() == Rejoin.FOLLOW), Optional.empty(), false, stall);
   }
 }

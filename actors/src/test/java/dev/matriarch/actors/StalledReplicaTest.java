@@ -2,9 +2,11 @@ package dev.matriarch.actors;
 
 import dev.matriarch.actors.postgres.PgFixture;
 import dev.matriarch.actors.postgres.TestPlace;
+import dev.matriarch.actors.postgres.file.RebuildMark;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -79,6 +81,19 @@ class StalledReplicaTest {
     primary.execute(CREATE_SLOT);
     Files.createFile(missing);
     reports("the member is reinitialized after");
+  }
+
+  @Test
+  void aCloneWaitsUntilItFitsBesideTheOldData() throws Exception {
+    var large = host.dataDir().resolve("large");
+    try (var file = new RandomAccessFile(large.toFile(), "rw")) {
+      file.setLength(Files.getFileStore(large).getTotalSpace() + 1);
+    }
+    host.postgres.resources().mark().set(RebuildMark.Work.DISOWNED, host.dataDir());
+    host.postgres.stop(false);
+    reports("not enough disk space");
+    Files.delete(large);
+    agent.streams();
   }
 
   private Path stopByMissingFile() throws Exception {

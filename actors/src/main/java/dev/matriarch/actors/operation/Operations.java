@@ -186,7 +186,7 @@ public final class Operations {
               .map(it -> comparison.with(it, node.timeline(), node))
               .orElseGet(() -> plain(Operation.JUDGE, () -> OperationResult.unheard(leader)));
       case Decision.Rewind(var leader, _) -> rewind(node, leader, dynamic);
-      case Decision.Clone(var behind, _, _) -> {
+      case Decision.Clone(var behind, var ofLeader, _) -> {
         var rebuild = rebuild();
         var nearby =
             node.work()
@@ -194,18 +194,23 @@ public final class Operations {
                 .map(Rebuilding::source)
                 .filter(it -> !it.equals(behind))
                 .flatMap(it -> Upstream.of(node, it));
-        yield behind(
-            Operation.CLONE,
-            node,
-            behind,
-            it ->
-                rebuild.copy(
-                    dynamic,
-                    host.agent().scripts().replicaMethods(),
-                    Stream.concat(nearby.stream(), Stream.of(it)).toList(),
-                    leader::get,
-                    mayFollow,
-                    watching));
+        var clone =
+            behind(
+                Operation.CLONE,
+                node,
+                behind,
+                it ->
+                    rebuild.copy(
+                        dynamic,
+                        host.agent().scripts().replicaMethods(),
+                        Stream.concat(nearby.stream(), Stream.of(it)).toList(),
+                        leader::get,
+                        mayFollow,
+                        watching));
+        // A reinitialization was checked when requested, and replaced data says nothing about the
+        // size.
+        var against = new OperationResult.Against(behind, node.term());
+        yield ofLeader ? clone : () -> rebuild.refusal(against).orElseGet(clone);
       }
       case Decision.CloneFromBackup _ -> {
         var limit = RestoreLimit.behind(node.record());

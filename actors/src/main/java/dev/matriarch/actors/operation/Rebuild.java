@@ -1,5 +1,6 @@
 package dev.matriarch.actors.operation;
 
+import dev.matriarch.actors.postgres.CopySpace;
 import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.Remains;
 import dev.matriarch.actors.postgres.Upstream;
@@ -15,12 +16,15 @@ import dev.matriarch.actors.postgres.process.PostgresInstallation;
 import dev.matriarch.actors.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.actors.postgres.process.RunningPostmaster;
 import dev.matriarch.config.settings.ReplicaMethod;
+import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.SourceRules;
+import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.slot.SlotNames;
 import dev.matriarch.protocol.status.Rebuilding;
+import dev.matriarch.protocol.timeline.Rejoin;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -158,6 +162,19 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
       }
       return copied;
     });
+  }
+
+  /** The failure of a clone that would not fit beside the old data directory. */
+  Optional<OperationResult> refusal(OperationResult.Against against) {
+    try {
+      var stillNeeded = new OperationResult.Learned.Judged(Rejoin.CLONE, against, Optional.empty());
+      return CopySpace.of(host.dataDir())
+          .flatMap(CopySpace::shortage)
+          .map(it -> new OperationResult(Operation.CLONE, new Outcome.Failed(it), stillNeeded));
+    } catch (IOException e) {
+      LOG.warn("could not check the disk space for a clone: {}", e.toString());
+      return Optional.empty();
+    }
   }
 
   private Outcome copyBy(

@@ -4,7 +4,7 @@ import dev.matriarch.actors.LeadershipSource;
 import dev.matriarch.actors.Node;
 import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.file.AgentDirectory;
-import dev.matriarch.actors.postgres.guardian.ServerLog;
+import dev.matriarch.actors.postgres.guardian.LogRotation;
 import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.actors.postgres.os.Latest;
 import dev.matriarch.actors.postgres.os.Priority;
@@ -196,8 +196,8 @@ final class Agent {
     try {
       Thread.ofVirtual().name("java-files").start(JavaFiles::load);
       Thread.ofPlatform().name("heap").daemon().start(new HeapTarget()::maintain);
-      var serverLog = new ServerLog(AgentDirectory.control(settings.cluster().dataDir()));
-      Thread.ofPlatform().name("server-log").daemon().start(serverLog::maintain);
+      var rotation = new LogRotation(AgentDirectory.control(settings.cluster().dataDir()));
+      Thread.ofPlatform().name("log-rotation").daemon().start(rotation::maintain);
       callbacks.start();
       boolean hasRun;
       do {

@@ -11,12 +11,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("postgres")
-class ServerLogTest {
+class LogRotationTest {
   @Test
   void aRunningServerContinuesInAnEmptyFileAndTheNewestLinesAreKept() throws Exception {
     try (var server = TestInstance.create()) {
       var _ = server.primary();
-      var log = new ServerLog(server.home.controlDir());
+      var log = new LogRotation(server.home.controlDir());
       var file = server.home.serverLog();
       print(server, "x".repeat(50_000) + "before");
 

@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
  * Limits the file with PostgreSQL's output, which shares its disk with the voter state. Its writer
  * outlives the agent and never reopens it, so it is copied and truncated.
  */
-public record ServerLog(Path controlDir) {
-  private static final Logger LOG = LoggerFactory.getLogger(ServerLog.class);
+public record LogRotation(Path controlDir) {
+  private static final Logger LOG = LoggerFactory.getLogger(LogRotation.class);
   private static final long BYTES_MAX = 32 << 20;
   private static final Duration CHECK_EVERY = Duration.ofSeconds(5);
 

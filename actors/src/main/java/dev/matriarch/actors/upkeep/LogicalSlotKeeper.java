@@ -222,15 +222,9 @@ final class LogicalSlotKeeper {
     var usable = new ArrayList<SlotFiles.Copy>();
     for (var copy :
         plan.fetch().isEmpty() ? List.<SlotFiles.Copy>of() : primary.read(plan.fetch())) {
-      host.resources()
-          .slotFiles()
-          .obstacle(copy, slotsMax)
-          .ifPresentOrElse(
-              it ->
-                  failed.add(
-                      "could not copy the logical replication slot %s: %s"
-                          .formatted(copy.name(), it)),
-              () -> usable.add(copy));
+      new LogicalSlots(host.local())
+          .obstacle(host.resources().slotFiles(), copy, slotsMax)
+          .ifPresentOrElse(failed::add, () -> usable.add(copy));
     }
     return Optional.of(new SlotFiles.Change(usable, plan.discard(), slotsMax))
         .filter(it -> !it.add().isEmpty() || !it.remove().isEmpty());
@@ -245,7 +239,11 @@ final class LogicalSlotKeeper {
     report(result.failures());
   }
 
-  private void report(List<String> current) {
+  private void report(List<String> failed) {
+    var current =
+        failed.isEmpty() && restartNeededSince.isPresent()
+            ? host.resources().slotFiles().skipped()
+            : failed;
     current.stream().filter(it -> !failures.contains(it)).forEach(LOG::warn);
     failures = current;
     problems.report(SUBJECT, current.stream().findFirst());

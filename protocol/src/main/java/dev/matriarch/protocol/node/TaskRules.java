@@ -45,7 +45,7 @@ final class TaskRules {
   /** Applies only when there is nothing else to do. */
   static Optional<Decision> restart(HaView view) {
     return view.task().equals(Optional.of(NodeTask.RESTART)) && isSettled(view)
-        ? Optional.of(new Stop(false, "an operator requested a restart"))
+        ? Optional.of(new Stop(false, "a restart was requested"))
         : Optional.empty();
   }
 

@@ -55,7 +55,7 @@ class TaskRulesTest extends HaPolicySpace {
     var view = view(PRIMARY, LEADS, HELD);
     view.task = Optional.of(NodeTask.RESTART);
     assertThat(HaPolicy.decide(view.build()))
-        .isEqualTo(new Decision.Stop(false, "an operator requested a restart"));
+        .isEqualTo(new Decision.Stop(false, "a restart was requested"));
     view.task = Optional.of(NodeTask.CONFIGURE);
     assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Configure.class);
   }

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -40,6 +41,8 @@ public final class SlotFiles {
   private final Path dataDir;
   private final AtomicReference<Optional<Change>> pending = new AtomicReference<>(Optional.empty());
 
+  private volatile List<String> skipped = List.of();
+
   public SlotFiles(Path dataDir) {
     this.dataDir = dataDir;
   }
@@ -48,12 +51,23 @@ public final class SlotFiles {
     pending.set(Optional.of(change));
   }
 
+  /** Why the last change did not add all its copies. */
+  public List<String> skipped() {
+    return skipped;
+  }
+
   public void cancel() {
+    skipped = List.of();
     pending.set(Optional.empty());
   }
 
   /** Why this copy would be unusable, or would keep PostgreSQL from starting. */
   public Optional<String> obstacle(Copy copy, int slotsMax) throws IOException {
+    return reason(copy, slotsMax)
+        .map(it -> "could not copy the logical replication slot %s: %s".formatted(copy.name(), it));
+  }
+
+  private Optional<String> reason(Copy copy, int slotsMax) throws IOException {
     var first = copy.firstWalFile().substring(TIMELINE_DIGITS);
     if (names(dataDir.resolve("pg_wal")).stream()
         .filter(SEGMENT.asMatchPredicate())
@@ -77,12 +91,18 @@ public final class SlotFiles {
         OwnedFile.syncDirectoryOf(directory(name));
       }
     }
+    var obstacles = new ArrayList<String>();
     for (var copy : change.get().add()) {
-      if (Files.notExists(directory(copy.name()))
-          && obstacle(copy, change.get().slotsMax()).isEmpty()) {
-        add(copy);
+      if (Files.notExists(directory(copy.name()))) {
+        var obstacle = obstacle(copy, change.get().slotsMax());
+        if (obstacle.isPresent()) {
+          obstacles.add(obstacle.get());
+        } else {
+          add(copy);
+        }
       }
     }
+    skipped = List.copyOf(obstacles);
   }
 
   private void add(Copy copy) throws IOException {

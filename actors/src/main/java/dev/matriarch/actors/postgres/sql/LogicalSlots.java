@@ -6,6 +6,7 @@ import dev.matriarch.actors.postgres.file.SlotFiles;
 import dev.matriarch.config.dynamic.ServerTraits;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.slot.LogicalPlan;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -13,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Takes the steps of a {@link LogicalPlan} on the local server, and reads slots from the leader.
@@ -82,6 +84,21 @@ public record LogicalSlots(PgConnection server) {
       }
     }
     return copies;
+  }
+
+  /**
+   * Why a restart of this standby would not give it the copy. A shutdown removes old WAL in a
+   * restartpoint, and nothing retains that WAL before the copy exists, so the restartpoint runs
+   * first.
+   */
+  public Optional<String> obstacle(SlotFiles files, SlotFiles.Copy copy, int slotsMax)
+      throws SQLException, IOException {
+    if (files.obstacle(copy, slotsMax).isEmpty()) {
+      try (var connection = server.open(PgConnection.SHORT_JOB, TIMEOUT)) {
+        Sql.execute(connection, "CHECKPOINT");
+      }
+    }
+    return files.obstacle(copy, slotsMax);
   }
 
   private interface Statement {

@@ -4,8 +4,10 @@ import dev.matriarch.actors.postgres.os.Latest;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
+import dev.matriarch.protocol.settings.SlotSettings;
 import dev.matriarch.protocol.slot.SlotNames;
 import dev.matriarch.protocol.status.NodeView;
+import dev.matriarch.protocol.store.key.StatusKey;
 import dev.matriarch.protocol.store.key.StoreChange;
 import dev.matriarch.protocol.store.key.StoreWrite;
 import java.util.List;
@@ -26,19 +28,35 @@ public record PatroniSlots(NodeId self, Latest<Optional<NodeView>> view) {
         write.changes().stream()
             .map(it ->
                 it instanceof StoreChange.Report(var status)
-                    ? new StoreChange.Report(status.with(positions(status.end())))
+                    ? new StoreChange.Report(withSlots(status))
                     : it)
             .toList());
   }
 
-  /** The restart position by slot name; this node's own slot is at {@code end}. */
+  private StatusKey withSlots(StatusKey status) {
+    var isPrimary = view.get().flatMap(it -> it.self().location()).isPresent();
+    var next = status.with(positions(status.end()));
+    return isPrimary ? next.withoutDroppedSlots() : next;
+  }
+
+  /** The position by slot name; this node's own slot is at {@code end}. */
   public Map<String, Lsn> positions(Lsn end) {
     var slots = new TreeMap<String, Lsn>();
-    view.get().map(it -> it.detail().slots()).stream()
-        .flatMap(List::stream)
-        .filter(ReplicationSlot::isPhysical)
-        .forEach(slot -> slot.restartLsn().ifPresent(it -> slots.put(slot.name(), it)));
+    view.get().ifPresent(it -> slots.putAll(positions(it.detail().slots(), it.settings().slots())));
     slots.put(SlotNames.of(self), end);
+    return slots;
+  }
+
+  /** Patroni advances its copy of a permanent logical slot to the confirmed position. */
+  static Map<String, Lsn> positions(List<ReplicationSlot> existing, SlotSettings settings) {
+    var slots = new TreeMap<String, Lsn>();
+    for (var slot : existing) {
+      var configured =
+          Optional.ofNullable(settings.logical().get(slot.name())).filter(it -> it.describes(slot));
+      var position =
+          slot.isPhysical() ? slot.restartLsn() : configured.flatMap(_ -> slot.confirmed());
+      position.ifPresent(it -> slots.put(slot.name(), it));
+    }
     return slots;
   }
 }

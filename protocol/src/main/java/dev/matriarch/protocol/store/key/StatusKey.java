@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * What the leader renews with its lease.
@@ -34,6 +35,12 @@ public record StatusKey(
 
   public StatusKey with(Map<String, Lsn> newSlots) {
     return new StatusKey(end, newSlots, retained, lease, timeline, unbound);
+  }
+
+  /** Patroni's standbys would keep a retained slot that has no position, and never advance it. */
+  public StatusKey withoutDroppedSlots() {
+    var kept = retained.stream().filter(slots::containsKey).collect(Collectors.toSet());
+    return new StatusKey(end, slots, kept, lease, timeline, unbound);
   }
 
   /** Of a leader whose PostgreSQL ends with its lease. */

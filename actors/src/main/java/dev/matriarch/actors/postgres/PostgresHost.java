@@ -255,12 +255,15 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
   public Outcome stop(boolean immediate) {
     return immediate
         ? new PgStop(dataDir(), PgStop.Mode.IMMEDIATE, IMMEDIATE_STOP_TIMEOUT).run()
-        : stopFast(List.of());
+        : stopFast(List.of(), PgStop.DRAIN);
   }
 
-  /** See {@link PgStop#run(List)}. After {@code pg_ctl_timeout} the shutdown becomes immediate. */
-  public Outcome stopFast(List<ReplicationSlot> slots) {
-    var fast = new PgStop(dataDir(), PgStop.Mode.FAST, settings().pgCtlTimeout()).run(slots);
+  /**
+   * See {@link PgStop#run(List, Duration)}. After {@code pg_ctl_timeout} the shutdown becomes
+   * immediate.
+   */
+  public Outcome stopFast(List<ReplicationSlot> slots, Duration drain) {
+    var fast = new PgStop(dataDir(), PgStop.Mode.FAST, settings().pgCtlTimeout()).run(slots, drain);
     return switch (fast) {
       case Outcome.Done done -> done;
       case Outcome.Failed cancelled when Thread.currentThread().isInterrupted() -> cancelled;

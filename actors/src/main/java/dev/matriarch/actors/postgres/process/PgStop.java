@@ -28,7 +28,7 @@ public record PgStop(Path dataDir, Mode mode, Duration timeout) {
   private static final Duration LOOK_EVERY = Duration.ofMillis(250);
 
   /** How long WAL senders may delay the shutdown checkpoint of a primary. */
-  private static final Duration DRAIN = Duration.ofSeconds(5);
+  public static final Duration DRAIN = Duration.ofSeconds(5);
 
   /** How PostgreSQL shuts down (PostgreSQL documentation, "Shutting Down the Server"). */
   public enum Mode {
@@ -46,18 +46,18 @@ public record PgStop(Path dataDir, Mode mode, Duration timeout) {
 
   /** Done means that no process of the server is left that a client could talk to. */
   public Outcome run() {
-    return run(List.of());
+    return run(List.of(), DRAIN);
   }
 
   /** As {@link #run()}, and names those of the server's slots that have blocked the shutdown. */
-  public Outcome run(List<ReplicationSlot> slots) {
+  public Outcome run(List<ReplicationSlot> slots, Duration drain) {
     var running = RunningPostmaster.find(dataDir);
     if (running.isEmpty()) {
       return withoutOrphans("PostgreSQL is not running");
     }
     var postmaster = running.get().process();
     var began = System.nanoTime();
-    var blockers = new SenderDrain(DRAIN, slots);
+    var blockers = new SenderDrain(drain, slots);
     postmaster.signal(mode.signal);
     postmaster.signal(PosixCalls.SIGCONT); // one that was frozen would never see the other
     try {

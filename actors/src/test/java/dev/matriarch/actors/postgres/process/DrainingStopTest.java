@@ -219,7 +219,8 @@ class DrainingStopTest {
     primary.execute("CREATE TABLE t AS SELECT 1 AS x");
 
     var stop = new PgStop(primary.dataDir(), PgStop.Mode.FAST, PgFixture.PATIENCE);
-    assertThat(detail(stop.run(primary.status().slots()))).endsWith("blocked by slot sub");
+    assertThat(detail(stop.run(primary.status().slots(), PgStop.DRAIN)))
+        .endsWith("blocked by slot sub");
     assertThat(control(primary).state()).isEqualTo(ControlData.State.SHUT_DOWN);
     assertThat(Lsn.parse(standby.query("SELECT pg_last_wal_receive_lsn()")))
         .isGreaterThan(control(primary).checkpoint().lsn());

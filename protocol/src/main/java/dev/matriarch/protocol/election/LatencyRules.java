@@ -40,10 +40,14 @@ final class LatencyRules {
     return turn.reached(deadline.plus(extra(turn)));
   }
 
-  /** Whether the candidate that this member votes for may still be finishing its election. */
+  /**
+   * Whether the candidate that this member votes for may still send its record. A longer wait would
+   * let a caretaker that repeats its change prevent every election.
+   */
   static boolean awaitsCandidate(Transition turn) {
     var ballot = turn.fencing.map(ElectionState.Fencing::ballot).orElse(turn.voter.promised());
     return !ballot.candidate().equals(turn.self())
+        && !ballot.equals(turn.voter.version().ballot())
         && turn.latency
             .beganAt(Latency.Kind.TERM, ballot.term())
             .filter(it -> !isOver(turn, it))

@@ -29,6 +29,18 @@ class LatencyRulesTest {
   }
 
   @Test
+  void aVoterWaitsForASlowCaretakerOnlyUntilItsRecordArrives() {
+    var node = Bench.following(C);
+    var ballot = Bench.ballot(6, B);
+    node.state = node.state.withSaveTime(Duration.ofSeconds(4));
+    node.hears(new ElectionMessage.Prepare(ballot, Optional.empty(), false));
+    assertThat(node.ticksAfter(5_000).state.standing()).isInstanceOf(ElectionRole.Idle.class);
+
+    node.hears(new ElectionMessage.Accept(Bench.value(ballot, 1, Bench.record(5, C, 3).inCare(6))));
+    assertThat(node.ticksAfter(1_000).state.standing()).isInstanceOf(ElectionRole.PreVoting.class);
+  }
+
+  @Test
   void aRoundWithoutAnyAnswerDoesNot() {
     var node = Bench.following(C).stands().ticksAfter(1_000).stands().ticksAfter(1_000);
     assertThat(node.state.standing()).isInstanceOf(ElectionRole.Idle.class);

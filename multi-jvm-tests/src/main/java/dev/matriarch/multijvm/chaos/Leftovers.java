@@ -20,8 +20,8 @@ public final class Leftovers {
   private static final Pattern KNOWN =
       Pattern.compile(
           "data|state|pgpass|lost[+]found|\\.s\\.PGSQL\\.[0-9]+(\\.lock)?"
-              + "|state/(voter\\.json(\\.lock)?|pgpass|control)"
-              + "|state/control/(guardian\\.(fifo|pid|log)|postgresql\\.log|reserved-timelines"
+              + "|state/(voter\\.json(\\.lock|\\.reserve)?|pgpass|control)"
+              + "|state/control/(guardian\\.(fifo|pid|log)|postgresql\\.log(\\.1)?|reserved-timelines"
               + "|synchronous-standby-names|member-slots)");
 
   private static final Pattern HALF_DONE =

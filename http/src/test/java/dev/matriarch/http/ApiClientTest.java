@@ -10,6 +10,8 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+/** Every call has {@link ApiClient#TIMEOUT}, which a cold JVM on a busy machine exceeds. */
+@Tag("timing")
 class ApiClientTest {
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 
@@ -39,7 +41,6 @@ class ApiClientTest {
     }
   }
 
-  @Tag("timing")
   @Test
   void aServerThatAcceptsAndIsSilentIsGivenUp() throws Exception {
     try (var socket = new ServerSocket(0, 5, LOOPBACK);

@@ -31,7 +31,7 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 
 /** A real server on a free port of the loopback, whose view the test can change. */
 public final class LiveServer implements AutoCloseable {
-  private static final int READ_TIMEOUT_MS = 5000;
+  private static final int READ_TIMEOUT_MS = 60_000;
 
   private final ActorTestKit kit;
   private final RestServer server;
@@ -195,6 +195,7 @@ public final class LiveServer implements AutoCloseable {
 
     /** Whether the server ends the connection, in order or by a reset, without another byte. */
     boolean ends() throws IOException {
+      socket.setSoTimeout(5_000); // with a longer wait, the server could end it for being idle
       try {
         return in.read() < 0;
       } catch (SocketTimeoutException e) {

@@ -24,11 +24,13 @@ class MutationTest {
   private static final Map<Mutation, Long> SEEDS = new EnumMap<>(Mutation.class);
 
   static {
-    SEEDS.put(Mutation.RESTORED_ON_A_USED_TIMELINE, 5L);
+    SEEDS.put(Mutation.DEMOTED_WITHOUT_WAITING, 12L);
+    SEEDS.put(Mutation.GUARDIAN_WITHOUT_MARGIN, 9L);
+    SEEDS.put(Mutation.RESTORED_ON_A_USED_TIMELINE, 9L);
     SEEDS.put(Mutation.REPLACED_DATA_COUNTS, 7L);
     SEEDS.put(Mutation.RESUMED_WITHOUT_A_PRIMARY, 4L);
     SEEDS.put(Mutation.GUARDIAN_TOLD_WHAT_REMAINS, 453L);
-    SEEDS.put(Mutation.PROMOTION_WITHOUT_LEAVE, 44L);
+    SEEDS.put(Mutation.PROMOTION_WITHOUT_LEAVE, 57L);
     SEEDS.put(Mutation.LOST_STORE_KEEPS_ITS_ID, 43L);
     SEEDS.put(Mutation.LEASE_FROM_THE_ANSWER, 108L);
     SEEDS.put(Mutation.LEASE_FROM_A_MINORITY, 76L);
@@ -40,12 +42,12 @@ class MutationTest {
     SEEDS.put(Mutation.RECOVERED_UNHEARD, 71L);
     SEEDS.put(Mutation.ACCEPTS_AN_OLDER_BALLOT, 173L);
     SEEDS.put(Mutation.OUTGOING_VOTERS_NOT_ASKED, 63L);
-    SEEDS.put(Mutation.MAXIMUM_LAG_IGNORED, 15L);
+    SEEDS.put(Mutation.MAXIMUM_LAG_IGNORED, 170L);
     SEEDS.put(Mutation.INHERITS_FROM_ONE_THAT_WROTE_NOTHING, 167L);
     SEEDS.put(Mutation.GOES_ON_DESPITE_ANOTHER_ELECTION, 192L);
-    SEEDS.put(Mutation.GRANTS_DESPITE_A_NEWER_PROMISE, 70L);
+    SEEDS.put(Mutation.GRANTS_DESPITE_A_NEWER_PROMISE, 167L);
     SEEDS.put(Mutation.BETTER_WAL_NOT_FETCHED, 409L);
-    SEEDS.put(Mutation.FETCHED_UNDER_A_NEWER_PROMISE, 290L);
+    SEEDS.put(Mutation.FETCHED_UNDER_A_NEWER_PROMISE, 1001L);
     SEEDS.put(Mutation.FOLLOWS_UNMEASURED, 4L);
     SEEDS.put(Mutation.LOST_STORE_KEEPS_ITS_DATA, 733L);
     SEEDS.put(Mutation.STREAMED_TIMELINE_FORGOTTEN, 33L);
@@ -69,7 +71,7 @@ class MutationTest {
     SEEDS.put(Mutation.DRIFT_NOT_SUBTRACTED, 3L);
     SEEDS.put(Mutation.NO_GRANT_ON_ACCEPT, 4L);
     SEEDS.put(Mutation.NO_SILENCE_AFTER_RESTART, 2L);
-    SEEDS.put(Mutation.DOES_NOT_STAND_AGAIN, 113L);
+    SEEDS.put(Mutation.DOES_NOT_STAND_AGAIN, 128L);
     SEEDS.put(Mutation.FOUNDED_BESIDE_DATA, 10L);
     SEEDS.put(Mutation.PROMISE_NOT_SAVED, 327L);
     SEEDS.put(Mutation.OWN_RECORD_ADOPTED, 9L);
@@ -79,7 +81,7 @@ class MutationTest {
     SEEDS.put(Mutation.WINNER_DOES_NOT_JOIN, 36L);
     SEEDS.put(Mutation.PROMOTED_WITHOUT_THE_SETTING, 108L);
     SEEDS.put(Mutation.FULL_REPLAY_NOT_AWAITED, 4L);
-    SEEDS.put(Mutation.HAND_PROMOTED_DATA_COUNT, 1L);
+    SEEDS.put(Mutation.HAND_PROMOTED_DATA_COUNT, 29L);
     SEEDS.put(Mutation.CHILD_STAYS_WITH_ITS_PARENT, 1L);
     SEEDS.put(Mutation.RECORD_BEFORE_POSTGRES, 18L);
     SEEDS.put(Mutation.POSTGRES_BEFORE_RECORD, 8L);

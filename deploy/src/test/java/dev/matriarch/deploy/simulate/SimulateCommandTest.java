@@ -77,7 +77,7 @@ final class SimulateCommandTest {
 
   @Test
   void walksThatGoWellAreCounted() {
-    var ran = simulate("--seeds", "5", "--seed", "20");
+    var ran = simulate("--seeds", "5", "--seed", "10");
 
     assertThat(ran.status()).isZero();
     assertThat(ran.out())

@@ -30,6 +30,9 @@ class UpgradeFaultsTest {
   private UpgradedCluster upgraded;
   private TestCluster cluster;
 
+  /** The end of the log before the last request, whose first activity may precede its answer. */
+  private int requestMark;
+
   @AfterEach
   void end() {
     upgraded.close();
@@ -245,6 +248,7 @@ class UpgradeFaultsTest {
   /** Kills the command during the check. Returns the member that has kept the old data. */
   private JvmNode upgradeWithoutTerminal(JvmNode leader) throws IOException {
     var kept = cluster.others(leader).getLast();
+    requestMark = leader.logMark();
     var command = leader.terminal("upgrade", "--to", "17", "--keep", kept.name(), "--force");
     try (var terminal = command.start(cluster.logs().resolve("terminal.log"))) {
       awaitActivity(leader, "rehearsing");
@@ -262,7 +266,8 @@ class UpgradeFaultsTest {
         .toArray();
   }
 
-  private static void request(JvmNode node, String step, JsonNode status) {
+  private void request(JvmNode node, String step, JsonNode status) {
+    requestMark = node.logMark();
     var body = "{\"step\": \"%s\", \"id\": %s}".formatted(step, status.path("id"));
     var answer = node.rest().post("/upgrade", body, TestCluster.PATIENCE);
     assertThat(answer.status()).as(answer.body()).isEqualTo(200);
@@ -281,7 +286,8 @@ class UpgradeFaultsTest {
     return leader;
   }
 
-  private static void begin(JvmNode leader, int to) {
+  private void begin(JvmNode leader, int to) {
+    requestMark = leader.logMark();
     var body = "{\"step\": \"check\", \"confirm\": true, \"to\": %d}".formatted(to);
     var answer = leader.rest().post("/upgrade", body, TestCluster.PATIENCE);
     assertThat(answer.status()).as(answer.body()).isEqualTo(200);
@@ -306,9 +312,8 @@ class UpgradeFaultsTest {
   }
 
   private void awaitActivity(JvmNode node, String activity) {
-    var mark = node.logMark();
-    spinUntil(
-        () -> node.logSince(mark).stream().anyMatch(it -> it.contains("upgrade: " + activity)));
+    spinUntil(() ->
+        node.logSince(requestMark).stream().anyMatch(it -> it.contains("upgrade: " + activity)));
   }
 
   /** A step may last less than the interval of {@code await}. The wait includes the check. */

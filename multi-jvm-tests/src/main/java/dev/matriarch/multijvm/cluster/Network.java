@@ -337,7 +337,8 @@ public final class Network implements AutoCloseable {
     return processesIn(clients());
   }
 
-  private static long[] processesIn(String namespace) {
+  /** Excludes {@link #nft} by the lock: a fault that kills or freezes a host would hit it too. */
+  private static synchronized long[] processesIn(String namespace) {
     return OsProcess.run(List.of("ip", "netns", "pids", namespace))
         .lines()
         .map(String::strip)
@@ -347,7 +348,9 @@ public final class Network implements AutoCloseable {
   }
 
   private void nft(int node, String command) {
-    OsProcess.require(List.of("ip", "netns", "exec", namespace(node), "nft", command));
+    synchronized (Network.class) {
+      OsProcess.require(List.of("ip", "netns", "exec", namespace(node), "nft", command));
+    }
   }
 
   private String host(int node) {

@@ -243,10 +243,12 @@ final class SwitchoverRules {
         instance instanceof Instance.Killed
             || (instance instanceof Instance.Stopped(_, _, var how)
                 && how == Instance.Shutdown.PRIMARY_UNCLEAN);
-    // The exit of many sessions can take all CPUs for seconds, and canceling would not save them.
+    // A successor that falls silent during the stop gets longer: the exit of many sessions can take
+    // all CPUs for seconds, and canceling would not save them.
     var isLost =
         turn.node().isLost(successor, turn.now)
             && (!turn.handover.get().isDue()
+                || turn.node().isLost(successor, current.since())
                 || turn.election
                     .present()
                     .isLost(successor, turn.dynamic.detection().suspicion(), turn.now));

@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,7 +43,7 @@ public record ReplacedData(PostgresHost host, NodeView view, Choice isReplaced) 
   /**
    * Fails unless this member runs on the cluster's data, so that it never deletes its only copy.
    */
-  private List<String> deletable() throws IOException {
+  private List<Deletion> deletable() throws IOException {
     if (view.self().state() != PgState.RUNNING
         || !view.record().orElseThrow().isOfGeneration(host.generationFile().read())) {
       throw new StepFailure(
@@ -52,32 +51,39 @@ public record ReplacedData(PostgresHost host, NodeView view, Choice isReplaced) 
     }
     var begun =
         new MoveAside(host.dataDir())
-            .earlier().stream().filter(it -> it.toString().endsWith(MoveAside.DELETING));
-    return Stream.concat(begun, all().stream()).map(Path::toString).toList();
+            .earlier().stream()
+                .filter(it -> it.toString().endsWith(".replaced" + MoveAside.DELETING));
+    var deletions = new ArrayList<Deletion>();
+    for (var directory : Stream.concat(begun, all().stream()).toList()) {
+      deletions.add(Deletion.of(directory, host.dataDir()));
+    }
+    return deletions;
   }
 
   /** The response of the step {@code replaced}. */
   public String json() throws IOException {
     var json = JsonNodeFactory.instance.objectNode();
-    deletable().forEach(json.putArray("directories")::add);
+    var directories = json.putArray("directories");
+    var kept = json.putArray("kept");
+    for (var deletion : deletable()) {
+      deletion.deleted().forEach(it -> directories.add(it.toString()));
+      deletion.kept().forEach(it -> kept.add(it.toString()));
+    }
     return json.toString();
   }
 
   /** Deletes nothing unless all are such directories. */
   public void delete(List<String> directories) throws IOException {
-    var known = deletable();
-    for (var directory : directories) {
-      if (!known.contains(directory)) {
-        throw new StepFailure("%s is not data that this command has replaced".formatted(directory));
-      }
-      var running = RunningPostmaster.in(Path.of(directory));
+    var named = Deletion.named(deletable(), directories);
+    for (var deletion : named) {
+      var running = RunningPostmaster.in(deletion.directory());
       if (running.isPresent()) {
         throw new StepFailure(running.get());
       }
     }
-    for (var directory : Set.copyOf(directories)) {
-      MoveAside.discard(Path.of(directory));
-      LOG.warn("deleted {}, as requested", directory);
+    for (var deletion : named) {
+      MoveAside.discard(deletion.directory());
+      deletion.deleted().forEach(it -> LOG.warn("deleted {}, as requested", it));
     }
   }
 }

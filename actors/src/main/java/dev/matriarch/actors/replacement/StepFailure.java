@@ -3,6 +3,7 @@ package dev.matriarch.actors.replacement;
 import dev.matriarch.actors.backup.PgBackRest;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.sql.SQLException;
+import java.util.List;
 
 /** A step of a restore or an upgrade did not succeed; the message is for the operator. */
 public final class StepFailure extends RuntimeException {
@@ -15,6 +16,13 @@ public final class StepFailure extends RuntimeException {
   public static void unless(Outcome outcome) {
     if (outcome instanceof Outcome.Failed(var reason)) {
       throw new StepFailure(reason);
+    }
+  }
+
+  /** Fails with one line for each problem. */
+  public static void ifAny(List<String> problems) {
+    if (!problems.isEmpty()) {
+      throw new StepFailure(String.join("\n", problems));
     }
   }
 

@@ -11,6 +11,7 @@ import dev.matriarch.actors.postgres.file.OwnedFile;
 import dev.matriarch.actors.postgres.file.TimelineNumbers;
 import dev.matriarch.actors.postgres.os.OsUser;
 import dev.matriarch.actors.postgres.process.PgStart;
+import dev.matriarch.actors.replacement.DataLayout;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.protocol.restore.RestorePlan;
 import java.io.IOException;
@@ -77,10 +78,7 @@ record RestoreDirectory(PostgresHost host, RestorePlan plan) {
           "the restore needs about %d MB beside %s, and %d MB are free. Free some space, or use --on with another member."
               .formatted(bytes / MEGABYTE, host.dataDir(), free / MEGABYTE));
     }
-    var place = DirectorySwap.place(host.dataDir());
-    if (Files.exists(place) && !stores.contains(Files.getFileStore(place))) {
-      problems.add("%s is a mount point, and cannot be renamed".formatted(place));
-    }
+    DataLayout.problems(host.dataDir()).stream().filter(it -> !problems.contains(it)).forEach(problems::add);
     if (path().resolve(".s.PGSQL.5432").toString().length() > SOCKET_PATH_MAX) {
       problems.add("the path %s is too long to hold a socket".formatted(path()));
     }
@@ -151,13 +149,14 @@ record RestoreDirectory(PostgresHost host, RestorePlan plan) {
   /** PostgreSQL must not be running in it. */
   void delete() throws IOException {
     if (Files.exists(path())) {
-      MoveAside.delete(path());
-      // They are not linked yet if the copy was interrupted.
-      for (var directory : all()) {
-        if (DurableFiles.isEmptyOrAbsent(directory)) {
-          Files.deleteIfExists(directory);
-        }
-      }
+      // The agent has created them, but an interrupted copy may not have linked them yet.
+for (var directory : all()) {
+ if (!directory.equals(path()) && Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)) {
+  DurableFiles.deleteContent(directory);
+  DurableFiles.delete(directory);
+ }
+}
+MoveAside.delete(path());
     }
   }
 

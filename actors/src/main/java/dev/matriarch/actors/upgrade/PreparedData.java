@@ -1,11 +1,11 @@
 package dev.matriarch.actors.upgrade;
 
 import dev.matriarch.actors.postgres.PostgresHost;
+import dev.matriarch.actors.postgres.data.DataIdentity;
 import dev.matriarch.actors.postgres.data.DirectorySwap;
 import dev.matriarch.actors.postgres.data.MoveAside;
 import dev.matriarch.actors.postgres.file.DurableFiles;
 import dev.matriarch.actors.postgres.os.NodeInbox;
-import dev.matriarch.actors.postgres.process.ControlData;
 import dev.matriarch.actors.postgres.process.ControlFile;
 import dev.matriarch.actors.postgres.process.PgVersion;
 import dev.matriarch.actors.replacement.StepFailure;
@@ -137,15 +137,12 @@ public final class PreparedData {
   }
 
   /** Whether an upgrade has replaced the data in {@code directory}. */
-  static boolean isOfEarlierVersion(Path directory, ClusterRecord record) {
-    var identifier = ControlFile.read(directory).map(ControlData::systemIdentifier);
+  static boolean isOfEarlierVersion(Path directory, ClusterRecord record) throws IOException {
+    var identifier = DataIdentity.of(directory).map(DataIdentity::systemIdentifier);
     return record
         .generation()
         .filter(it -> PgVersion.majorOf(directory).orElse(it.major()) < it.major())
-        .filter(it ->
-            identifier
-                .map(it.formerIdentifiers()::contains)
-                .orElseGet(() -> Files.exists(directory.resolve(CONTROL + ".old"))))
+        .filter(it -> identifier.filter(it.formerIdentifiers()::contains).isPresent())
         .isPresent();
   }
 }

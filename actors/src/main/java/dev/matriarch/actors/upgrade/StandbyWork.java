@@ -22,6 +22,8 @@ record StandbyWork(PostgresHost host) {
 
   void prepare(UpgradePlan plan) throws IOException {
     UpgradeDirectories.deleteAll(host);
+// The confirmation can come long after the check.
+StepFailure.ifAny(UpgradeDirectories.of(host, plan.suffix()).problems());
     ConfPlace.of(host.settings()).copyForVersion(plan.to());
     // The restartpoint in the outage then has little to write.
     checkpoint();

@@ -7,6 +7,7 @@ import dev.matriarch.actors.postgres.file.DurableFiles;
 import dev.matriarch.actors.postgres.file.FileOwner;
 import dev.matriarch.actors.postgres.file.GenerationFile;
 import dev.matriarch.actors.postgres.os.PgCommand;
+import dev.matriarch.actors.replacement.DataLayout;
 import dev.matriarch.actors.replacement.StepFailure;
 import java.io.IOException;
 import java.io.InputStream;
@@ -63,20 +64,9 @@ record UpgradeDirectories(Path data, String suffix) {
   }
 
   List<String> problems() throws IOException {
-    var problems = new ArrayList<String>();
-    var links = MoveAside.linksIn(data);
-    for (var directory : Stream.concat(Stream.of(data), links.values().stream()).toList()) {
-      var parent = DurableFiles.parentOf(directory);
-      if (!Files.isWritable(parent)) {
-        problems.add("the agent cannot create a directory in " + parent);
-      } else if (!Files.getAttribute(parent, "unix:dev")
-          .equals(Files.getAttribute(directory, "unix:dev"))) {
-        problems.add(
-            "%s is a mount point, and cannot be renamed. Move its files into a subdirectory."
-                .formatted(directory));
-      }
-    }
-    list(data.resolve("pg_tblspc")).stream()
+    var problems = new ArrayList<>(DataLayout.problems(data));
+var links = MoveAside.linksIn(data);
+list(data.resolve("pg_tblspc")).stream()
         .filter(it -> !links.containsKey(it))
         .forEach(it ->
             problems.add(
@@ -151,6 +141,7 @@ record UpgradeDirectories(Path data, String suffix) {
       new MoveAside(place)
           .earlier().stream()
               .filter(it -> it.toString().matches(".*\\.%s(%s)?".formatted(REASON, WORK)))
+.filter(it -> Files.isDirectory(it, LinkOption.NOFOLLOW_LINKS))
               .forEach(left::add);
     }
     if (!left.isEmpty()) {

@@ -173,7 +173,7 @@ class RestoreTest extends WithPgBackRest {
 
     node.execute("ALTER SYSTEM SET work_mem = '7MB'");
     node.operate("restore", "--to", time, "--force");
-    assertThat(node.operate("restore", "--finish", "--force")).contains("deleted 1 directory");
+    assertThat(node.operate("restore", "--finish", "--force")).contains("deleted 3 directories");
     assertThat(kept()).isEmpty();
     assertThat(node.query(ROWS)).containsExactly("1,2");
     assertThat(node.query("SHOW work_mem")).containsExactly("7MB");

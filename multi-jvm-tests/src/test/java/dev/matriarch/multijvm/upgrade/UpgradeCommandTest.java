@@ -254,7 +254,7 @@ class UpgradeCommandTest {
                 UncheckedFiles.read(node.folder().resolve("changes")).contains("n[integer]:4711"));
       }
 
-      assertThat(node.operate("upgrade", "--finish", "--force")).contains("deleted 1 directory");
+      assertThat(node.operate("upgrade", "--finish", "--force")).contains("deleted 2 directories");
       upgraded.requireIntact(18);
       assertThat(upgraded.beside(".*\\.replaced")).isEmpty();
       assertThat(node.query("SELECT sum(n) FROM t")).containsExactly("4712");

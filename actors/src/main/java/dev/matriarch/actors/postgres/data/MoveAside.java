@@ -51,18 +51,23 @@ public record MoveAside(Path dataDir, Set<Path> shared) {
   }
 
   /**
-   * Deletes a data directory whose name has a {@link #suffix}, and the linked directories that have
-   * the same one. Any other may be in use.
+   * The linked directories that have the same {@link #suffix} as the data directory. {@link #run}
+   * records them by rewriting the links; any other may be in use.
    */
-  public static void delete(Path directory) throws IOException {
+  public static List<LinkedDirectory> movedWith(Path directory) throws IOException {
     var suffix = requireSuffix(directory).replace(DELETING, "");
-    var all = new ArrayList<>(linksIn(directory).values());
-    all.removeIf(it -> !it.toString().endsWith(suffix));
-    all.add(directory);
-    for (var each : all) {
-      DurableFiles.deleteContent(each);
-      DurableFiles.delete(each);
+    return LinkedDirectory.of(directory).stream()
+        .filter(it -> it.target().toString().endsWith(suffix))
+        .toList();
+  }
+
+  /** Deletes a data directory, and its own files in the directories {@link #movedWith} it. */
+  public static void delete(Path directory) throws IOException {
+    for (var linked : movedWith(directory)) {
+      linked.deleteOwn();
     }
+    DurableFiles.deleteContent(directory);
+    DurableFiles.delete(directory);
   }
 
   /**

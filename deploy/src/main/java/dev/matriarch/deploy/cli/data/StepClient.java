@@ -10,6 +10,7 @@ import dev.matriarch.deploy.cli.client.ClusterReport.Member;
 import dev.matriarch.deploy.cli.client.Consent;
 import java.io.PrintWriter;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -47,15 +48,21 @@ record StepClient(AgentClient agents, String path) {
   void finish(List<Member> members, String heading, Consent consent, PrintWriter out) {
     var failure = "could not delete the replaced data";
     var found = new LinkedHashMap<Member, List<String>>();
+    var kept = new ArrayList<String>();
     for (var member : members) {
-      var listed = require(member, "replaced", Map.of(), failure).path("directories");
-      found.put(member, listed.valueStream().map(JsonNode::asText).toList());
+      var listed = require(member, "replaced", Map.of(), failure);
+      found.put(member, listed.path("directories").valueStream().map(JsonNode::asText).toList());
+      listed.path("kept").forEach(it -> kept.add("  %s: %s".formatted(member.name(), it.asText())));
     }
     var count = found.values().stream().mapToInt(List::size).sum();
     if (count > 0) {
       out.println(heading);
       found.forEach(
           (member, all) -> all.forEach(it -> out.printf("  %s: %s%n", member.name(), it)));
+      if (!kept.isEmpty()) {
+        out.println("These files do not belong to the cluster, and are kept:");
+        kept.forEach(out::println);
+      }
       consent.require(
           "Are you sure you want to delete them?", "Aborting, nothing was deleted", out);
     }

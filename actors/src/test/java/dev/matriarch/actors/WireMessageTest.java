@@ -129,7 +129,7 @@ class WireMessageTest {
         new PreparedUpgrade(new RecordChange.Replace(7, "8002", 17, 1, List.of(A)), POSITION);
     var calls =
         List.of(
-            new PeerCall.Status(),
+            new PeerCall.Status(Optional.of(true)),
             new PeerCall.Check(plan),
             new PeerCall.Prepare(plan),
             new PeerCall.Replay(POSITION),

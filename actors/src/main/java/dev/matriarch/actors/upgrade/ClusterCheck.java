@@ -59,7 +59,10 @@ record ClusterCheck(
     var problems = new ArrayList<>(UpgradePolicy.problems(view, plan));
     var notes = new ArrayList<String>();
     problems.addAll(ServerFacts.query(host, STATE));
-    var logical =
+    var lacksLinks = UpgradePolicy.keepProblem(view, plan).isPresent();
+MemberFacts.unlinkable(host, links).forEach((member, reason) ->
+ (lacksLinks || plan.linked().contains(member) ? problems : notes).add("%s cannot link its table files: %s".formatted(member, reason)));
+var logical =
         plan.from() < FIRST_KEEPING_LOGICAL ? ServerFacts.query(host, LOGICAL) : List.<String>of();
     if (!logical.isEmpty()) {
       var loss =

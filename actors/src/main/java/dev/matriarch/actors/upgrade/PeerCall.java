@@ -6,6 +6,7 @@ import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.PreparedUpgrade;
 import dev.matriarch.protocol.upgrade.UpgradePlan;
 import java.util.List;
+import java.util.Optional;
 
 /** What the leader asks of a member during an upgrade. A field is only ever added. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "t")
@@ -19,8 +20,16 @@ import java.util.List;
   @JsonSubTypes.Type(value = PeerCall.CleanUp.class, name = "clean-up")
 })
 public sealed interface PeerCall {
-  /** Answered with the name of the member's step, or with no text. */
-  record Status() implements PeerCall {}
+  /**
+   * Answered with the name of the member's step, or with no text.
+   *
+   * @param wantsFacts answered with {@link MemberFacts} instead, except by an earlier agent
+   */
+  record Status(Optional<Boolean> wantsFacts) implements PeerCall {
+    public Status() {
+      this(Optional.empty());
+    }
+  }
 
   /** Fails with one line for each problem. */
   record Check(UpgradePlan plan) implements PeerCall {}

@@ -18,12 +18,14 @@ import java.util.Base64;
 
 /** What a member does for the leader's {@link Conversion}. All calls block. */
 record StandbyWork(PostgresHost host) {
+  static final String OTHER_CHECKSUMS = "its data_checksums setting differs from the leader's.";
+
   private static final Duration POLL_EVERY = Duration.ofMillis(50);
 
   void prepare(UpgradePlan plan) throws IOException {
     UpgradeDirectories.deleteAll(host);
-// The confirmation can come long after the check.
-StepFailure.ifAny(UpgradeDirectories.of(host, plan.suffix()).problems());
+    // The confirmation can come long after the check.
+    StepFailure.ifAny(UpgradeDirectories.of(host, plan.suffix()).problems());
     ConfPlace.of(host.settings()).copyForVersion(plan.to());
     // The restartpoint in the outage then has little to write.
     checkpoint();
@@ -74,6 +76,12 @@ StepFailure.ifAny(UpgradeDirectories.of(host, plan.suffix()).problems());
     }
     var directories = UpgradeDirectories.of(host, call.plan().suffix());
     new Parcel(directories).unpack();
+    // Replication works across this difference, but pages without checksums would be unreadable.
+    var converted = Programs.of(host, call.plan().to()).control(directories.next());
+    if (converted.dataChecksums()
+        != Programs.of(host, call.plan().from()).control(host.dataDir()).dataChecksums()) {
+      throw new StepFailure(OTHER_CHECKSUMS);
+    }
     directories.complete(call.plan().id());
     return directories;
   }

@@ -141,8 +141,10 @@ public final class Upgrades {
             });
         var suffix = MoveAside.suffix(UpgradeDirectories.REASON, LocalDateTime.now(ZoneOffset.UTC));
         var id = new SecureRandom().nextLong(1, Long.MAX_VALUE);
+        var unlinkable = MemberFacts.unlinkable(host, links).keySet();
         start(
-            UpgradeState.of(UpgradePolicy.plan(view, options, id, suffix), Step.CHECKING),
+            UpgradeState.of(
+                UpgradePolicy.plan(view, options, id, suffix, unlinkable), Step.CHECKING),
             isConfirmed);
       }
       case UpgradeRequest.Confirm(var id) -> {
@@ -188,7 +190,10 @@ public final class Upgrades {
   private String answer(PeerCall call) throws IOException, SQLException, InterruptedException {
     var standby = new StandbyWork(host);
     switch (call) {
-      case PeerCall.Status() -> {
+      case PeerCall.Status(var wantsFacts) -> {
+        if (wantsFacts.orElse(false)) {
+          return MemberFacts.of(host).json();
+        }
         return job.map(it -> it.state().step().name()).orElse("");
       }
       case PeerCall.Check(var plan) -> check(plan);

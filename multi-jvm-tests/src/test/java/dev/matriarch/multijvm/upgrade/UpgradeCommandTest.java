@@ -263,6 +263,31 @@ class UpgradeCommandTest {
     }
   }
 
+  @Test
+  void aStandbyWithoutTheChecksumsOfTheLeaderIsCloned() throws IOException {
+    try (var upgraded =
+        new UpgradedCluster(
+            TestCluster.onLoopback("upgrade-checksums", 3, UpgradedCluster.strict()), "15", "17")) {
+      var leader = upgraded.start();
+      var other = upgraded.cluster.others(leader).getLast();
+      other.stop(TestCluster.PATIENCE);
+      upgraded.asOwner(
+          PostgresPrograms.of("15").path("pg_checksums"), "--disable", other.dataDir().toString());
+      other.start();
+      upgraded.awaitWhole();
+      upgraded.beginWrites();
+
+      assertThat(leader.operate("upgrade", "--to", "17", "--keep", "none", "--check"))
+          .contains(other + " is cloned afterwards", "data_checksums");
+      assertThat(leader.operate("upgrade", "--to", "17", "--keep", "none", "--force"))
+          .contains("Success");
+
+      upgraded.requireIntact(17);
+      assertThat(leader.operate("upgrade", "--finish", "--force"))
+          .contains("deleted 3 directories");
+    }
+  }
+
   private static void moveWal(UpgradedCluster upgraded, JvmNode node) throws IOException {
     node.stop(TestCluster.PATIENCE);
     var wal = Files.move(node.dataDir().resolve("pg_wal"), node.folder().resolve("wal"));

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.upgrade;
 
+import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.AcceptDataPolicy;
 import dev.matriarch.protocol.operator.request.UpgradeRequest;
 import dev.matriarch.protocol.postgres.PgRole;
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** Assigns the members their parts in an upgrade. Problems are sentences for the operator. */
@@ -39,13 +41,29 @@ public final class UpgradePolicy {
     return view.self().serverVersion().orElseThrow() / 10_000;
   }
 
-  /** By default, the standby that is least fit to lead is kept. There must be no obstacle. */
+  /** For members that all have equivalent table files. */
   public static UpgradePlan plan(
       NodeView view, UpgradeRequest.Options options, long id, String suffix) {
+    return plan(view, options, id, suffix, Set.of());
+  }
+
+  /**
+   * By default, a standby that must be cloned anyway is kept, or else the one that is least fit to
+   * lead. There must be no obstacle.
+   *
+   * @param unlinkable members whose table files differ from the leader's, as in their checksums
+   */
+  public static UpgradePlan plan(
+      NodeView view,
+      UpgradeRequest.Options options,
+      long id,
+      String suffix,
+      Set<NodeId> unlinkable) {
     var standbys =
         standbys(view)
             .sorted(
-                Comparator.comparingInt((MemberStatus it) -> it.tags().failoverPriority())
+                Comparator.comparing((MemberStatus it) -> !unlinkable.contains(it.node()))
+                    .thenComparingInt(it -> it.tags().failoverPriority())
                     .thenComparingInt(it -> it.tags().syncPriority())
                     .thenComparing(it ->
                         view.record().flatMap(ClusterRecord::sync).filter(it::isIn).isPresent()))
@@ -55,7 +73,11 @@ public final class UpgradePolicy {
         standbys.stream()
             .filter(it -> options.keep().orElse(it.value()).equals(it.value()))
             .findFirst();
-    var linked = standbys.stream().filter(it -> !kept.equals(Optional.of(it))).sorted().toList();
+    var linked =
+        standbys.stream()
+            .filter(it -> !kept.equals(Optional.of(it)) && !unlinkable.contains(it))
+            .sorted()
+            .toList();
     return new UpgradePlan(id, suffix, major(view), options, view.self().node(), linked, kept);
   }
 

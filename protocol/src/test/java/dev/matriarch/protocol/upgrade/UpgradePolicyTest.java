@@ -12,6 +12,7 @@ import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -87,5 +88,16 @@ class UpgradePolicyTest {
         .singleElement()
         .asString()
         .contains("c is unreachable");
+  }
+
+  @Test
+  void aStandbyWithOtherTableFilesIsNeverLinked() {
+    var view = view(new One(B), new One(C).tags(Map.of("nofailover", true)));
+    var usual = UpgradePolicy.plan(view, plan(view).options(), 1, "", Set.of(B));
+    var keepNone = UpgradePolicy.plan(view, plan(view, "none").options(), 1, "", Set.of(B));
+
+    assertThat(usual.kept()).contains(B);
+    assertThat(usual.linked()).containsExactly(C);
+    assertThat(keepNone.linked()).containsExactly(C);
   }
 }

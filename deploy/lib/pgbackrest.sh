@@ -18,6 +18,7 @@ from_debian() {
   unpack_link "$work/new/pgbackrest"
 }
 
+unpack_probe=version
 unpack_for pgBackRest "$version"
 [[ -x $target/pgbackrest ]] || unpack_once "$target/pgbackrest" from_debian
 echo "$target/pgbackrest"

@@ -30,7 +30,7 @@ unpack_once() {
   chmod -R go+rX "$work/new"
   rm -rf "$target"
   mv "$work/new" "$target"
-  "$1" --version >&2 || { rm -rf "$target"; die 'its binaries do not run on this machine'; }
+  "$1" "${unpack_probe:---version}" >&2 || { rm -rf "$target"; die 'its binaries do not run on this machine'; }
 }
 
 # unpack_debian PACKAGE RELEASE... extracts the package and its libraries into $work/tree, from the mirror that this host's apt uses.

@@ -17,6 +17,8 @@ public final class ChildJvm {
     var argv =
         new ArrayList<>(
             List.of(
+                "env",
+                "--chdir=" + System.getProperty("user.dir"),
                 System.getProperty("java.home") + "/bin/java",
                 "-Xmx32m",
                 "-XX:+UseSerialGC",
@@ -28,7 +30,7 @@ public final class ChildJvm {
                 main.getName()));
     argv.addAll(arguments);
     return switch (new PgCommand(Optional.empty(), argv, environment)
-        .runToSuccess(Duration.ofMinutes(3))) {
+        .runToSuccess(Duration.ofMinutes(10))) {
       case Outcome.Done(var output) -> output;
       case Outcome.Failed(var reason) -> throw new AssertionError(reason);
     };

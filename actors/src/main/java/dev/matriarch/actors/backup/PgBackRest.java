@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntConsumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -37,6 +38,9 @@ public record PgBackRest(PostgresHost host, String stanza) {
       Pattern.compile("^(?:[0-9A-F]{24}(?=-)|[0-9A-F]{8}\\.history$)", Pattern.MULTILINE);
 
   private static final Pattern TABLESPACE = Pattern.compile("(?m)^ +.* \\((\\d+)\\) => (/.*)$");
+
+  private static final Pattern TABLESPACE_FILE =
+      Pattern.compile("pg_tblspc/(\\d+)/.*[{,]\"size\":(\\d+)");
 
   /** A command failed; the message is public, so it never quotes pgBackRest. */
   public static final class Failure extends RuntimeException {
@@ -77,6 +81,30 @@ public record PgBackRest(PostgresHost host, String stanza) {
         .matcher(read(List.of(), "info", repository, "--set=" + backup.summary().label()))
         .results()
         .collect(Collectors.toMap(it -> it.group(1), it -> it.group(2)));
+  }
+
+  /** The size of each tablespace in a backup, by OID. Only its manifest has that. */
+  public Map<String, Long> tablespaceBytes(int repository, String label) {
+    var bytes = new ConcurrentHashMap<String, Long>();
+    var sum =
+        new PgCommand.Listener() {
+          @Override
+          public boolean isNews(String line) {
+            return false;
+          }
+
+          @Override
+          public void printed(String line) {
+            var file = TABLESPACE_FILE.matcher(line);
+            if (file.lookingAt()) {
+              bytes.merge(file.group(1), Long.parseLong(file.group(2)), Long::sum);
+            }
+          }
+        };
+    var options =
+        List.of("--repo=" + repository, "backup/%s/%s/backup.manifest".formatted(stanza, label));
+    var _ = run(List.of(), "repo-get", options, "error", READ_TIMEOUT, sum);
+    return bytes;
   }
 
   /**

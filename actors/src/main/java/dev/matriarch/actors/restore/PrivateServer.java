@@ -20,6 +20,7 @@ import dev.matriarch.actors.postgres.process.PostgresInstallation;
 import dev.matriarch.actors.postgres.process.RunningPostmaster;
 import dev.matriarch.actors.postgres.process.ServerProcesses;
 import dev.matriarch.actors.postgres.sql.Roles;
+import dev.matriarch.actors.replacement.DiskReserve;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
@@ -90,7 +91,7 @@ final class PrivateServer {
       throws IOException, SQLException, InterruptedException {
     var signal = directory.resolve(PgStart.STANDBY_SIGNAL);
     if (Files.notExists(signal)) {
-      start(recovery(dynamic), progress);
+      new RestoreDirectory(host, plan).guard(() -> start(recovery(dynamic), progress));
       try (var connection =
           host.local().openBySocket(directory, PgConnection.LONG_STATEMENT_TIMEOUT)) {
         StepFailure.unless(Roles.ensureWithSuperuser(connection, host.settings()));
@@ -141,12 +142,18 @@ final class PrivateServer {
     if (!plan.target().equals(RestoreTarget.LATEST)) {
       settings.put("recovery_target_time", plan.target());
     }
+    // The replay continues while no agent watches the disks.
+    var guard =
+        DiskReserve.SHELL_TEST.replace("%", "%%")
+            + " || { echo 'the disk is almost full' >&2; exit 126; }; ";
     // Status 1 means that the file is missing. Any other failure must not pass for the end.
     settings.put(
         PgConf.RESTORE_COMMAND,
-        ("pgbackrest --stanza=%s --pg1-path=\"$PWD\" --no-archive-async --log-level-console=warn"
-                + " archive-get %%f \"%%p\" || exit $(($? == 1 ? 1 : 126))")
-            .formatted(plan.stanza()));
+        guard
+            + ("pgbackrest --stanza=%s --pg1-path=\"$PWD\" --no-archive-async"
+                    + " --log-level-console=warn archive-get %%f \"%%p\" || exit $(($? == 1 ? 1 :"
+                    + " 126))")
+                .formatted(plan.stanza()));
     return settings;
   }
 

@@ -11,11 +11,12 @@ import dev.matriarch.actors.postgres.file.OwnedFile;
 import dev.matriarch.actors.postgres.file.TimelineNumbers;
 import dev.matriarch.actors.postgres.os.OsUser;
 import dev.matriarch.actors.postgres.process.PgStart;
+import dev.matriarch.actors.postgres.process.PgStop;
 import dev.matriarch.actors.replacement.DataLayout;
+import dev.matriarch.actors.replacement.DiskReserve;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.protocol.restore.RestorePlan;
 import java.io.IOException;
-import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -23,8 +24,9 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -36,8 +38,10 @@ import java.util.function.IntConsumer;
  */
 record RestoreDirectory(PostgresHost host, RestorePlan plan) {
   private static final String KEPT = ".restored";
-  private static final long MEGABYTE = 1 << 20;
   private static final int SOCKET_PATH_MAX = 107;
+
+  /** What a recovery keeps in {@code pg_wal} with the default {@code max_wal_size}. */
+  static final long WAL_BYTES = 1L << 30;
 
   /** They could name the paths of the running server, so the private server must not read them. */
   private static final List<String> SETTINGS = List.of("postgresql.conf", "postgresql.auto.conf");
@@ -57,37 +61,61 @@ record RestoreDirectory(PostgresHost host, RestorePlan plan) {
     return beside(DirectorySwap.place(host.dataDir()));
   }
 
-  /** Why {@code bytes} cannot be restored here. */
+  /** Why a backup of this size cannot be restored here. */
   List<String> problems(long bytes) throws IOException {
-    var problems = new ArrayList<String>();
-    var stores = new HashSet<FileStore>();
-    for (var directory : all()) {
-      var parent = DurableFiles.parentOf(directory);
-      if (!Files.isDirectory(parent) || !Files.isWritable(parent)) {
-        problems.add("the agent cannot create a directory in " + parent);
-      } else {
-        stores.add(Files.getFileStore(parent));
-      }
+    var problems = new ArrayList<>(DataLayout.problems(host.dataDir()));
+    all().stream()
+        .map(DurableFiles::parentOf)
+        .filter(it -> !Files.isDirectory(it) || !Files.isWritable(it))
+        .map(it -> "the agent cannot create a directory in " + it)
+        .filter(it -> !problems.contains(it))
+        .forEach(problems::add);
+    if (problems.isEmpty()) {
+      DiskReserve.shortages("the restore", needed(bytes))
+          .forEach(it -> problems.add(it + " Or use --on with another member."));
     }
-    var free = 0L;
-    for (var store : stores) {
-      free += store.getUsableSpace();
-    }
-    if (problems.isEmpty() && free < bytes) {
-      problems.add(
-          "the restore needs about %d MB beside %s, and %d MB are free. Free some space, or use --on with another member."
-              .formatted(bytes / MEGABYTE, host.dataDir(), free / MEGABYTE));
-    }
-    DataLayout.problems(host.dataDir()).stream().filter(it -> !problems.contains(it)).forEach(problems::add);
     if (path().resolve(".s.PGSQL.5432").toString().length() > SOCKET_PATH_MAX) {
       problems.add("the path %s is too long to hold a socket".formatted(path()));
     }
     return problems;
   }
 
+  private Map<Path, Long> needed(long bytes) throws IOException {
+    var needed = new HashMap<Path, Long>();
+    if (!plan.tablespaces().isEmpty()) {
+      var sizes =
+          new PgBackRest(host, plan.stanza()).tablespaceBytes(plan.repository(), plan.backup());
+      plan.tablespaces().forEach((oid, it) -> needed.put(Path.of(it), sizes.getOrDefault(oid, 0L)));
+    }
+    needed.put(path(), bytes - needed.values().stream().mapToLong(it -> it).sum());
+    needed.merge(walDirectory().orElse(path()), WAL_BYTES, Long::sum);
+    return needed;
+  }
+
+  /** Ends the work and deletes the copy if a disk runs short. */
+  void guard(DiskReserve.Work work) throws IOException, InterruptedException {
+    new DiskReserve(all())
+        .during(
+            work,
+            () -> {
+              StepFailure.unless(
+                  new PgStop(path(), PgStop.Mode.IMMEDIATE, PostgresHost.LOCAL_WORK).run());
+              delete();
+            });
+  }
+
   /** Replaces what an interrupted copy has left. */
   void copy(IntConsumer progress) throws IOException {
     delete();
+    try {
+      guard(() -> fill(progress));
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new StepFailure("the copy was canceled");
+    }
+  }
+
+  private void fill(IntConsumer progress) throws IOException {
     var owner = FileOwner.of(OsUser.of(host.dataDir()).switchTo());
     for (var directory : all()) {
       Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(mode()));
@@ -150,13 +178,13 @@ record RestoreDirectory(PostgresHost host, RestorePlan plan) {
   void delete() throws IOException {
     if (Files.exists(path())) {
       // The agent has created them, but an interrupted copy may not have linked them yet.
-for (var directory : all()) {
- if (!directory.equals(path()) && Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)) {
-  DurableFiles.deleteContent(directory);
-  DurableFiles.delete(directory);
- }
-}
-MoveAside.delete(path());
+      for (var directory : all()) {
+        if (!directory.equals(path()) && Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)) {
+          DurableFiles.deleteContent(directory);
+          DurableFiles.delete(directory);
+        }
+      }
+      MoveAside.delete(path());
     }
   }
 

@@ -29,9 +29,6 @@ import java.util.stream.Collectors;
 record RestorePlanner(PostgresHost host, NodeView view) {
   private static final int DEFAULT_SEGMENT_BYTES = 16 << 20;
 
-  /** What a recovery keeps in {@code pg_wal} at most, with the default {@code max_wal_size}. */
-  private static final long WAL_BYTES = 1L << 30;
-
   /**
    * Blocks while it reads the repository.
    *
@@ -63,7 +60,7 @@ record RestorePlanner(PostgresHost host, NodeView view) {
             data.orElseThrow().major(),
             MoveAside.suffix("restore", LocalDateTime.now(ZoneId.systemDefault())),
             pgBackRest.tablespaces(backup));
-    var problems = new RestoreDirectory(host, plan).problems(backup.bytes() + WAL_BYTES);
+    var problems = new RestoreDirectory(host, plan).problems(backup.bytes());
 
     RestoreRules.tablespaceProblem(tablespacesInUse(), plan.tablespaces().keySet(), timelines)
         .ifPresent(problems::add);

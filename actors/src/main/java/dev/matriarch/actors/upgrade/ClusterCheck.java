@@ -12,12 +12,10 @@ import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 
 /** The leader's check of an upgrade. It names all problems at once, and changes nothing. */
 record ClusterCheck(
@@ -60,24 +58,28 @@ record ClusterCheck(
     var notes = new ArrayList<String>();
     problems.addAll(ServerFacts.query(host, STATE));
     var lacksLinks = UpgradePolicy.keepProblem(view, plan).isPresent();
-MemberFacts.unlinkable(host, links).forEach((member, reason) ->
- (lacksLinks || plan.linked().contains(member) ? problems : notes).add("%s cannot link its table files: %s".formatted(member, reason)));
-var logical =
-        plan.from() < FIRST_KEEPING_LOGICAL ? ServerFacts.query(host, LOGICAL) : List.<String>of();
+    MemberFacts.unlinkable(host, links)
+        .forEach((member, reason) ->
+            (lacksLinks || plan.linked().contains(member) ? problems : notes)
+                .add("%s cannot link its table files: %s".formatted(member, reason)));
+    var logical = new Names();
+    if (plan.from() < FIRST_KEEPING_LOGICAL) {
+      ServerFacts.query(host, LOGICAL).forEach(logical::add);
+    }
     if (!logical.isEmpty()) {
       var loss =
           "Logical replication loses its state in an upgrade from PostgreSQL %d, and must be synchronized again: %s."
-              .formatted(plan.from(), names(logical));
+              .formatted(plan.from(), logical);
       if (plan.options().losesLogical()) {
         notes.add(loss);
       } else {
         problems.add(loss + " Use --lose-logical to accept that.");
       }
     }
-    var unlogged = ServerFacts.queryAllDatabases(host, UNLOGGED);
+    var unlogged = new Names();
+    ServerFacts.scanAllDatabases(host, UNLOGGED, unlogged::add);
     if (!unlogged.isEmpty()) {
-      notes.add(
-          "Unlogged tables will be empty, as after a switchover: %s.".formatted(names(unlogged)));
+      notes.add("Unlogged tables will be empty, as after a switchover: %s.".formatted(unlogged));
     }
     activity.accept("trying PostgreSQL %d on each member".formatted(plan.to()));
     var failures = checkMembers(view);
@@ -151,8 +153,27 @@ var logical =
     }
   }
 
-  private static String names(Collection<String> all) {
-    var shown = all.stream().limit(20).collect(Collectors.joining(", "));
-    return all.size() > 20 ? "%s and %d more".formatted(shown, all.size() - 20) : shown;
+  /** Keeps the first of any number of names. */
+  private static final class Names {
+    private static final int SHOWN_MAX = 20;
+    private final List<String> shown = new ArrayList<>();
+    private long more;
+
+    void add(String name) {
+      if (shown.size() < SHOWN_MAX) {
+        shown.add(name);
+      } else {
+        more++;
+      }
+    }
+
+    boolean isEmpty() {
+      return shown.isEmpty();
+    }
+
+    @Override
+    public String toString() {
+      return String.join(", ", shown) + (more > 0 ? " and %d more".formatted(more) : "");
+    }
   }
 }

@@ -79,7 +79,7 @@ final class Conversion {
         new ScratchCluster(
             Programs.of(host, plan.to()), facts, directories.next(), directories.work());
     next.create(directories.wal());
-    snapshot = new Snapshot(directories, ServerFacts.queryAllDatabases(host, Snapshot.RELATIONS));
+    snapshot = Snapshot.of(host, directories);
     old =
         new ScratchCluster(
             Programs.of(host, plan.from()), facts, snapshot.path(), directories.work());

@@ -3,25 +3,29 @@ package dev.matriarch.actors.upgrade;
 import dev.matriarch.actors.replacement.StepFailure;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.zip.Deflater;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import java.util.zip.ZipOutputStream;
 
 /**
- * The converted data without its table files, as a ZIP archive. Its last entry gives the old and
+ * The converted data without its table files, as ZIP entries. Its last entry gives the old and
  * the new path of each relation, so that a standby can link its own files as pg_upgrade did the
  * leader's.
  */
 record Parcel(UpgradeDirectories directories) {
   private static final String LINKS = "matriarch.links";
+private static final Pattern MAIN_FORK = Pattern.compile(".*/\\d+");
 
   Path path() {
     return directories.work().resolve("parcel.zip");
@@ -29,28 +33,40 @@ record Parcel(UpgradeDirectories directories) {
 
   void pack(Snapshot snapshot) throws IOException {
     var root = directories.next();
-    var links = new StringBuilder();
-    try (var zip = new ZipOutputStream(new BufferedOutputStream(Files.newOutputStream(path())));
-        var tree = Files.walk(root, FileVisitOption.FOLLOW_LINKS)) {
-      zip.setLevel(Deflater.BEST_SPEED);
-      for (var file : tree.skip(1).toList()) {
-        var name = root.relativize(file).toString();
-        var attributes = Files.readAttributes(file, BasicFileAttributes.class);
-        var origin = snapshot.origin(attributes);
-        if (attributes.isDirectory()) {
-          zip.putNextEntry(new ZipEntry(name + "/"));
-        } else if (origin.isEmpty()) {
-          zip.putNextEntry(new ZipEntry(name));
-          Files.copy(file, zip);
-        } else if (name.matches(".*/\\d+") && Files.notExists(root.resolve(name + "_init"))) {
-          // A standby has only the init fork of an unlogged relation.
-          links.append(origin.get()).append(' ').append(name).append('\n');
-        }
-      }
-      zip.putNextEntry(new ZipEntry(LINKS));
-      zip.write(links.toString().getBytes(StandardCharsets.UTF_8));
-    }
+    var list = directories.work().resolve(LINKS);
+try (var out = new BufferedOutputStream(Files.newOutputStream(path())); var links = Files.newBufferedWriter(list); var index = snapshot.index()) {
+ FileTree.Visitor add = (file, attributes) -> {
+  if (file.equals(root)) { return; }
+  var name = root.relativize(file).toString();
+  var origin = Snapshot.origin(index, attributes);
+  if (origin.isEmpty()) {
+   Entry.write(out, attributes.isDirectory() ? name + "/" : name, file);
+  } else if (MAIN_FORK.matcher(name).matches() && !Files.exists(root.resolve(name + "_init"))) {
+   // A standby has only the init fork of an unlogged relation.
+   links.write(origin.get() + " " + name + "\n");
   }
+ };
+ FileTree.walk(root, add, FileVisitOption.FOLLOW_LINKS);
+ links.flush();
+ Entry.write(out, LINKS, list);
+}
+}
+
+/** One stream for all entries would keep them in memory, for a directory that no reader needs. */
+private static final class Entry extends ZipOutputStream {
+ private Entry(OutputStream out) { super(out); }
+
+ static void write(OutputStream out, String name, Path file) throws IOException {
+  try (var zip = new Entry(out)) {
+   zip.setLevel(Deflater.BEST_SPEED);
+   zip.putNextEntry(new ZipEntry(name));
+   if (!name.endsWith("/")) { Files.copy(file, zip); }
+   zip.closeEntry();
+  }
+ }
+
+ @Override public void close() { def.end(); }
+}
 
   /** The standby must have replayed the checkpoint that was converted. */
   void unpack() throws IOException {
@@ -63,7 +79,8 @@ record Parcel(UpgradeDirectories directories) {
     try (var zip = new ZipInputStream(new BufferedInputStream(Files.newInputStream(path())))) {
       for (var entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
         if (entry.getName().equals(LINKS)) {
-          for (var line : new String(zip.readAllBytes(), StandardCharsets.UTF_8).lines().toList()) {
+          var lines = new BufferedReader(new InputStreamReader(zip, StandardCharsets.UTF_8));
+for (var line = lines.readLine(); line != null; line = lines.readLine()) {
             var paths = line.split(" ", -1);
             link(inside(directories.data(), paths[0]), inside(root, paths[1]));
           }

@@ -3,6 +3,7 @@ package dev.matriarch.actors.upgrade;
 import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.connection.Sql;
+import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -65,13 +66,34 @@ record ServerFacts(
     return query(host.local(), sql);
   }
 
-  static SortedSet<String> queryAllDatabases(PostgresHost host, String sql) throws SQLException {
+  /** For a query with few rows. */
+  static SortedSet<String> queryAllDatabases(PostgresHost host, String sql)
+      throws IOException, SQLException {
     var rows = new TreeSet<String>();
+    scanAllDatabases(host, sql, rows::add);
+    return rows;
+  }
+
+  /** Gets the first column of each row. */
+  interface RowConsumer {
+    void accept(String value) throws IOException;
+  }
+
+  static void scanAllDatabases(PostgresHost host, String sql, RowConsumer consumer)
+      throws IOException, SQLException {
     for (var database :
         query(host, "SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2")) {
-      rows.addAll(query(host.local().in(database), sql));
+      try (var connection = open(host.local().in(database))) {
+        Sql.execute(connection, "DECLARE scan CURSOR WITH HOLD FOR " + sql);
+        List<String> rows;
+        do {
+          rows = Sql.rows(connection, "FETCH 1000 FROM scan", row -> row.getString(1));
+          for (var row : rows) {
+            consumer.accept(row);
+          }
+        } while (!rows.isEmpty());
+      }
     }
-    return rows;
   }
 
   private static List<String> query(PgConnection server, String sql) throws SQLException {

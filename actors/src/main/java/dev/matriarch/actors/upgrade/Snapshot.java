@@ -1,5 +1,6 @@
 package dev.matriarch.actors.upgrade;
 
+import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.process.ControlData;
 import dev.matriarch.actors.replacement.StepFailure;
 import java.io.IOException;
@@ -8,11 +9,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.nio.file.attribute.FileTime;
-import java.util.HashMap;
-import java.util.Map;
+import java.sql.SQLException;
 import java.util.Optional;
-import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
 /**
@@ -22,7 +21,7 @@ import java.util.regex.Pattern;
  */
 final class Snapshot {
   /** Sequences and catalogs are left out, because reading them can write to them. */
-  static final String RELATIONS =
+  private static final String RELATIONS =
       """
       SELECT pg_relation_filepath(oid) FROM pg_class
       WHERE relkind IN ('r', 'i', 't', 'm') AND relpersistence <> 't'
@@ -33,16 +32,27 @@ final class Snapshot {
   /** What follows the name of a relation in its other forks and segments. */
   static final Pattern FORK_AND_SEGMENT = Pattern.compile("(_fsm|_vm)?(\\.\\d+)?$");
 
-  private record Linked(String path, FileTime modified) {}
-
   private final UpgradeDirectories directories;
-  private final Set<String> relations;
-  private final Map<Object, Linked> linked = new HashMap<>();
 
-  /** A relation that was created after {@code relations} were listed is copied. */
-  Snapshot(UpgradeDirectories directories, Set<String> relations) {
+  Snapshot(UpgradeDirectories directories) {
     this.directories = directories;
-    this.relations = relations;
+  }
+
+  /** Lists the relations of the running server. One that is created later is copied. */
+  static Snapshot of(PostgresHost host, UpgradeDirectories directories)
+      throws IOException, SQLException {
+    var snapshot = new Snapshot(directories);
+    try (var index = snapshot.index()) {
+      ServerFacts.scanAllDatabases(host, RELATIONS, it -> index.put(it, ""));
+    }
+    return snapshot;
+  }
+
+  /**
+   * Has the path of each relation, and maps each linked inode to its modification time and path.
+   */
+  DiskMap index() throws IOException {
+    return new DiskMap(directories.work().resolve("snapshot.index"));
   }
 
   Path path() {
@@ -55,24 +65,25 @@ final class Snapshot {
     for (var entry : UpgradeDirectories.list(data)) {
       var name = entry.getFileName().toString();
       if (name.matches("PG_VERSION|base|global|pg_(?!wal$|log$|upgrade)[a-z_]+")) {
-        try (var tree = Files.walk(entry, FileVisitOption.FOLLOW_LINKS)) {
-          for (var each : tree.toList()) {
-            add(each, data.relativize(each).toString());
-          }
+        try (var index = index()) {
+          FileTree.walk(
+              entry,
+              (file, attributes) -> add(index, file, attributes),
+              FileVisitOption.FOLLOW_LINKS);
         }
       }
     }
     addWal(control);
   }
 
-  private void add(Path file, String relative) throws IOException {
+  private void add(DiskMap index, Path file, BasicFileAttributes attributes) throws IOException {
+    var relative = directories.data().relativize(file).toString();
     var target = path().resolve(relative);
-    var attributes = Files.readAttributes(file, BasicFileAttributes.class);
     if (attributes.isDirectory()) {
       var _ = directories.createDirectory(target);
-    } else if (relations.contains(FORK_AND_SEGMENT.matcher(relative).replaceFirst(""))) {
+    } else if (index.get(FORK_AND_SEGMENT.matcher(relative).replaceFirst("")).isPresent()) {
       Files.createLink(target, file);
-      linked.put(attributes.fileKey(), new Linked(relative, attributes.lastModifiedTime()));
+      index.put(String.valueOf(attributes.fileKey()), stamp(attributes) + relative);
     } else {
       Files.copy(file, target, StandardCopyOption.COPY_ATTRIBUTES);
     }
@@ -86,13 +97,15 @@ final class Snapshot {
     var current = segment(at.timeline(), at.lsn().bytes(), control.walSegmentBytes());
     // The record can continue in the next segment.
     var following = segment(at.timeline(), at.lsn().bytes() + 1024, control.walSegmentBytes());
-    for (var file : UpgradeDirectories.list(directories.data().resolve("pg_wal"))) {
-      var name = file.getFileName().toString();
-      if (name.equals(current) || name.equals(following)) {
-        Files.copy(file, wal.resolve(name), StandardCopyOption.COPY_ATTRIBUTES);
-      } else if (name.endsWith(".history")
-          || (name.matches("[0-9A-F]{24}") && name.compareTo(current) < 0)) {
-        Files.createSymbolicLink(wal.resolve(name), file);
+    try (var files = Files.newDirectoryStream(directories.data().resolve("pg_wal"))) {
+      for (var file : files) {
+        var name = file.getFileName().toString();
+        if (name.equals(current) || name.equals(following)) {
+          Files.copy(file, wal.resolve(name), StandardCopyOption.COPY_ATTRIBUTES);
+        } else if (name.endsWith(".history")
+            || (name.matches("[0-9A-F]{24}") && name.compareTo(current) < 0)) {
+          Files.createSymbolicLink(wal.resolve(name), file);
+        }
       }
     }
   }
@@ -103,14 +116,19 @@ final class Snapshot {
   }
 
   /** The path in the old data directory that a file of the new one is a link to. */
-  Optional<String> origin(BasicFileAttributes file) {
-    var origin = Optional.ofNullable(linked.get(file.fileKey()));
-    if (origin.filter(it -> !it.modified().equals(file.lastModifiedTime())).isPresent()) {
+  static Optional<String> origin(DiskMap index, BasicFileAttributes file) throws IOException {
+    var entry = index.get(String.valueOf(file.fileKey()));
+    var origin = entry.map(it -> it.substring(it.indexOf(' ') + 1));
+    if (entry.isPresent() && !entry.get().startsWith(stamp(file))) {
       throw new StepFailure(
           "%s was modified while pg_upgrade ran. Check the extensions in shared_preload_libraries."
-              .formatted(origin.get().path()));
+              .formatted(origin.orElseThrow()));
     }
-    return origin.map(Linked::path);
+    return origin;
+  }
+
+  private static String stamp(BasicFileAttributes file) {
+    return file.lastModifiedTime().to(TimeUnit.NANOSECONDS) + " ";
   }
 
   /** The new tablespace directories also hold the snapshot's subdirectory of the old version. */

@@ -65,8 +65,8 @@ record UpgradeDirectories(Path data, String suffix) {
 
   List<String> problems() throws IOException {
     var problems = new ArrayList<>(DataLayout.problems(data));
-var links = MoveAside.linksIn(data);
-list(data.resolve("pg_tblspc")).stream()
+    var links = MoveAside.linksIn(data);
+    list(data.resolve("pg_tblspc")).stream()
         .filter(it -> !links.containsKey(it))
         .forEach(it ->
             problems.add(
@@ -111,16 +111,15 @@ list(data.resolve("pg_tblspc")).stream()
   void complete(long generation) throws IOException {
     for (var entry : list(data)) {
       if (!NOT_CARRIED_OVER.matcher(entry.getFileName().toString()).matches()) {
-        try (var tree = Files.walk(entry)) {
-          for (var each : tree.toList()) {
-            Files.copy(
-                each,
-                next().resolve(data.relativize(each)),
-                LinkOption.NOFOLLOW_LINKS,
-                StandardCopyOption.COPY_ATTRIBUTES,
-                StandardCopyOption.REPLACE_EXISTING);
-          }
-        }
+        FileTree.walk(
+            entry,
+            (each, _) ->
+                Files.copy(
+                    each,
+                    next().resolve(data.relativize(each)),
+                    LinkOption.NOFOLLOW_LINKS,
+                    StandardCopyOption.COPY_ATTRIBUTES,
+                    StandardCopyOption.REPLACE_EXISTING));
       }
     }
     new GenerationFile(next()).write(generation);
@@ -141,7 +140,7 @@ list(data.resolve("pg_tblspc")).stream()
       new MoveAside(place)
           .earlier().stream()
               .filter(it -> it.toString().matches(".*\\.%s(%s)?".formatted(REASON, WORK)))
-.filter(it -> Files.isDirectory(it, LinkOption.NOFOLLOW_LINKS))
+              .filter(it -> Files.isDirectory(it, LinkOption.NOFOLLOW_LINKS))
               .forEach(left::add);
     }
     if (!left.isEmpty()) {

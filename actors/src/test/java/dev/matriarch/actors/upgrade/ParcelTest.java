@@ -10,7 +10,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -22,26 +21,17 @@ class ParcelTest {
   private static final String OLD = "pg_tblspc/7/PG_15_1/5/";
   private static final String NEW = "pg_tblspc/7/PG_17_2/5/";
 
-  @TempDir Path folder;
+  static final ControlData STOPPED = new ControlData("1", ControlData.State.SHUT_DOWN, new Position(1, Lsn.ZERO), Lsn.ZERO, Optional.empty(), true, true, "replica", 1 << 24, new TreeMap<>());
+
+@TempDir Path folder;
   private UpgradeDirectories standby;
 
   @BeforeEach
   void theLeaderHasConverted() throws IOException {
     var leader = member("leader", "100", "100_vm", "200", "200_init");
-    var snapshot = new Snapshot(leader, Set.of(OLD + "100", OLD + "200"));
-    var start = new Position(1, Lsn.ZERO);
-    snapshot.create(
-        new ControlData(
-            "1",
-            ControlData.State.SHUT_DOWN,
-            start,
-            Lsn.ZERO,
-            Optional.empty(),
-            true,
-            true,
-            "replica",
-            1 << 24,
-            new TreeMap<>()));
+    var snapshot = new Snapshot(leader);
+try (var index = snapshot.index()) { index.put(OLD + "100", ""); index.put(OLD + "200", ""); }
+snapshot.create(STOPPED);
     leader.linkTablespaces(leader.createDirectory(leader.next()));
     var converted = Files.createDirectories(leader.next().resolve(NEW));
     Files.createLink(converted.resolve("101"), snapshot.path().resolve(OLD + "100"));

@@ -21,23 +21,39 @@ class ParcelTest {
   private static final String OLD = "pg_tblspc/7/PG_15_1/5/";
   private static final String NEW = "pg_tblspc/7/PG_17_2/5/";
 
-  static final ControlData STOPPED = new ControlData("1", ControlData.State.SHUT_DOWN, new Position(1, Lsn.ZERO), Lsn.ZERO, Optional.empty(), true, true, "replica", 1 << 24, new TreeMap<>());
+  static final ControlData STOPPED =
+      new ControlData(
+          "1",
+          ControlData.State.SHUT_DOWN,
+          new Position(1, Lsn.ZERO),
+          Lsn.ZERO,
+          Optional.empty(),
+          true,
+          true,
+          "replica",
+          1 << 24,
+          new TreeMap<>());
 
-@TempDir Path folder;
+  @TempDir Path folder;
   private UpgradeDirectories standby;
 
   @BeforeEach
   void theLeaderHasConverted() throws IOException {
     var leader = member("leader", "100", "100_vm", "200", "200_init");
     var snapshot = new Snapshot(leader);
-try (var index = snapshot.index()) { index.put(OLD + "100", ""); index.put(OLD + "200", ""); }
-snapshot.create(STOPPED);
+    try (var index = snapshot.index()) {
+      index.put(OLD + "100", "");
+      index.put(OLD + "200", "");
+    }
+    snapshot.create(STOPPED);
     leader.linkTablespaces(leader.createDirectory(leader.next()));
     var converted = Files.createDirectories(leader.next().resolve(NEW));
     Files.createLink(converted.resolve("101"), snapshot.path().resolve(OLD + "100"));
     Files.createLink(converted.resolve("101_vm"), snapshot.path().resolve(OLD + "100_vm"));
     Files.createLink(converted.resolve("201"), snapshot.path().resolve(OLD + "200"));
     Files.writeString(converted.resolve("201_init"), "new");
+    Files.createFile(
+        Files.createDirectories(leader.next().resolve("pg_replslot/reader")).resolve("state"));
     snapshot.deleteFromTablespaces(17);
     new Parcel(leader).pack(snapshot);
     standby = member("standby", "100", "100.1", "100_fsm", "200_init");
@@ -86,5 +102,12 @@ snapshot.create(STOPPED);
     Files.write(parcel.path(), new byte[0]);
 
     assertThatThrownBy(parcel::unpack).hasMessageContaining("incomplete");
+  }
+
+  @Test
+  void theStandbyGetsNoReplicationSlots() throws IOException {
+    new Parcel(standby).unpack();
+
+    assertThat(standby.next().resolve("pg_replslot")).isEmptyDirectory();
   }
 }

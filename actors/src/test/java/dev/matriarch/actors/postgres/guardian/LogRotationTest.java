@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.TestHost;
 import dev.matriarch.actors.postgres.TestInstance;
+import dev.matriarch.actors.postgres.TestVolume;
 import dev.matriarch.actors.postgres.connection.Sql;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +27,21 @@ class LogRotationTest {
 
       assertThat(file).content().contains("after").hasSizeLessThan(10_000);
       assertThat(Path.of(file + ".1")).hasSize(20_000).content().contains("before");
+    }
+  }
+
+  @Test
+  void theLogContinuesAfterItsDiskWasFull() throws Exception {
+    try (var server = TestInstance.create();
+        var volume = TestVolume.mount(server.home.controlDir(), "2m")) {
+      var filler = Files.write(volume.directory().resolve("filler"), new byte[1 << 20]);
+      var _ = server.primary();
+      try (var connection = server.connect()) {
+        Sql.execute(connection, "DO $$ BEGIN RAISE LOG '%', repeat('x', 2000000); END $$");
+      }
+      Files.delete(filler);
+
+      print(server, "after");
     }
   }
 

@@ -437,4 +437,20 @@ class LifecycleTest {
                 Optional.of(new SharedMemory(1, 2)),
                 PidFile.Status.READY));
   }
+
+  @Test
+  void theOutputOfARestoreCommandIsNotPartOfAFailedStart() {
+    instance.configure("restore_command", "echo error: passphrase >&2; exit 127");
+    instance.configure(
+        new PgConf.ServerRole.StandbyOf(Optional.empty(), Optional.empty(), RestoreLimit.NONE));
+    var guardian = TestInstance.watching(instance.start().asStandby());
+
+    assertThat(instance.start().awaitReady(guardian, TIMEOUT))
+        .isInstanceOfSatisfying(
+            PgStart.Readiness.Ended.class,
+            it ->
+                assertThat(it.reason())
+                    .contains("could not restore file")
+                    .doesNotContain("passphrase"));
+  }
 }

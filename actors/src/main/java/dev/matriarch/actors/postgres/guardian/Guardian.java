@@ -7,6 +7,7 @@ import dev.matriarch.actors.postgres.os.PosixCalls;
 import dev.matriarch.actors.postgres.os.Priority;
 import dev.matriarch.actors.postgres.os.ProcessExit;
 import dev.matriarch.actors.postgres.os.ProcessId;
+import dev.matriarch.protocol.postgres.ServerLog;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -21,6 +22,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The agent's hand on the guardian process, which is the parent of the postmaster and stops it
@@ -37,6 +40,7 @@ import java.util.stream.Stream;
  * PostgreSQL. The meaning of a line never changes, and a line that is unknown is ignored.
  */
 public final class Guardian implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Guardian.class);
   private static final Duration START_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(3);
   // Killed is enough: it does nothing any more, even where the kernel cannot take it away yet.
@@ -85,10 +89,16 @@ public final class Guardian implements AutoCloseable {
           LogPlace.endOf(controlDir.resolve(GuardianHome.SERVER_LOG)));
     }
 
+    /** Failures are shown without a login, and a restore_command may print a secret. */
+    Optional<String> serverFailure() {
+      var output = serverLog.read();
+      output.ifPresent(it -> LOG.warn("PostgreSQL's last output: {}", it));
+      return output.map(it -> ServerLog.cause(it, false).orElse("see " + serverLog.log()));
+    }
+
     /** Of one that has ended at once, or its PostgreSQL has. */
     String lastWords() {
-      return Stream.of(log, serverLog)
-          .flatMap(it -> it.read().stream())
+      return Stream.concat(log.read().stream(), serverFailure().stream())
           .reduce((guardian, server) -> guardian + "\n" + server)
           .orElse(PgCommand.SILENT);
     }
@@ -265,10 +275,10 @@ public final class Guardian implements AutoCloseable {
     return postmasterExit;
   }
 
-  /** What a PostgreSQL printed last that was started with this guardian and has ended. */
+  /** Why a PostgreSQL that was started with this guardian has exited, without secrets. */
   public String lastWords() {
     var _ = awaitEnd(process, LOG_TIMEOUT); // all is in the log then
-    return beginning.serverLog.read().orElse(PgCommand.SILENT);
+    return beginning.serverFailure().orElse(PgCommand.SILENT);
   }
 
   /** Lets go of the pipe; the guardian goes on. */

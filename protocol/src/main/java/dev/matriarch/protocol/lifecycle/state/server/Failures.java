@@ -22,12 +22,7 @@ public record Failures(Optional<String> last, Map<Operation, String> problems) {
 
   public Failures failed(Operation operation, String why) {
     var errors = why.lines().filter(ERROR.asPredicate()).toList();
-    var starts = operation == Operation.START_PRIMARY || operation == Operation.START_STANDBY;
-    var text =
-        ServerLog.cause(why, false)
-            .filter(_ -> starts)
-            .orElseGet(
-                () -> String.join(" | ", errors.isEmpty() ? why.strip().lines().toList() : errors));
+    var text = String.join(" | ", errors.isEmpty() ? why.strip().lines().toList() : errors);
     var all = new HashMap<>(problems);
     description(operation).ifPresent(it -> all.put(operation, it + ": " + text));
     return new Failures(

@@ -1,6 +1,7 @@
 package dev.matriarch.actors.upkeep;
 
 import dev.matriarch.protocol.lifecycle.state.server.Failures;
+import dev.matriarch.protocol.status.DisplayText;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -12,8 +13,6 @@ import java.util.concurrent.ConcurrentSkipListMap;
  * REST API and the web UI show it on every member. For any thread.
  */
 public final class Problems {
-  /** A member's status is sent with each change, and a program's output can be long. */
-  private static final int LENGTH_MAX = 600;
 
   private final SortedMap<String, String> bySubject = new ConcurrentSkipListMap<>();
 
@@ -31,12 +30,6 @@ public final class Problems {
   public List<String> with(Failures failures) {
     var all = new TreeMap<>(bySubject);
     failures.problems().forEach((operation, text) -> all.put(operation.name(), text));
-    return all.values().stream().map(Problems::shortened).toList();
-  }
-
-  private static String shortened(String text) {
-    return text.codePointCount(0, text.length()) > LENGTH_MAX
-        ? text.substring(0, text.offsetByCodePoints(0, LENGTH_MAX)) + "..."
-        : text;
+    return all.values().stream().map(DisplayText::shortened).toList();
   }
 }

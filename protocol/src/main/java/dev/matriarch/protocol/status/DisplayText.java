@@ -63,7 +63,16 @@ public final class DisplayText {
   private static final String NOT_ACCEPTING = "no connection was accepted for ";
   private static final String NOT_ACCEPTING_STORED = "nobody was let in for ";
 
+  private static final int LENGTH_MAX = 600;
+
   private DisplayText() {}
+
+  /** For a program's output in a member's status, which is lost if it exceeds one message. */
+  public static String shortened(String text) {
+    return text.codePointCount(0, text.length()) > LENGTH_MAX
+        ? text.substring(0, text.offsetByCodePoints(0, LENGTH_MAX)) + "..."
+        : text;
+  }
 
   /** For a member's {@code state}. */
   public static String memberState(String state) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.protocol.formation.FormationView;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
+import dev.matriarch.protocol.lifecycle.state.server.Failures;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Against;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
@@ -154,6 +155,17 @@ class OperationResultRulesTest {
     node.take(new NodeInput.TaskAsked(node.now, NodeTask.REBUILD));
     assertThat(node.view().resting()).isEmpty();
     assertThat(waitAfterFailedClone()).isEqualTo(first);
+  }
+
+  @Test
+  void theOutputOfAFailedScriptIsShortenedToFitInTheStatus() {
+    assertThat(
+            Failures.NONE
+                .failed(Operation.CLONE, "x".repeat(1 << 20))
+                .last()
+                .orElseThrow()
+                .length())
+        .isLessThan(1000);
   }
 
   private Duration waitAfterFailedClone() {

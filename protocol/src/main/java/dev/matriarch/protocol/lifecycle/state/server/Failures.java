@@ -1,7 +1,7 @@
 package dev.matriarch.protocol.lifecycle.state.server;
 
 import dev.matriarch.protocol.node.state.Operation;
-import dev.matriarch.protocol.postgres.ServerLog;
+import dev.matriarch.protocol.status.DisplayText;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -26,7 +26,10 @@ public record Failures(Optional<String> last, Map<Operation, String> problems) {
     var all = new HashMap<>(problems);
     description(operation).ifPresent(it -> all.put(operation, it + ": " + text));
     return new Failures(
-        operation.state().map(_ -> operation.noun() + " failed: " + text).or(() -> last),
+        operation
+            .state()
+            .map(_ -> operation.noun() + " failed: " + DisplayText.shortened(text))
+            .or(() -> last),
         Map.copyOf(all));
   }
 

@@ -5,11 +5,14 @@ import dev.matriarch.actors.postgres.TestPlace;
 import dev.matriarch.actors.postgres.file.RebuildMark;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterEach;
@@ -84,7 +87,22 @@ class StalledReplicaTest {
   }
 
   @Test
+  void theCloneOfAStandbyLeaderWaitsUntilItFits() throws Exception {
+    var record = agent.record(2, host.name(), 1, Optional.of(primary.status().systemIdentifier()));
+    var config = new HashMap<>(record.config());
+    config.put("standby_cluster", Map.of("host", "127.0.0.1", "port", primary.endpoint().port()));
+    agent.leads(record.withConfig(config, record.ttlMs()));
+    TestHost.eventually("it leads", () -> agent.view().self().role() == PgRole.STANDBY_LEADER);
+
+    cloneAfterShortage();
+  }
+
+  @Test
   void aCloneWaitsUntilItFitsBesideTheOldData() throws Exception {
+    cloneAfterShortage();
+  }
+
+  private void cloneAfterShortage() throws Exception {
     var large = host.dataDir().resolve("large");
     try (var file = new RandomAccessFile(large.toFile(), "rw")) {
       file.setLength(Files.getFileStore(large).getTotalSpace() + 1);

@@ -50,7 +50,7 @@ record SourceWork(
           case Decision.Follow _ -> () -> OperationResult.of(Operation.FOLLOW, follow());
           case Decision.Judge _ -> this::judge;
           case Decision.Rewind _ -> this::rewind;
-          case Decision.Clone _ -> () -> OperationResult.of(Operation.CLONE, copy());
+          case Decision.Clone _ -> this::copyIfItFits;
           default -> null;
         };
     return Optional.ofNullable(work);
@@ -138,6 +138,14 @@ record SourceWork(
   /** The standby starts again, and serves reads until the source is back. */
   private OperationResult notRewound(String why) {
     return new OperationResult(Operation.REWIND, new Outcome.Failed(why), waiting(why).learned());
+  }
+
+  /** Replaced data says nothing about the size of the copy. */
+  private OperationResult copyIfItFits() {
+    return rebuild
+        .refusal(against())
+        .filter(_ -> !node.hasSupersededData())
+        .orElseGet(() -> OperationResult.of(Operation.CLONE, copy()));
   }
 
   private Outcome copy() {

@@ -29,9 +29,6 @@ public final class SwitchoverPolicy {
   /** Replaying this much takes seconds, in which the cluster accepts no writes. */
   private static final long REPLAY_MAX_BYTES = 256L << 20;
 
-  /** Smaller differences in replay change from one status to the next. */
-  private static final long REPLAY_STEP_BYTES = 32L << 20;
-
   private SwitchoverPolicy() {}
 
   /** On the leader. */
@@ -94,9 +91,7 @@ public final class SwitchoverPolicy {
             view.self(),
             considered,
             it -> objection(kind, it, view).isEmpty(),
-            Comparator.comparingLong((MemberStatus it) -> it.toReplay() / REPLAY_STEP_BYTES)
-                .thenComparingLong(view::lagBytes)
-                .reversed())
+            SuccessorRules.BY_REPLAY.thenComparing(view::lagBytes, Comparator.reverseOrder()))
         .<Verdict>map(Verdict.HandOver::new)
         .orElseGet(() ->
             refuse(

@@ -15,6 +15,13 @@ public final class SuccessorRules {
   public static final Comparator<MemberStatus> BY_OWN_WORD =
       Comparator.comparing(it -> it.newest().orElse(Lsn.ZERO));
 
+  /** Smaller differences in replay change from one status to the next. */
+  private static final long REPLAY_STEP_BYTES = 32L << 20;
+
+  /** The less WAL a member must replay before its promotion, the greater. */
+  public static final Comparator<MemberStatus> BY_REPLAY =
+      Comparator.comparingLong(it -> -it.toReplay() / REPLAY_STEP_BYTES);
+
   private SuccessorRules() {}
 
   /**
@@ -34,6 +41,7 @@ public final class SuccessorRules {
         it -> it.streams() || streamed.contains(it.node()),
         Comparator.comparing((MemberStatus it) -> it.inability().isEmpty())
             .thenComparing(it -> sync.filter(it::isIn).isPresent())
+            .thenComparing(BY_REPLAY)
             .thenComparing(BY_OWN_WORD));
   }
 

@@ -2,12 +2,14 @@ package dev.matriarch.protocol.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class SuccessorRulesTest {
@@ -35,6 +37,18 @@ class SuccessorRulesTest {
     var known = Map.of(B, 950, C, 940);
     var confirmed = Comparator.comparing((MemberStatus it) -> known.get(it.node()));
     assertThat(SuccessorRules.best(A, members, _ -> true, confirmed)).contains(B);
+  }
+
+  @Test
+  void aLeaderThatStopsPassesOverAStandbyWithMuchToReplay() {
+    var address = new Endpoint("127.0.0.1", 5432);
+    var end = 1L << 30;
+    var members =
+        List.of(
+            StandbyStatus.replaying(B, address, end + 1, 0),
+            StandbyStatus.replaying(C, address, end, end));
+
+    assertThat(SuccessorRules.atShutdown(A, members, Set.of(), Optional.empty())).contains(C);
   }
 
   private static Optional<NodeId> best(MemberStatus... members) {

@@ -6,6 +6,7 @@ import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.data.LeftoverCleanup;
 import dev.matriarch.actors.postgres.fence.StandbyFence;
 import dev.matriarch.actors.postgres.file.ArchiveGapFile;
+import dev.matriarch.actors.postgres.file.DataVolume;
 import dev.matriarch.actors.postgres.file.GenerationFile;
 import dev.matriarch.actors.postgres.file.IncarnationFile;
 import dev.matriarch.actors.postgres.file.PromotionFile;
@@ -110,6 +111,10 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
 
   public ArchiveGapFile archiveGap() {
     return new ArchiveGapFile(resources.guardian().controlDir());
+  }
+
+  DataVolume dataVolume() {
+    return new DataVolume(resources.guardian().controlDir(), dataDir());
   }
 
   public PromotionFile promotionFile() {
@@ -378,7 +383,10 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
 
   /** As {@link #withTools}, for work that replaces the data directory by the cluster's data. */
   public Outcome withToolsForClone(Work work) {
-    return with(resources.tools().findForClone(), work);
+    return dataVolume()
+        .obstacle()
+        .<Outcome>map(Outcome.Failed::new)
+        .orElseGet(() -> with(resources.tools().findForClone(), work));
   }
 
   private static Outcome with(PostgresInstallation.Search search, Work work) {

@@ -2,6 +2,7 @@ package dev.matriarch.actors.postgres;
 
 import dev.matriarch.actors.postgres.file.PidFile;
 import dev.matriarch.actors.postgres.file.RebuildMark;
+import dev.matriarch.actors.postgres.os.ProcessId;
 import dev.matriarch.actors.postgres.process.ControlData;
 import dev.matriarch.actors.postgres.process.ControlFile;
 import dev.matriarch.actors.postgres.process.RunningPostmaster;
@@ -50,6 +51,7 @@ public final class Probe {
   private final PostgresHost host;
   private final StatusQuery query;
   private boolean clearedUp;
+  private Optional<ProcessId> volumeRecordedFor = Optional.empty();
 
   /** The generation ID that was last read from the data directory. */
   private Optional<Long> generation = Optional.empty();
@@ -176,7 +178,20 @@ public final class Probe {
     return running.isPresent() ? running(running.get()) : stopped(record);
   }
 
+  private void recordVolume() {
+    try {
+      host.dataVolume().record();
+    } catch (IOException e) {
+      LOG.warn("could not record the volume of the data directory: {}", e.toString());
+    }
+  }
+
   private Seen running(RunningPostmaster postmaster) {
+    if (!volumeRecordedFor.equals(Optional.of(postmaster.process()))) {
+      volumeRecordedFor = Optional.of(postmaster.process());
+      // An observation must not wait for the agent's disk.
+      Thread.ofPlatform().daemon().name("data-volume").start(this::recordVolume);
+    }
     return switch (query.ask()) {
       case StatusQuery.Answer.Answered(var status) -> up(status);
       case StatusQuery.Answer.NotAccepting _ -> starting();

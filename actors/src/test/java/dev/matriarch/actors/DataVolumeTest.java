@@ -1,0 +1,78 @@
+package dev.matriarch.actors;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.actors.postgres.PgFixture;
+import dev.matriarch.actors.postgres.TestVolume;
+import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.model.NodeId;
+import java.nio.file.Files;
+import java.util.Optional;
+import org.assertj.core.api.ThrowingConsumer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@Tag("postgres")
+class DataVolumeTest {
+  private static final NodeId A = new NodeId("a");
+
+  @Test
+  void aMemberIsClonedOntoANewVolumeButNotWithoutOne() throws Exception {
+    try (var fixture = new PgFixture();
+        var host = new TestHost("b")) {
+      var primary = fixture.primary("a");
+      primary.execute("SELECT pg_create_physical_replication_slot('b', true)");
+      try (var _ = mount(host)) {
+        follow(
+            host,
+            primary,
+            agent -> {
+              agent.streams();
+              PgFixture.eventually(
+                  () -> Files.exists(host.root().resolve("state/control/data-volume")));
+            });
+      }
+
+      follow(
+          host,
+          primary,
+          agent ->
+              TestHost.eventually(
+                  "the clone is refused",
+                  () ->
+                      agent
+                          .view
+                          .get()
+                          .flatMap(it -> it.self().trouble())
+                          .orElse("")
+                          .contains("is not mounted")));
+      assertThat(host.dataDir()).isEmptyDirectory();
+
+      try (var _ = mount(host)) {
+        follow(host, primary, TestAgent::streams);
+      }
+    }
+  }
+
+  private static TestVolume mount(TestHost host) throws Exception {
+    var volume = TestVolume.mount(host.dataDir(), "200m");
+    PgFixture.own(host.dataDir());
+    return volume;
+  }
+
+  private static void follow(
+      TestHost host, PgFixture.Node primary, ThrowingConsumer<TestAgent> check) throws Exception {
+    var kit = TestSystem.create();
+    try {
+      var hub = new TestAgent.Hub(kit);
+      var agent = new TestAgent(kit, host, hub);
+      hub.ref.tell(new Members.Publish(Statuses.primary(A, primary.endpoint(), 1)));
+      var identifier = Optional.of(primary.status().systemIdentifier());
+      agent.hears(new LeaseView.Theirs(A, agent.record(1, A, 1, identifier)));
+      check.accept(agent);
+    } finally {
+      kit.shutdownTestKit();
+      host.postgres.stop(true);
+    }
+  }
+}

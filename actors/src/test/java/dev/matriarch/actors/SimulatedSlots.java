@@ -32,6 +32,7 @@ final class SimulatedSlots {
   void apply(SlotPlan plan) {
     for (var step : plan.steps()) {
       switch (step) {
+        case SlotPlan.Step.Disconnect _ -> throw new AssertionError(step);
         case SlotPlan.Step.Create(var name, _) -> held.putIfAbsent(name, Duration.ZERO);
         case SlotPlan.Step.Drop(var name) -> held.remove(name);
         case SlotPlan.Step.Advance(var name, _, _) -> held.replace(name, Duration.ZERO);

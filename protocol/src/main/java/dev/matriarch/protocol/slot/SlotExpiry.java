@@ -24,10 +24,15 @@ public record SlotExpiry(SortedMap<String, Use> uses, Duration at) {
   /** A short {@code member_slots_ttl} must not cost a member its slot while it reconnects. */
   private static final Duration REACHABLE_TTL_MIN = Duration.ofMinutes(5);
 
+  /** A standby confirms WAL after each flush, so even a slow one advances its slot in this time. */
+  private static final Duration STUCK_AFTER = Duration.ofSeconds(15);
+
   /**
    * How a member uses its slot.
    *
    * @param idleFor the time since it last streamed, without the time in which it made progress
+   * @param unmovedFor how long this sender has left the slot at {@code position} while it fills the
+   *     disk
    * @param expired what the slot retains is to be released
    */
   public record Use(
@@ -36,6 +41,8 @@ public record SlotExpiry(SortedMap<String, Use> uses, Duration at) {
       Optional<Integer> sender,
       Optional<Lsn> replayed,
       Duration idleFor,
+      Optional<Lsn> position,
+      Duration unmovedFor,
       boolean expired) {
     /** Whether the member has no slot until it returns. */
     boolean isAbandoned() {
@@ -90,7 +97,16 @@ public record SlotExpiry(SortedMap<String, Use> uses, Duration at) {
     var isStillAway = before != null && before.expired() && status.isEmpty() && sender.isEmpty();
     var expired =
         isStillAway || (isIdle && (isOverdue || slot.filter(view::fillsDisk).isPresent()));
-    return new Use(member, status.isPresent(), sender, replayed, idleFor, expired);
+    var position = slot.filter(view::fillsDisk).flatMap(ReplicationSlot::restartLsn);
+    var unmovedFor =
+        before != null
+                && position.isPresent()
+                && position.equals(before.position())
+                && sender.equals(before.sender())
+            ? before.unmovedFor().plus(elapsed)
+            : Duration.ZERO;
+    return new Use(
+        member, status.isPresent(), sender, replayed, idleFor, position, unmovedFor, expired);
   }
 
   /** This only stops the clock, because a clone or a start may also fail again and again. */
@@ -104,6 +120,13 @@ public record SlotExpiry(SortedMap<String, Use> uses, Duration at) {
   /** The unreachable members for which no WAL is retained any more. */
   public List<NodeId> abandoned() {
     return uses.values().stream().filter(Use::isAbandoned).map(Use::member).toList();
+  }
+
+  /** The WAL sender that keeps a slot from being dropped, although it does not advance it. */
+  Optional<Integer> stuckSender(String slot) {
+    return Optional.ofNullable(uses.get(slot))
+        .filter(it -> it.unmovedFor().compareTo(STUCK_AFTER) >= 0)
+        .flatMap(Use::sender);
   }
 
   boolean isExpired(String slot) {

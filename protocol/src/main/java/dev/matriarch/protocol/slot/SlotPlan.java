@@ -45,6 +45,9 @@ public record SlotPlan(
 
     record Drop(String name) implements Step {}
 
+    /** Terminates the WAL sender, so that the next plan can drop the slot. */
+    record Disconnect(String name, int sender) implements Step {}
+
     /** Applies only while the server still has the role for which it was planned. */
     record Advance(String name, Lsn to, boolean onStandby) implements Step {}
   }
@@ -79,6 +82,7 @@ public record SlotPlan(
             name -> view.find(name).map(it -> !it.isPhysical()).orElse(!needs.containsKey(name)));
     // Drops come first: the server may have no room for another slot.
     for (var slot : view.existing()) {
+      expiry.stuckSender(slot.name()).ifPresent(it -> plan.disconnect(slot.name(), it));
       var last = plan.lastWanted.get(slot.name());
       var need = needs.getOrDefault(slot.name(), Need.RETIRED);
       if (last != null && plan.release(view, expiry, slot)) {
@@ -107,6 +111,13 @@ public record SlotPlan(
     return need == Need.AWAITED
         || need == Need.SPARE
         || (need == Need.SERVED && !expiry.isAbandoned(name));
+  }
+
+  private void disconnect(String name, int sender) {
+    steps.add(new Step.Disconnect(name, sender));
+    problems.add(
+        "terminating the WAL sender of slot %s: it does not advance, and its WAL is about to fill the disk"
+            .formatted(name));
   }
 
   /** Drops a slot of the agent that retains too much, or for too long; returns whether it did. */

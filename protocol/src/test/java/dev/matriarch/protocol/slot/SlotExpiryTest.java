@@ -143,6 +143,22 @@ class SlotExpiryTest {
     assertThat(expiry.abandoned()).isEmpty();
   }
 
+  @Test
+  void anActiveSlotIsReleasedOnlyIfItFillsTheDiskAndDoesNotAdvance() {
+    scene.has(STREAMING, inUse("c", 1), inUse("foreign", 1));
+    assertThat(steps(100)).isEmpty();
+    scene.space = TIGHT;
+    assertThat(steps(1)).isEmpty();
+    var advanced = inUse("c", 2);
+    scene.has(STREAMING, advanced, inUse("foreign", 1));
+    assertThat(steps(1)).isEmpty();
+
+    assertThat(steps(1))
+        .containsExactly(new SlotPlan.Step.Disconnect("c", advanced.sender().orElseThrow()));
+    scene.has(STREAMING, idle("c", 2));
+    assertThat(steps(1)).containsExactly(new Drop("c"));
+  }
+
   /** Plans once a minute. */
   private List<SlotPlan.Step> steps(int minutes) {
     var steps = new ArrayList<SlotPlan.Step>();

@@ -223,6 +223,8 @@ final class ServerSlots {
     switch (step) {
       case SlotPlan.Step.Create(var name, var reserves) ->
           physical.putIfAbsent(name, start(reserves));
+      case SlotPlan.Step.Disconnect _ ->
+          throw new IllegalStateException("no simulated disk fills: " + step);
       case SlotPlan.Step.Drop(var name) -> {
         if (!inUse.contains(name)) {
           physical.remove(name);

@@ -20,6 +20,12 @@ public final class MemberSlots {
        WHERE slot_name = ? AND slot_type = 'physical' AND NOT active AND NOT temporary\
       """;
 
+  private static final String DISCONNECT =
+      """
+      SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots
+       WHERE slot_name = ? AND active_pid = ?\
+      """;
+
   /** A slot that reserves WAL retains it from now on, not only from its first connection. */
   private static final String CREATE =
       """
@@ -53,6 +59,12 @@ public final class MemberSlots {
       switch (step) {
         case SlotPlan.Step.Drop(var name) ->
             attempt("drop slot " + name, () -> Sql.execute(connection, DROP, name), done, failed);
+        case SlotPlan.Step.Disconnect(var name, var sender) ->
+            attempt(
+                "disconnect slot " + name,
+                () -> Sql.execute(connection, DISCONNECT, name, sender),
+                done,
+                failed);
         case SlotPlan.Step.Create(var name, var reserves) ->
             attempt(
                 "create slot " + name,

@@ -3,6 +3,7 @@ package dev.matriarch.actors.postgres.sql;
 import static dev.matriarch.actors.postgres.PgFixture.assertDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.actors.TestHost;
 import dev.matriarch.actors.postgres.PgFixture;
 import dev.matriarch.actors.postgres.PgFixture.Node;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
@@ -152,6 +153,34 @@ class MemberSlotsTest {
     }
   }
 
+  @Test
+  void theSlotOfAFrozenStandbyIsDroppedBeforeItFillsTheDisk() throws Exception {
+    node.execute("ALTER SYSTEM RESET max_slot_wal_keep_size");
+    node.execute("ALTER SYSTEM SET wal_sender_timeout = 0");
+    node.execute("SELECT pg_reload_conf()");
+    apply(List.of("frozen"), Map.of(), TTL);
+    var standby = fixture.node("frozen");
+    assertDone(standby.clone(node));
+    standby.configure("primary_slot_name = 'frozen'");
+    standby.follow(node);
+    standby.start();
+    PgFixture.awaitStreaming(standby, node);
+    var receiver = Long.parseLong(standby.query("SELECT pid FROM pg_stat_wal_receiver"));
+    TestHost.signal("STOP", receiver);
+    try (var connection = node.open()) {
+      node.execute("SELECT pg_logical_emit_message(true, 'x', repeat('x', 30000000))");
+      var full = Optional.of(new WalSpace(0, 1 << 20));
+
+      PgFixture.eventually(() -> {
+        MemberSlots.apply(connection, plan(List.of("frozen"), Map.of(), TTL, full));
+        return !names().contains("frozen");
+      });
+    } finally {
+      TestHost.signal("CONT", receiver);
+      standby.kill();
+    }
+  }
+
   private static SlotPlan apply(
       Collection<String> wanted, Map<String, Duration> lastWanted, Duration now)
       throws SQLException {
@@ -193,7 +222,8 @@ class MemberSlotsTest {
             Map.of(),
             Optional.of(Lsn.parse(node.query("SELECT pg_current_wal_flush_lsn()"))),
             space);
-    return SlotPlan.of(view, SlotExpiry.NONE.next(view, now), lastWanted, now);
+    var expiry = SlotExpiry.NONE.next(view, now.minusMinutes(1)).next(view, now);
+    return SlotPlan.of(view, expiry, lastWanted, now);
   }
 
   private static List<String> names() throws SQLException {

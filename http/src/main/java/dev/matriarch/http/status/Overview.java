@@ -41,8 +41,13 @@ public final class Overview {
     view.record().ifPresent(it -> addRecord(all, it));
     var failovers = FailoverJson.of(view);
     // The web UI has no table of causes of its own.
-    failovers.forEach(
-        it -> it.put("cause_text", DisplayText.cause(String.valueOf(it.get("cause")))));
+    for (var row : failovers) {
+      var cause = String.valueOf(row.get("cause"));
+      row.put("cause_text", DisplayText.cause(cause));
+      if (row.get("kind") instanceof String kind) {
+        row.put("kind_text", DisplayText.kind(kind, cause));
+      }
+    }
     all.put(
         "failovers",
         failovers.subList(Math.max(0, failovers.size() - FAILOVERS_MAX), failovers.size()));

@@ -5,7 +5,7 @@ import { milliseconds, time } from './words.js';
 const SHOWN = 4;
 const HAPPENED_SHOWN = 40;
 
-const KINDS = { 'fail-over': 'Failover', 'hand-over': 'Switchover' };
+const KINDS = { 'fail-over': 'Failover', 'hand-over': 'Switchover', failover: 'Failover', switchover: 'Switchover' };
 
 /** The name of each phase, as in DisplayText.java, and what it covers. */
 const PHASES = {
@@ -42,7 +42,7 @@ function one(it, isNewest) {
     el('h3', {}, `${it.from} → ${it.to}`,
       it.at && el('time', { datetime: it.at }, time(it.at))),
     el('p', {},
-      it.kind in KINDS && `${KINDS[it.kind]} · `,
+      it.kind in KINDS && `${KINDS[it.kind_text ?? it.kind]} · `,
       took !== undefined && el('strong', {}, `${milliseconds(took)} without writes`),
       took !== undefined && ' · ', cause(it)),
     phases.length > 0 && bar(phases),

@@ -227,10 +227,12 @@ class StatusApiTest {
   void theOverviewHasTheCauseOfAFailoverForProgramsAndForPeople() {
     var first = entry(1, 1, "0/0", "db1", "a new cluster");
     var second = entry(4, 2, "0/3000060", "db2", "the leader handed over");
-    var picture = Views.leader().history(List.of(first, second)).picture().orElseThrow();
+    var released = Optional.of(new FailoverSummary(true, 1, "complete", Map.of()));
+    var picture =
+        Views.leader().history(List.of(first, second.withCourse(released))).picture().orElseThrow();
     assertThat(Json.write(Overview.of(Views.IDENTITY, picture.view(), picture.now())))
         .contains("\"cause\": \"the leader handed over\"")
-        .contains("\"cause_text\": \"the leader stepped down\"");
+        .contains("\"cause_text\": \"the leader stepped down\"", "\"kind_text\": \"switchover\"");
   }
 
   @Test

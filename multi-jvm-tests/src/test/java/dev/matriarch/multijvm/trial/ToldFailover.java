@@ -60,7 +60,7 @@ public final class ToldFailover {
             .collect(Collectors.joining(", "));
     return "%s to %s in term %s: %s; cause: %s; previous leader: %s"
         .formatted(
-            DisplayText.kind(told.path("kind").asText()),
+            DisplayText.kind(told.path("kind").asText(), told.path("cause").asText()),
             told.path("to").asText(),
             told.path("term"),
             phases,

@@ -12,8 +12,6 @@ import java.util.stream.Collectors;
  * may come from an agent of another version.
  */
 public final class DisplayText {
-  private static final Map<String, String> KINDS =
-      Map.of("fail-over", "failover", "hand-over", "switchover");
 
   private static final Map<String, String> PHASES =
       Map.of(
@@ -79,9 +77,13 @@ public final class DisplayText {
     return state.equals("not heard") ? "unreachable" : state;
   }
 
-  /** For {@link Failover#kind}. */
-  public static String kind(String kind) {
-    return KINDS.getOrDefault(kind, kind);
+  /** For {@link Failover#kind}. A leader also releases its lease after a crash of PostgreSQL. */
+  public static String kind(String kind, String cause) {
+    return switch (kind) {
+      case "hand-over" -> Failover.isPlanned(true, cause) ? "switchover" : "failover";
+      case "fail-over" -> "failover";
+      default -> kind;
+    };
   }
 
   /** For {@link FailoverPhase#text}: a noun in lower case. */

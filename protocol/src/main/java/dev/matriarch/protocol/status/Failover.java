@@ -115,6 +115,10 @@ public record Failover(
 
   /** A leader that released its lease because PostgreSQL had crashed did not plan that. */
   public boolean isPlanned() {
+    return isPlanned(released, cause);
+  }
+
+  static boolean isPlanned(boolean released, String cause) {
     return new Departure(released, Stream.of(cause.split(": ", 2)).skip(1).findFirst()).isPlanned();
   }
 
@@ -142,7 +146,7 @@ public record Failover(
     var parts = phases.entrySet().stream().map(Failover::part).collect(Collectors.joining(", "));
     return "%s to %s in term %d: %s%s; cause: %s%s%s%s"
         .formatted(
-            DisplayText.kind(FailoverSummary.kind(isPlanned())),
+            DisplayText.kind(kind(), cause),
             to,
             term,
             parts,

@@ -9,8 +9,16 @@ class DisplayTextTest {
   @Test
   void releasedValuesAreShownInTheWordsOfTheField() {
     assertThat(DisplayText.memberState("not heard")).isEqualTo("unreachable");
-    assertThat(DisplayText.kind(FailoverSummary.kind(false))).isEqualTo("failover");
-    assertThat(DisplayText.kind(FailoverSummary.kind(true))).isEqualTo("switchover");
+    assertThat(DisplayText.kind(FailoverSummary.kind(false), "the leader is lost"))
+        .isEqualTo("failover");
+    assertThat(
+            DisplayText.kind(
+                FailoverSummary.kind(true), "the leader handed over: an operator asked for it"))
+        .isEqualTo("switchover");
+    assertThat(
+            DisplayText.kind(
+                FailoverSummary.kind(true), "the leader handed over: PostgreSQL has crashed"))
+        .isEqualTo("failover");
     assertThat(DisplayText.phase(FailoverPhase.CANVASSED.text())).isEqualTo("pre-vote");
     assertThat(FailoverPhase.values())
         .allSatisfy(it -> assertThat(DisplayText.phase(it.text())).isNotEqualTo(it.text()));

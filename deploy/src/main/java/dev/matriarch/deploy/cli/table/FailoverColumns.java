@@ -64,7 +64,9 @@ public final class FailoverColumns {
     for (var entry : history.rows()) {
       var row = new LinkedHashMap<String, JsonNode>();
       entry.forEach((column, value) -> row.put(header(column), value));
-      row.computeIfPresent("Kind", (_, it) -> TextNode.valueOf(DisplayText.kind(it.asText())));
+      var cause = Optional.ofNullable(row.get("Reason")).map(JsonNode::asText).orElse("");
+      row.computeIfPresent(
+          "Kind", (_, it) -> TextNode.valueOf(DisplayText.kind(it.asText(), cause)));
       row.computeIfPresent("Reason", (_, it) -> TextNode.valueOf(DisplayText.cause(it.asText())));
       rows.add(row);
     }

@@ -69,7 +69,12 @@ record SourceWork(
         && before instanceof ControlData.Reading.Read(var control)
         && control.state() == ControlData.State.SHUT_DOWN
         && host.withTools(tools ->
-            new LastSegment(host.local(), host.dataDir(), tools.user().switchTo()).archive(control))
+            new LastSegment(
+                    host.local(),
+                    host.dataDir(),
+                    tools.user().switchTo(),
+                    host.settings().pgCtlTimeout())
+                .archive(control))
             instanceof Outcome.Failed(var reason)) {
       LOG.warn(reason);
       unarchived.accept(control.checkpoint().timeline());

@@ -20,14 +20,16 @@ import java.util.regex.Pattern;
  * demoted one has diverged.
  *
  * <p>It is archived only once the server runs as a standby: that never continues the segment.
+ *
+ * @param timeout the member can begin no other operation meanwhile
  */
-public record LastSegment(PgConnection local, Path dataDir, Optional<String> osUser) {
+public record LastSegment(
+    PgConnection local, Path dataDir, Optional<String> osUser, Duration timeout) {
   /** The member's problem after a failure. {@code demote-cluster} looks for it. */
   public static final String PROBLEM =
       "could not archive its last WAL segment as a primary, so a cluster that follows only the"
           + " archive may lack commits. See the agent's log";
 
-  private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final String COMMAND =
       "SELECT setting FROM pg_settings WHERE name = 'archive_command'"
           + " AND current_setting('archive_mode') <> 'off'";
@@ -41,7 +43,7 @@ public record LastSegment(PgConnection local, Path dataDir, Optional<String> osU
             .formatted(
                 at.timeline(), bytes >>> 32, (bytes & 0xFFFFFFFFL) / stopped.walSegmentBytes());
     Optional<String> command;
-    try (var connection = local.open(PgConnection.SHORT_JOB, PgConnection.STATEMENT_TIMEOUT)) {
+    try (var connection = local.open(PgConnection.SHORT_JOB, timeout)) {
       command = Sql.value(connection, COMMAND).filter(it -> !it.isBlank());
     } catch (SQLException e) {
       return new Outcome.Failed("could not read archive_command: " + e.getMessage());
@@ -76,11 +78,12 @@ public record LastSegment(PgConnection local, Path dataDir, Optional<String> osU
   }
 
   private Outcome run(List<String> argv, String name) {
-    return switch (PgCommand.of(osUser, argv).run(TIMEOUT)) {
+    return switch (PgCommand.of(osUser, argv).run(timeout)) {
       case PgCommand.Result.Exited(var code, _, _) when code == 0 ->
           new Outcome.Done("archived " + name);
       case PgCommand.Result.Exited(_, _, var said) -> failed(name, said);
-      case PgCommand.Result.TimedOut(_, var said) -> failed(name, "timed out: " + said);
+      case PgCommand.Result.TimedOut(_, var said) ->
+          failed(name, "pg_ctl_timeout has expired: " + said);
       case PgCommand.Result.NotRun(var reason) -> failed(name, reason);
     };
   }

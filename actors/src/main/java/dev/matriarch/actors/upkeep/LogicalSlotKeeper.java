@@ -4,6 +4,7 @@ import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.file.SlotFiles;
 import dev.matriarch.actors.postgres.os.BlockingWork;
+import dev.matriarch.actors.postgres.os.Latest;
 import dev.matriarch.actors.postgres.os.NodeInbox;
 import dev.matriarch.actors.postgres.sql.LogicalSlots;
 import dev.matriarch.config.dynamic.EffectiveParameters;
@@ -54,6 +55,7 @@ final class LogicalSlotKeeper {
   private final PostgresHost host;
   private final NodeInbox inbox;
   private final Problems problems;
+  private final Latest<Duration> stepTimeout = new Latest<>(LogicalSlots.TIMEOUT);
   private Set<String> copies;
   private Set<String> seen = Set.of();
   private List<String> failures = List.of();
@@ -196,7 +198,8 @@ final class LogicalSlotKeeper {
   }
 
   private void take(LogicalPlan.Step step, List<String> failed) {
-    if (new LogicalSlots(host.local()).apply(step) instanceof Outcome.Failed(var reason)) {
+    if (new LogicalSlots(host.local(), stepTimeout).apply(step)
+        instanceof Outcome.Failed(var reason)) {
       failed.add(reason);
       return;
     }

@@ -3,6 +3,7 @@ package dev.matriarch.actors.postgres.sql;
 import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.connection.Sql;
 import dev.matriarch.actors.postgres.file.SlotFiles;
+import dev.matriarch.actors.postgres.os.Latest;
 import dev.matriarch.config.dynamic.ServerTraits;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.slot.LogicalPlan;
@@ -18,10 +19,15 @@ import java.util.Optional;
 
 /**
  * Takes the steps of a {@link LogicalPlan} on the local server, and reads slots from the leader.
+ *
+ * @param timeout of a step. A step that exceeds it loses its progress, so it is doubled for the
+ *     next attempt
  */
-public record LogicalSlots(PgConnection server) {
+public record LogicalSlots(PgConnection server, Latest<Duration> timeout) {
   /** Creating a slot waits for the running transactions, and advancing one reads its WAL. */
-  private static final Duration TIMEOUT = Duration.ofMinutes(10);
+  public static final Duration TIMEOUT = Duration.ofMinutes(10);
+
+  private static final String QUERY_CANCELED = "57014";
 
   private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
   private static final String CREATE = "SELECT pg_create_logical_replication_slot(?, ?)";
@@ -46,6 +52,10 @@ public record LogicalSlots(PgConnection server) {
        WHERE slot_name = ? AND slot_type = 'logical' AND confirmed_flush_lsn IS NOT NULL
          AND restart_lsn IS NOT NULL\
       """;
+
+  public LogicalSlots(PgConnection server) {
+    this(server, new Latest<>(TIMEOUT));
+  }
 
   public Outcome apply(LogicalPlan.Step step) {
     return switch (step) {
@@ -105,11 +115,15 @@ public record LogicalSlots(PgConnection server) {
     void run(Connection connection) throws SQLException;
   }
 
-  private static Outcome run(String verb, String name, PgConnection target, Statement statement) {
-    try (var connection = target.open(PgConnection.SHORT_JOB, TIMEOUT)) {
+  private Outcome run(String verb, String name, PgConnection target, Statement statement) {
+    try (var connection = target.open(PgConnection.SHORT_JOB, timeout.get())) {
       statement.run(connection);
       return new Outcome.Done(verb + " slot " + name);
     } catch (SQLException e) {
+      // PostgreSQL accepts a statement_timeout of at most 24 days.
+      if (QUERY_CANCELED.equals(e.getSQLState()) && timeout.get().toDays() < 12) {
+        timeout.set(timeout.get().multipliedBy(2));
+      }
       return new Outcome.Failed(
           "could not %s the logical replication slot %s: %s".formatted(verb, name, e.getMessage()));
     }

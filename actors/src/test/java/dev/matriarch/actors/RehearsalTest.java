@@ -163,6 +163,17 @@ class RehearsalTest {
   }
 
   @Test
+  void aMissingPasswordFileIsWrittenAgain() throws Exception {
+    var file = hostB.settings().pgpass();
+    var before = Files.readString(file);
+    Files.delete(file);
+
+    var _ = rehearse();
+
+    assertThat(file).hasContent(before);
+  }
+
+  @Test
   void aGuardianThatDoesNotRunPreventsAFence() throws Exception {
     var broken = script(hostB.root().resolve("guardian"), "echo no bash >&2; exit 127");
     var host = new PostgresHost(() -> hostB.agent, HostResources.of(() -> hostB.agent, broken));

@@ -5,6 +5,7 @@ import dev.matriarch.actors.postgres.Upstream;
 import dev.matriarch.actors.postgres.UpstreamConnection;
 import dev.matriarch.actors.postgres.fence.FetchWal;
 import dev.matriarch.actors.postgres.fence.StandbyFence;
+import dev.matriarch.actors.postgres.file.PgPass;
 import dev.matriarch.actors.postgres.guardian.Guardian;
 import dev.matriarch.actors.postgres.process.PgBinaries;
 import dev.matriarch.actors.postgres.process.PgStart;
@@ -82,6 +83,7 @@ final class FenceWork {
    */
   OperationResult fetch(
       DynamicSettings dynamic, Upstream from, Position upTo, BooleanSupplier allowed) {
+    var _ = PgPass.restore(host.settings()); // the login may need no password
     inUse.lock();
     try {
       return switch (of(dynamic)) {

@@ -1,5 +1,6 @@
 package dev.matriarch.actors.postgres;
 
+import dev.matriarch.actors.postgres.file.PgPass;
 import dev.matriarch.actors.postgres.conf.ConfPlace;
 import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.data.Promote;
@@ -105,7 +106,11 @@ public record FailoverRehearsal(
     }
   }
 
+  /** PostgreSQL takes the password for these logins from a file. */
   private Optional<String> replication() {
+    if (PgPass.restore(host.settings()) instanceof Outcome.Failed(var reason)) {
+      return Optional.of(reason);
+    }
     return standbys.entrySet().stream()
         .flatMap(it -> replication(it.getKey(), it.getValue()).stream())
         .findFirst();

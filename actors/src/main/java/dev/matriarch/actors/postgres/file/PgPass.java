@@ -4,6 +4,7 @@ import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,6 +51,13 @@ public record PgPass(Path file) {
       role.password().ifPresent(it -> entries.add(new Entry("*", "*", "*", role.username(), it)));
     }
     return new PgPass(settings.pgpass()).write(entries, settings.dataDir());
+  }
+
+  /** Writes the file if it is missing. It is often in /tmp, where old files are removed. */
+  public static Outcome restore(PostgresSettings settings) {
+    return Files.exists(settings.pgpass())
+        ? new Outcome.Done("the password file exists")
+        : write(settings);
   }
 
   /**

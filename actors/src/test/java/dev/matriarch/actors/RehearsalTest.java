@@ -151,15 +151,8 @@ class RehearsalTest {
 
   @Test
   void aConfigurationThatPostgresRejectsPreventsAFence() throws Exception {
-    var base = hostB.dataDir().resolve("postgresql.base.conf");
-    var before = Files.readAllBytes(base);
-    Files.writeString(base, "wrok_mem = 1MB\n", StandardOpenOption.APPEND);
-    try {
-      assertThat(rehearse().fenceFailure().orElseThrow())
-          .contains("unrecognized configuration parameter \"wrok_mem\"");
-    } finally {
-      Files.write(base, before);
-    }
+    assertThat(fenceFailureWith("postgresql.base.conf", "wrok_mem = 1MB"))
+        .contains("unrecognized configuration parameter \"wrok_mem\"");
   }
 
   @Test
@@ -171,6 +164,24 @@ class RehearsalTest {
     var _ = rehearse();
 
     assertThat(file).hasContent(before);
+  }
+
+  @Test
+  void whateverPreventsARestartPreventsAFence() throws Exception {
+    assertThat(fenceFailureWith("postgresql.auto.conf", "shared_preload_libraries = gone"))
+        .contains("gone");
+    assertThat(fenceFailureWith("pg_hba.conf", "nonsense")).contains("pg_hba.conf");
+  }
+
+  private static String fenceFailureWith(String name, String line) throws Exception {
+    var file = hostB.dataDir().resolve(name);
+    var before = Files.readAllBytes(file);
+    Files.writeString(file, line + "\n", StandardOpenOption.APPEND);
+    try {
+      return rehearse().fenceFailure().orElseThrow();
+    } finally {
+      Files.write(file, before);
+    }
   }
 
   @Test

@@ -1,6 +1,5 @@
 package dev.matriarch.actors.postgres;
 
-import dev.matriarch.actors.postgres.file.PgPass;
 import dev.matriarch.actors.postgres.conf.ConfPlace;
 import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.data.Promote;
@@ -8,6 +7,7 @@ import dev.matriarch.actors.postgres.fence.FenceRehearsal;
 import dev.matriarch.actors.postgres.fence.StandbyFence;
 import dev.matriarch.actors.postgres.file.DurableFiles;
 import dev.matriarch.actors.postgres.file.OwnedFile;
+import dev.matriarch.actors.postgres.file.PgPass;
 import dev.matriarch.actors.postgres.os.PgCommand;
 import dev.matriarch.actors.postgres.process.PostgresInstallation;
 import dev.matriarch.actors.postgres.process.PostgresInstallation.Tools;
@@ -75,6 +75,10 @@ public record FailoverRehearsal(
           sessions(tools)
               .or(this::configuration)
               .or(() -> failure(host.fencedStart(tools, dynamic).readConfiguration()))
+              .or(() ->
+                  new StartCheck(host)
+                      .ofRestart(dynamic)
+                      .map("PostgreSQL would not start again: "::concat))
               .or(() -> host.resources().guardian().rehearse());
     };
   }

@@ -17,6 +17,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
@@ -27,6 +29,7 @@ import java.util.stream.Stream;
  * @param file the argument of {@code run}
  */
 record Launcher(Path program, Optional<Path> file) {
+  /** A start takes longer than the validation, and there is no failover until the agent is back. */
   private static final Duration VALIDATION_TIMEOUT = Duration.ofSeconds(45);
 
   /** Java's sockets and its lock on the voter file would survive execv(2). */
@@ -59,18 +62,21 @@ record Launcher(Path program, Optional<Path> file) {
     try {
       var check = Priority.startWithout(new ProcessBuilder(command).redirectErrorStream(true));
       try (var output = check.getInputStream()) {
+        // A program whose output is not read stops once the pipe is full.
+        var printed = new FutureTask<>(output::readAllBytes);
+        Thread.ofPlatform().daemon().name("validate").start(printed);
         if (!check.waitFor(VALIDATION_TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
           check.destroyForcibly();
           return Optional.of(
               "--validate-config did not finish within %d s. Try again when the host is less busy."
                   .formatted(VALIDATION_TIMEOUT.toSeconds()));
         }
-        var said = new String(output.readAllBytes(), StandardCharsets.UTF_8).strip();
+        var said = new String(printed.get(), StandardCharsets.UTF_8).strip();
         return check.exitValue() == 0
             ? Optional.empty()
             : Optional.of("--validate-config failed:\n" + said);
       }
-    } catch (IOException e) {
+    } catch (IOException | ExecutionException e) {
       return Optional.of("could not run %s: %s".formatted(program, e.getMessage()));
     }
   }

@@ -15,6 +15,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
@@ -328,5 +329,13 @@ final class LauncherTest {
 
     assertThat(started.status()).isEqualTo(1);
     assertThat(started.err()).contains("build or unpack the distribution again");
+  }
+
+  @Test
+  void aValidationWithManyWarningsFinishes() throws Exception {
+    var program = Files.writeString(folder.resolve("verbose"), "#!/bin/sh\nseq 100000\n");
+    assertThat(program.toFile().setExecutable(true)).isTrue();
+
+    assertThat(new Launcher(program, Optional.empty()).validate()).isEmpty();
   }
 }

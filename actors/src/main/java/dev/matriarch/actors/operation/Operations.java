@@ -115,7 +115,14 @@ public final class Operations {
     }
     var source =
         new SourceWork(
-            host, node, node.ownSource().get(), rebuild(), leader::get, mayFollow, watching);
+            host,
+            node,
+            node.ownSource().get(),
+            rebuild(),
+            refusedRewinds,
+            leader::get,
+            mayFollow,
+            watching);
     var work = source.of(decision).orElseGet(() -> work(decision, node, backlog));
     return decision instanceof Decision.StartStandby
         ? () -> source.starting(work, unarchived)

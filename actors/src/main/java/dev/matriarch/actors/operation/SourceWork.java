@@ -4,8 +4,10 @@ import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.Upstream;
 import dev.matriarch.actors.postgres.conf.PgConf;
 import dev.matriarch.actors.postgres.data.LastSegment;
+import dev.matriarch.actors.postgres.data.RewindLogin;
 import dev.matriarch.actors.postgres.file.TimelineFiles;
 import dev.matriarch.actors.postgres.guardian.Guardian;
+import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.actors.postgres.process.ControlData;
 import dev.matriarch.actors.postgres.sql.SourceServer;
 import dev.matriarch.config.settings.ReplicaMethod;
@@ -38,6 +40,7 @@ record SourceWork(
     NodeState node,
     StandbyCluster source,
     Rebuild rebuild,
+    RefusedRewinds refusedRewinds,
     Supplier<Optional<NodeId>> leads,
     BooleanSupplier mayFollow,
     Consumer<Guardian> watching) {
@@ -133,9 +136,11 @@ record SourceWork(
         server -> {
           var upstream = Upstream.of(source, server.endpoint());
           var timeline = server.end().timeline();
+          var result =
+              rebuild.rewind(node.dynamic(), upstream, timeline, leads, mayFollow, watching);
+          var login = new RewindLogin(host.settings(), server.endpoint());
           return Operations.rewound(
-              rebuild.rewind(node.dynamic(), upstream, timeline, leads, mayFollow, watching),
-              against());
+              refusedRewinds.after(result, login, node.term(), HostClock.now()), against());
         },
         this::notRewound);
   }

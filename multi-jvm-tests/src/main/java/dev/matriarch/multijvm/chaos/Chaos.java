@@ -1,18 +1,24 @@
 package dev.matriarch.multijvm.chaos;
 
 import dev.matriarch.multijvm.fault.schedule.FaultKind;
+import dev.matriarch.multijvm.life.LifeRun;
+import dev.matriarch.multijvm.life.LifeStep;
 import dev.matriarch.multijvm.os.Choice;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** The program; {@code multi-jvm-tests/chaos} starts it. */
 @Command(
@@ -32,6 +38,16 @@ import picocli.CommandLine.Option;
       "the logs of all nodes merged by time, the picture and the command to replay."
     })
 final class Chaos extends ClusterProgram {
+  private static final Set<String> LIFE_OPTIONS =
+      Set.of("--life", "--minutes", "--seed", "--rounds", "--print", "--steps");
+
+  private static final class Steps implements Iterable<String> {
+    @Override
+    public Iterator<String> iterator() {
+      return Choice.options(LifeStep.values()).iterator();
+    }
+  }
+
   private static final class Kinds implements Iterable<String> {
     @Override
     public Iterator<String> iterator() {
@@ -84,6 +100,25 @@ final class Chaos extends ClusterProgram {
       description = "print the first so many rounds of the schedule, and do nothing")
   private int print;
 
+  @Option(
+      names = "--life",
+      description =
+          "take one production cluster through the manual's procedures, with faults and power cuts"
+              + " in between, and finally restore it from the archive; goes with --minutes, --seed,"
+              + " --rounds, --print and --steps")
+  private boolean life;
+
+  @Option(
+      names = "--steps",
+      split = ",",
+      paramLabel = "NAME",
+      completionCandidates = Steps.class,
+      description =
+          "with --life: exactly these steps, however long they take: ${COMPLETION-CANDIDATES}")
+  private List<String> steps = List.of();
+
+  @Spec private CommandSpec command = CommandSpec.create();
+
   private Chaos() {}
 
   public static void main(String[] words) {
@@ -93,6 +128,12 @@ final class Chaos extends ClusterProgram {
   @Override
   public Integer call() throws IOException {
     var settings = settings();
+    if (life) {
+      return life();
+    }
+    if (!steps.isEmpty()) {
+      throw wrong("--steps requires --life");
+    }
     var out = out();
     if (print > 0) {
       out.println(settings.drawn(print));
@@ -108,6 +149,36 @@ final class Chaos extends ClusterProgram {
         "%d rounds, %s; see %s%n",
         result.rounds(), result.isClean() ? "all is well" : "NOT well", result.folder());
     return result.isClean() ? 0 : 1;
+  }
+
+  private int life() {
+    for (var option : command.commandLine().getParseResult().matchedOptions()) {
+      if (!LIFE_OPTIONS.contains(option.longestName())) {
+        throw wrong(option.longestName() + " cannot be used with --life");
+      }
+    }
+    var schedule =
+        steps.isEmpty() ? LifeStep.schedule(seed, Math.min(rounds, 100_000)) : namedSteps();
+    if (print > 0) {
+      schedule.stream().limit(print).map(LifeStep::option).forEach(this::say);
+      return 0;
+    }
+    var time = steps.isEmpty() ? Duration.ofMinutes(minutes) : Duration.ofDays(365);
+    var problem = new LifeRun(seed, this::sayNow).run(schedule, time);
+    say(problem.map("PROBLEM "::concat).orElse("all is well"));
+    return problem.isEmpty() ? 0 : 1;
+  }
+
+  private List<LifeStep> namedSteps() {
+    var named = new ArrayList<LifeStep>();
+    for (var name : steps) {
+      var step = choose("--steps", name, List.of(LifeStep.values()));
+      if (!step.canFollow(named)) {
+        throw wrong("--steps: %s is no longer possible after the steps before it".formatted(name));
+      }
+      named.add(step);
+    }
+    return named;
   }
 
   private Settings settings() {

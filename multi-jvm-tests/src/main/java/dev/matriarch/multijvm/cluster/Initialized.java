@@ -12,8 +12,10 @@ import java.util.List;
 public final class Initialized {
   private Initialized() {}
 
-  static void setUp(TestCluster cluster) {
+  /** Runs {@code init} with these further options, and installs each member's folder. */
+  public static void setUp(TestCluster cluster, String... options) {
     var init = new ArrayList<>(List.of("init", "trial", "--dir", directory(cluster).toString()));
+    init.addAll(List.of(options));
     cluster.nodes().forEach(it -> init.add(it.place().host()));
     cluster.node(1).launch(init).require();
     for (var node : cluster.nodes()) {
@@ -33,7 +35,8 @@ public final class Initialized {
     return UncheckedFiles.read(directory(cluster).resolve("node1/haproxy.cfg"));
   }
 
-  private static Path directory(TestCluster cluster) {
+  /** The directory that {@code init} has written. */
+  public static Path directory(TestCluster cluster) {
     return cluster.folder().resolve("init");
   }
 }

@@ -36,7 +36,8 @@ public final class JvmNode {
 
   private final String name;
   private final Place place;
-  private final boolean witness;
+  private boolean witness;
+  private String role = "postgres";
   private final Path folder;
   private final Path file;
   private final Path log;
@@ -145,7 +146,22 @@ public final class JvmNode {
     });
   }
 
-  void edit(UnaryOperator<String> change) {
+  public Path file() {
+    return file;
+  }
+
+  /** Removes the sections that a witness does not have from its file. */
+  public void convertToWitness() {
+    edit(text -> text.replaceAll("(?m)^(postgresql|pgbouncer):.*\\n( .*\\n|\\n)*", ""));
+    witness = true;
+  }
+
+  /** The test logs in as this superuser from now on, with {@link NodeFile#PASSWORD}. */
+  public void logInAs(String role) {
+    this.role = role;
+  }
+
+  public void edit(UnaryOperator<String> change) {
     UncheckedFiles.write(file, change.apply(UncheckedFiles.read(file)));
   }
 
@@ -169,7 +185,7 @@ public final class JvmNode {
   }
 
   /** The program {@code matriarch} on this node's host. */
-  Launch launch(List<String> arguments) {
+  public Launch launch(List<String> arguments) {
     var words = new ArrayList<>(arguments);
     words.addFirst(program.orElseGet(Distribution::program).toString());
     return new Launch(words)
@@ -290,7 +306,7 @@ public final class JvmNode {
 
   /** As superuser, with short time-outs; keeps the server's log free of refused writes. */
   public Connection connect() throws SQLException {
-    return place.connect(place.namespace());
+    return place.connectAs(role, place.namespace());
   }
 
   /** Its PostgreSQL, for a client on its own host. */
@@ -300,7 +316,7 @@ public final class JvmNode {
 
   /** Its PostgreSQL, for a client in a network namespace. */
   public Target targetFrom(Optional<String> namespace) {
-    return () -> new Target.Link(name, place.connect(namespace));
+    return () -> new Target.Link(name, place.connectAs(role, namespace));
   }
 
   public void execute(String sql) {

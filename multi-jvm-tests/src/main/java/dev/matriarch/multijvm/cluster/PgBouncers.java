@@ -2,7 +2,6 @@ package dev.matriarch.multijvm.cluster;
 
 import dev.matriarch.multijvm.os.ChildProcess;
 import dev.matriarch.multijvm.os.FreePorts;
-import dev.matriarch.multijvm.os.Launch;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.UncheckedFiles;
 import dev.matriarch.testkit.Target;
@@ -12,7 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.stream.Stream;
+import java.util.Optional;
 
 /** A real PgBouncer on each database host, controlled by the agents. They end with the cluster. */
 public final class PgBouncers {
@@ -44,6 +43,32 @@ public final class PgBouncers {
       poolers.write(node, "");
     }
     return poolers;
+  }
+
+  /** With the files of {@code init --pgbouncer}. Call it before the agents start. */
+  public static PgBouncers ofInit(TestCluster cluster, String program) {
+    var poolers = new PgBouncers(cluster, program);
+    for (var node : cluster.dataNodes()) {
+      node.edit("/var/run/postgresql", node.folder().toString());
+      poolers.install(node, NodeFile.PASSWORD);
+    }
+    return poolers;
+  }
+
+  /** Writes the files of {@code init --pgbouncer} with this superuser's password, and reloads. */
+  public void install(JvmNode node, String password) {
+    ports.put(node, 6432);
+    UncheckedFiles.write(
+        node.folder().resolve("userlist.txt"), "\"postgres\" \"%s\"\n".formatted(password));
+    UncheckedFiles.write(
+        node.folder().resolve("pooler.ini"),
+        UncheckedFiles.read(Initialized.directory(cluster).resolve("node1/pgbouncer.ini"))
+            .replaceAll("(?m)^(logfile|pidfile) .*", "")
+            .replaceAll("/var/run/postgresql|/etc/pgbouncer", node.folder().toString())
+            .replace("/var/lib/matriarch", node.stateDir().toString()));
+    Optional.ofNullable(processes.get(node))
+        .filter(ChildProcess::isAlive)
+        .ifPresent(it -> it.signal("HUP"));
   }
 
   private void write(JvmNode node, String more) {
@@ -101,24 +126,27 @@ public final class PgBouncers {
 
   /** Starts those that are not running, and waits until all route to the primary. */
   public void startAll() {
-    for (var node : cluster.dataNodes()) {
-      if (!processes.containsKey(node) || !processes.get(node).isAlive()) {
-        cluster.await(
-            "the agent's pgbouncer.ini", TestCluster.PATIENCE, () -> Files.exists(included(node)));
-        var command = asPostgres(program, node.folder().resolve("pooler.ini").toString());
-        processes.put(
-            node,
-            new Launch(command)
-                .inside(node.place().namespace())
-                .from(node.folder())
-                .asService()
-                .start(cluster.logs().resolve(node + ".pgbouncer.log")));
-      }
-    }
+    cluster.dataNodes().forEach(this::start);
     cluster.await(
         "all PgBouncers to route to the primary",
         TestCluster.PATIENCE,
         () -> cluster.dataNodes().stream().allMatch(it -> it.rest().get("/pgbouncer").ok()));
+  }
+
+  /** Does nothing if it is running. */
+  public void start(JvmNode node) {
+    if (!processes.containsKey(node) || !processes.get(node).isAlive()) {
+      cluster.await(
+          "the agent's pgbouncer.ini", TestCluster.PATIENCE, () -> Files.exists(included(node)));
+      processes.put(
+          node,
+          cluster
+              .asPostgres(program, node.folder().resolve("pooler.ini").toString())
+              .inside(node.place().namespace())
+              .from(node.folder())
+              .asService()
+              .start(cluster.logs().resolve(node + ".pgbouncer.log")));
+    }
   }
 
   public void kill(JvmNode node) {
@@ -133,27 +161,23 @@ public final class PgBouncers {
 
   /** For JDBC, from the clients' host if there is one. */
   public Target target(JvmNode node) {
+    return target(node, "postgres");
+  }
+
+  public Target target(JvmNode node, String role) {
     var from = node.place().namespace().map(_ -> cluster.network().clients());
     return () ->
-        new Target.Link(node.name(), place(node).connect(from, "user=postgres&prepareThreshold=0"));
+        new Target.Link(node.name(), place(node).connect(from, "prepareThreshold=0&user=" + role));
   }
 
   /** Runs a command on the console as an operator, and returns its output or error. */
   public String console(JvmNode node, String command) {
     var where = "host=%s port=%d user=pgbouncer".formatted(node.folder(), ports.get(node));
-    return OsProcess.run(
-        asPostgres(PostgresPrograms.usual().path("psql"), "-XAtc", command, where));
+    return cluster.asPostgres(PostgresPrograms.usual().path("psql"), "-XAtc", command, where).run();
   }
 
   public boolean isPaused(JvmNode node) {
     return console(node, "PAUSE pgbouncer").contains("already suspended/paused");
-  }
-
-  private static List<String> asPostgres(String... command) {
-    return Stream.concat(
-            Stream.of("setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups"),
-            Stream.of(command))
-        .toList();
   }
 
   /** Starts pgbench through the PgBouncer of a node. */

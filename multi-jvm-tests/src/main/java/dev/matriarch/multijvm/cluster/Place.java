@@ -58,7 +58,11 @@ public record Place(
    * @param from the network namespace of the client; empty: that of the tests
    */
   public Connection connect(Optional<String> from) throws SQLException {
-    return connect(from, "user=postgres&ApplicationName=trial&options=-c%20log_min_messages=fatal");
+    return connectAs("postgres", from);
+  }
+
+  Connection connectAs(String role, Optional<String> from) throws SQLException {
+    return connect(from, "ApplicationName=trial&options=-c%20log_min_messages=fatal&user=" + role);
   }
 
   /** As {@link #connect(Optional)}, with the user and other parameters of a JDBC URL. */

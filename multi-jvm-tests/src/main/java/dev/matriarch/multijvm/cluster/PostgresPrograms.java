@@ -11,11 +11,6 @@ import java.util.List;
 /** The programs of one PostgreSQL. */
 public record PostgresPrograms(Path folder) {
   private static final Path INSTALLED = Path.of("/usr/lib/postgresql");
-  private static final Path FETCH =
-      Path.of(System.getProperty("basedir", ""))
-          .toAbsolutePath()
-          .resolve("../deploy/lib/postgresql.sh")
-          .normalize();
 
   /**
    * Those that clusters use if nobody says otherwise: in the folder that the system property {@code
@@ -37,8 +32,7 @@ public record PostgresPrograms(Path folder) {
 
   /** As {@link #of(int)}; also of a minor version, such as 16.10. */
   public static PostgresPrograms of(String version) {
-    var said = OsProcess.require(List.of(FETCH.toString(), version)).lines();
-    return new PostgresPrograms(Path.of(said.reduce("", (_, last) -> last)));
+    return new PostgresPrograms(Unpacked.path("postgresql", version));
   }
 
   private static Path newest() {

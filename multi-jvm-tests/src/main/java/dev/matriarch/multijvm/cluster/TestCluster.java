@@ -226,6 +226,43 @@ public final class TestCluster implements AutoCloseable {
     return folder;
   }
 
+  /** Creates a directory in {@link #folder} that belongs to the user {@code postgres}. */
+  public Path directory(String name) {
+    var directory = folder.resolve(name);
+    OsProcess.require(
+        List.of("install", "-d", "-o", "postgres", "-g", "postgres", directory.toString()));
+    return directory;
+  }
+
+  /** A program that runs as the user {@code postgres}, and ends with the cluster. */
+  public Launch asPostgres(String... command) {
+    var words =
+        new ArrayList<>(
+            List.of("setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups"));
+    words.addAll(List.of(command));
+    return new Launch(words).from(folder).with(Map.of("HOME", folder.toString()));
+  }
+
+  /** Connects another host to the switch. The caller writes its configuration. */
+  public JvmNode addHost() {
+    var name = "node" + (nodes.size() + 1);
+    var place = network().join(nodes.size() + 1);
+    nodes.add(
+        new JvmNode(
+            name,
+            place,
+            false,
+            directory(name),
+            folder.resolve(name + ".yml"),
+            logs.resolve(name + ".log")));
+    return nodes.getLast();
+  }
+
+  /** No longer counts the host that was added last as a member. */
+  public void removeLastHost() {
+    nodes.removeLast();
+  }
+
   /** Holds the logs of the agents, and is left. */
   public Path logs() {
     return logs;

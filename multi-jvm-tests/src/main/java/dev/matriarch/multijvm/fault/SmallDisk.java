@@ -58,9 +58,13 @@ public final class SmallDisk {
    * @throws IllegalStateException if this machine cannot
    */
   public static SmallDisk under(JvmNode node) {
+    return under(node, SIZE);
+  }
+
+  private static SmallDisk under(JvmNode node, String size) {
     var mount = node.folder();
     var image = mount.resolveSibling(node.name() + ".img");
-    require("truncate", "-s", SIZE, image.toString());
+    require("truncate", "-s", size, image.toString());
     var device = require("losetup", "--find", "--partscan", "--show", image.toString()).strip();
     var disk = new SmallDisk(image, mount, device, require("blockdev", "--getsz", device).strip());
     try {
@@ -76,6 +80,15 @@ public final class SmallDisk {
       disk.remove();
       throw e;
     }
+  }
+
+  /** As {@link #under}, but it holds the agent's files too, and is removed with the cluster. */
+  public static SmallDisk onlyVolume(TestCluster cluster, JvmNode node, String size) {
+    var disk = under(node, size);
+    cluster.whenItEnds(disk::thawForGood, disk::remove);
+    require("umount", disk.state());
+    require("chown", "postgres:postgres", disk.state());
+    return disk;
   }
 
   private String partition() {
@@ -98,11 +111,17 @@ public final class SmallDisk {
 
   /** Takes all room there is, once more too: most of it at once, the rest bit by bit. */
   public void fill() {
-    OsProcess.run(List.of("fallocate", "-l", "" + mount.toFile().getUsableSpace(), ballast(1)));
+    leaveFree(0);
     var rest = "of=" + ballast(2);
     OsProcess.run(
         List.of(
             "dd", "if=/dev/zero", rest, "bs=4k", "oflag=append", "conv=notrunc", "status=none"));
+  }
+
+  /** Takes all space but these bytes, until {@link #makeRoom}. */
+  public void leaveFree(long bytes) {
+    var taken = mount.toFile().getUsableSpace() - bytes;
+    OsProcess.run(List.of("fallocate", "-l", Long.toString(taken), ballast(1)));
   }
 
   /** Takes back what {@link #fill} has taken. */

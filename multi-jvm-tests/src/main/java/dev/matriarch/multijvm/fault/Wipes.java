@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.util.ArrayList;
 
 /** Hosts that lose what they have stored: all their processes are killed first. */
-final class Wipes {
+public final class Wipes {
   private Wipes() {}
 
   static FaultOutcome wipe(Fault.Wipe fault, Host host) {
@@ -29,7 +29,7 @@ final class Wipes {
   }
 
   /** Deletes the copies that agents have moved aside, which nobody needs here, and counts them. */
-  static int tidy(JvmNode node) {
+  public static int tidy(JvmNode node) {
     var copies =
         UncheckedFiles.list(node.folder()).stream()
             .filter(it -> it.getFileName().toString().matches("data\\..*[.](replaced|failed)"))

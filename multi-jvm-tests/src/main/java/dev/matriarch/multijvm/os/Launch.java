@@ -37,6 +37,12 @@ public final class Launch {
     return this;
   }
 
+  /** With a file as its standard input. */
+  public Launch reading(Path input) {
+    builder.redirectInput(input.toFile());
+    return this;
+  }
+
   public Launch with(Map<String, String> environment) {
     builder.environment().putAll(environment);
     return this;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.multijvm.cluster.PgBouncers;
 import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.cluster.Unpacked;
 import dev.matriarch.multijvm.fault.Injector;
 import dev.matriarch.multijvm.fault.schedule.FaultKind;
-import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.testkit.RowWriter;
 import dev.matriarch.testkit.WriteLog;
 import java.nio.file.Files;
@@ -61,12 +61,7 @@ class PgBouncerTest {
   @ParameterizedTest
   @ValueSource(strings = {"1.18", "1.24", "newest"})
   void withTlsAndEachKindOfClientAndAfterADeadHost(String version) throws SQLException {
-    var program =
-        OsProcess.require(List.of("../deploy/lib/pgbouncer.sh", version))
-            .strip()
-            .lines()
-            .toList()
-            .getLast();
+    var program = Unpacked.path("pgbouncer", version).toString();
     try (var cluster = TestCluster.atSwitch("pgbouncer-" + version, 3, TestCluster.quorumMode())) {
       var poolers = PgBouncers.configure(cluster, program).withTls();
       var pooled = new PooledCluster(cluster, poolers);

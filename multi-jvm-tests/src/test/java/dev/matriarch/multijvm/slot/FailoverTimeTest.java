@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.PostgresPrograms;
+import dev.matriarch.multijvm.cluster.Subscriber;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.trial.Trial;
@@ -26,7 +27,7 @@ class FailoverTimeTest {
       SlotCluster.start(cluster);
       try (var trial = Trial.on(cluster)) {
         var without = times(cluster, trial, () -> SlotCluster.whole(cluster));
-        var subscriber = new Subscriber(cluster, programs, "failover = true");
+        var subscriber = SlotCluster.subscriber(cluster, programs, "failover = true");
         var with =
             times(
                 cluster,

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.matriarch.multijvm.cluster.JvmNode;
 import dev.matriarch.multijvm.cluster.PostgresPrograms;
+import dev.matriarch.multijvm.cluster.Subscriber;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.Await;
 import dev.matriarch.multijvm.os.OsProcess;
@@ -32,7 +33,7 @@ class LogicalSlotsTest {
     try (var cluster = SlotCluster.of("failover-slot-" + version, programs)) {
       SlotCluster.start(cluster);
       try (var trial = Trial.on(cluster)) {
-        var subscriber = new Subscriber(cluster, programs, "failover = true");
+        var subscriber = SlotCluster.subscriber(cluster, programs, "failover = true");
         for (var round = 1; round <= 5; round++) {
           var leader = SlotCluster.awaitReady(cluster, SLOT);
           subscriber.awaitRowsOf(leader);
@@ -53,7 +54,7 @@ class LogicalSlotsTest {
     try (var cluster = SlotCluster.of("slot-of-frozen-primary", programs)) {
       SlotCluster.start(cluster);
       try (var trial = Trial.on(cluster)) {
-        var subscriber = new Subscriber(cluster, programs, "failover = true");
+        var subscriber = SlotCluster.subscriber(cluster, programs, "failover = true");
         var leader = SlotCluster.awaitReady(cluster, SLOT);
         var others = cluster.others(leader);
         for (var standby : others) {
@@ -103,7 +104,7 @@ class LogicalSlotsTest {
     try (var cluster = SlotCluster.of("copied-slot-" + version, programs)) {
       SlotCluster.start(cluster);
       try (var trial = Trial.on(cluster)) {
-        var subscriber = new Subscriber(cluster, programs, "create_slot = true");
+        var subscriber = SlotCluster.subscriber(cluster, programs, "create_slot = true");
         SlotCluster.configure(cluster, DEFINITION);
         var first = SlotCluster.awaitReady(cluster, SLOT);
         changeCatalog(first, subscriber);
@@ -139,7 +140,8 @@ class LogicalSlotsTest {
             "the mark",
             TestCluster.PATIENCE,
             () -> cluster.leader().rest().get("/config").body().contains("\"created\": true"));
-        var subscriber = new Subscriber(cluster, programs, "create_slot = false, failover = true");
+        var subscriber =
+            SlotCluster.subscriber(cluster, programs, "create_slot = false, failover = true");
         var first = SlotCluster.awaitReady(cluster, SLOT);
         var worker = subscriber.worker();
         var mark = first.logMark();
@@ -177,7 +179,8 @@ class LogicalSlotsTest {
             TestCluster.PATIENCE,
             () ->
                 SlotCluster.slot(first, SLOT).path("reason").asText().startsWith("no usable copy"));
-        var subscriber = new Subscriber(cluster, programs, "create_slot = false, failover = true");
+        var subscriber =
+            SlotCluster.subscriber(cluster, programs, "create_slot = false, failover = true");
         cluster.await(
             "a copy on " + holder,
             TestCluster.PATIENCE,

@@ -23,10 +23,9 @@ class PhysicalSlotsTest {
       SlotCluster.start(cluster);
       SlotCluster.configure(cluster, "{\"slots\": {\"archive\": {\"type\": \"physical\"}}}");
       var first = SlotCluster.awaitReady(cluster, "archive");
-      var directory = SlotCluster.directory(cluster, "wal");
+      var directory = cluster.directory("wal");
       var receive =
-          SlotCluster.asPostgres(
-              cluster,
+          cluster.asPostgres(
               programs.path("pg_receivewal"),
               "--slot=archive",
               "--synchronous",

@@ -5,16 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.NodeFile;
 import dev.matriarch.multijvm.cluster.PostgresPrograms;
 import dev.matriarch.multijvm.cluster.Rest;
+import dev.matriarch.multijvm.cluster.Subscriber;
 import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.Await;
-import dev.matriarch.multijvm.os.Launch;
-import dev.matriarch.multijvm.os.OsProcess;
-import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Collections;
-import java.util.List;
 
 /** What the tests of replication slots do to a cluster of three in quorum mode. */
 final class SlotCluster {
@@ -102,18 +99,10 @@ final class SlotCluster {
             password);
   }
 
-  static Path directory(TestCluster cluster, String name) {
-    var directory = cluster.folder().resolve(name);
-    OsProcess.require(
-        List.of("install", "-d", "-o", "postgres", "-g", "postgres", directory.toString()));
-    return directory;
-  }
-
-  static Launch asPostgres(TestCluster cluster, String... command) {
-    var words =
-        new ArrayList<>(
-            List.of("setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"));
-    words.addAll(List.of(command));
-    return new Launch(words).from(cluster.folder());
+  /** A running subscriber with these options of {@code CREATE SUBSCRIPTION}. */
+  static Subscriber subscriber(TestCluster cluster, PostgresPrograms programs, String options) {
+    var subscriber = new Subscriber(cluster, programs);
+    subscriber.subscribe(primary(cluster, "postgres", NodeFile.PASSWORD), options);
+    return subscriber;
   }
 }

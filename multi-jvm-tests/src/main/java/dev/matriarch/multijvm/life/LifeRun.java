@@ -1,0 +1,117 @@
+package dev.matriarch.multijvm.life;
+
+import dev.matriarch.multijvm.cluster.Network;
+import dev.matriarch.multijvm.cluster.TestCluster;
+import dev.matriarch.multijvm.fault.Wipes;
+import dev.matriarch.multijvm.os.UncheckedFiles;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/**
+ * One life, from {@code matriarch init} to the restore from the archive, or to the first problem.
+ */
+public final class LifeRun {
+  private final long seed;
+  private final Consumer<String> say;
+  private final List<LifeStep> begun = new ArrayList<>();
+
+  public LifeRun(long seed, Consumer<String> say) {
+    this.seed = seed;
+    this.say = say;
+  }
+
+  /**
+   * Runs the steps and the final restore, and returns the problem, if there was one.
+   *
+   * @param time after which the remaining steps are left out
+   */
+  public Optional<String> run(List<LifeStep> steps, Duration time) {
+    var name = "life-%d-%d".formatted(seed, Instant.now().getEpochSecond());
+    try (var cluster = TestCluster.asShipped(name, Network.Family.IPV4)) {
+      say.accept("seed %d; commands and logs are in %s".formatted(seed, cluster.logs()));
+      try {
+        live(cluster, steps, System.nanoTime() + time.toNanos());
+        return Optional.empty();
+      } catch (AssertionError | RuntimeException e) {
+        return Optional.of(report(cluster, e));
+      }
+    }
+  }
+
+  private void live(TestCluster cluster, List<LifeStep> steps, long end) {
+    var hosts = new Hosts(cluster);
+    var terminal = new Terminal(cluster);
+    cluster.startAll();
+    var leader = cluster.awaitWhole();
+    hosts.poolers().startAll();
+    hosts.createStanza(leader);
+    terminal.matriarch(leader, "backup --type full");
+    try (var applications = new Applications(cluster, hosts)) {
+      var life =
+          new Life(
+              cluster,
+              hosts,
+              terminal,
+              applications,
+              new Inspection(cluster, terminal),
+              new Random(seed));
+      life.inspection().awaitWhole();
+      for (var step : steps) {
+        if (System.nanoTime() < end) {
+          perform(step, life);
+        }
+      }
+      perform(LifeStep.LOSS_OF_ALL_DATA, life);
+      life.inspection().awaitDoctorGreen(life.anyMember());
+      say.accept(applications.summary());
+    }
+  }
+
+  private void perform(LifeStep step, Life life) {
+    var start = System.nanoTime();
+    begun.add(step);
+    step.perform(life);
+    life.inspection().awaitWhole();
+    life.applications().checkRows();
+    life.cluster().nodes().forEach(Wipes::tidy);
+    say.accept(
+        "step %d, %s: whole after %d s; %s is the leader"
+            .formatted(
+                begun.size(),
+                step.option(),
+                Duration.ofNanos(System.nanoTime() - start).toSeconds(),
+                life.leader()));
+  }
+
+  private String report(TestCluster cluster, Throwable failure) {
+    var trace = new StringWriter();
+    failure.printStackTrace(new PrintWriter(trace));
+    UncheckedFiles.write(cluster.logs().resolve("problem.txt"), trace.toString());
+    for (var node : cluster.nodes()) {
+      UncheckedFiles.write(
+          cluster.logs().resolve(node + ".state.txt"),
+          String.join(
+              "\n",
+              node.rest().get("/cluster").body(),
+              node.rest().get("/explain?format=text").body(),
+              node.logTail(5_000)));
+    }
+    return begun.isEmpty()
+        ? "in the setup: " + failure
+        : "in step %d, %s: %s%nTo replay: multi-jvm-tests/chaos --life --seed %d --steps %s"
+            .formatted(
+                begun.size(),
+                begun.getLast().option(),
+                failure,
+                seed,
+                begun.stream().map(LifeStep::option).collect(Collectors.joining(",")));
+  }
+}

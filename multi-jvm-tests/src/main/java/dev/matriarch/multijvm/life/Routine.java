@@ -1,0 +1,140 @@
+package dev.matriarch.multijvm.life;
+
+import dev.matriarch.multijvm.cluster.Initialized;
+import dev.matriarch.multijvm.cluster.JvmNode;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Optional;
+
+/** Switchovers, configuration, restarts and maintenance. */
+record Routine(Life life) {
+  /** Time for the command to start. */
+  private static final Duration SCHEDULED_IN = Duration.ofSeconds(12);
+
+  void look() {
+    List.of("list", "explain", "history", "slots", "show-config").forEach(life::matriarch);
+    life.require("the web UI", life.anyMember().rest().get("/ui").ok());
+  }
+
+  /** With {@code switchover} or {@code failover}. */
+  void changeLeader(String command) {
+    var candidate = life.anyStandby();
+    life.matriarch("%s --candidate %s --force".formatted(command, candidate));
+    life.await(candidate + " to be the primary", candidate.rest()::isPrimary);
+  }
+
+  void scheduledSwitchover() {
+    life.matriarch(
+        "switchover --candidate %s --scheduled %s --force"
+            .formatted(life.anyStandby(), in(Duration.ofDays(1))));
+    life.matriarch("flush switchover");
+    changeLeader("switchover --scheduled " + in(SCHEDULED_IN));
+  }
+
+  private static Instant in(Duration time) {
+    return Instant.now().plus(time).truncatedTo(ChronoUnit.SECONDS);
+  }
+
+  /** Raises or lowers a limit, which needs different orders of restarts. */
+  void parameter() {
+    var show = "SHOW max_connections";
+    var now = Integer.parseInt(life.leader().query(show).getFirst());
+    var value = Integer.toString(now + (life.random().nextBoolean() ? 5 : -5));
+    life.matriarch("edit-config -p max_connections=" + value);
+    life.matriarch("restart --rolling --pending --force");
+    life.cluster().nodes().forEach(it -> awaitValue(it, show, value));
+  }
+
+  private void awaitValue(JvmNode node, String query, String value) {
+    life.await(
+        "%s to return %s on %s".formatted(query, value, node),
+        () -> node.tryQuery(query).equals(Optional.of(value)));
+  }
+
+  void reload() {
+    var node = life.anyMember();
+    var value = life.random().nextInt(5, 64) + "MB";
+    node.edit(text ->
+        text.replaceFirst(
+            "(    work_mem: .*\n)?    ssl:", "    work_mem: %s\n    ssl:".formatted(value)));
+    life.terminal().matriarch(node, "--validate-config " + node.file());
+    node.hangUp();
+    awaitValue(node, "SHOW work_mem", value);
+  }
+
+  /** The restart ends the sessions that were opened with the old passwords. */
+  void passwords() {
+    var password = "p" + life.random().nextLong(Long.MAX_VALUE);
+    for (var role : List.of("postgres", "replicator", "rewinder")) {
+      life.sql(life.leader(), "ALTER ROLE %s PASSWORD '%s'".formatted(role, password));
+    }
+    life.inspection().awaitDoctorRed(life.anyMember(), "password");
+    for (var node : life.cluster().nodes()) {
+      node.edit(text ->
+          text.replaceAll(
+              "(username: (postgres|replicator|rewinder)\\s+password:) .*", "$1 " + password));
+    }
+    life.matriarch("reload");
+    life.hosts().setPoolerPassword(password);
+    life.matriarch("restart --rolling --force");
+  }
+
+  void certificates() {
+    var directory = Initialized.directory(life.cluster());
+    life.matriarch("certificate renew " + directory);
+    for (var node : life.cluster().nodes()) {
+      life.terminal()
+          .matriarch(
+              node,
+              "install --certificates --to %s %s"
+                  .formatted(Hosts.etc(node), directory.resolve(node.name())));
+    }
+    life.matriarch("reload");
+  }
+
+  void scheduledRestart() {
+    var node = life.anyMember();
+    var started = node.query("SELECT pg_postmaster_start_time()").getFirst();
+    life.matriarch("restart %s --scheduled %s --force".formatted(node, in(Duration.ofDays(1))));
+    life.matriarch("flush restart");
+    life.matriarch("restart %s --scheduled %s --force".formatted(node, in(SCHEDULED_IN)));
+    awaitValue(node, "SELECT pg_postmaster_start_time() > '%s'".formatted(started), "t");
+  }
+
+  void restartAgents() {
+    var timeline = life.cluster().timeline();
+    life.matriarch("restart-agent");
+    life.matriarch("version trial");
+    life.require("no failover", life.cluster().awaitTimeline(life.leader()) == timeline);
+  }
+
+  void reboot() {
+    var node = life.anyMember();
+    life.hosts().stopAgent(node);
+    life.hosts().powerOff(node);
+    life.applications().awaitCommit();
+    life.hosts().powerOn(node);
+  }
+
+  void pause() {
+    life.matriarch("pause --wait");
+    life.inspection().awaitForecast(life.anyMember(), false);
+    life.inspection().awaitDoctorRed(life.anyMember(), "paused");
+    life.cluster().nodes().forEach(life.hosts()::stopAgent);
+    life.applications().awaitCommit();
+    life.cluster().startAll();
+    life.inspection().awaitWhole();
+    life.matriarch("resume");
+  }
+
+  void maintenance() {
+    var node = life.anyStandby();
+    life.matriarch("maintenance %s on".formatted(node));
+    life.await("/replica to fail", () -> node.rest().get("/replica").status() == 503);
+    life.stopPostgres(node);
+    life.applications().awaitCommit();
+    life.matriarch("maintenance %s off".formatted(node));
+  }
+}

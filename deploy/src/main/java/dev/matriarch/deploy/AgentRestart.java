@@ -7,13 +7,13 @@ import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
 import dev.matriarch.protocol.operator.request.OperatorRequest;
 import dev.matriarch.protocol.operator.request.SettingsRequest;
-import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -119,8 +119,12 @@ final class AgentRestart {
       Files.writeString(pauseMarker, "");
       var paused = setPause("true");
       if (paused.result() != Result.DONE || !await(this::allReachableArePaused)) {
-        return "%s, and the cluster could not be paused. Check `matriarch list`."
-            .formatted(reason.get());
+        var cause =
+            paused.result() == Result.DONE
+                ? "waiting for " + view.get().map(AgentRestartRules::notPaused).orElse(List.of())
+                : paused.text();
+        return "%s, and the cluster could not be paused (%s). Check `matriarch list`."
+            .formatted(reason.get(), cause);
       }
     }
     if (!await(isIdle)) {
@@ -142,10 +146,7 @@ final class AgentRestart {
   private boolean allReachableArePaused() {
     return view.get()
         .filter(NodeView::pause)
-        .filter(it ->
-            it.members().keySet().stream()
-                .flatMap(member -> it.heard(member).stream())
-                .allMatch(MemberStatus::paused))
+        .filter(it -> AgentRestartRules.notPaused(it).isEmpty())
         .isPresent();
   }
 

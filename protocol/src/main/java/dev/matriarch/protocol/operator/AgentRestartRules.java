@@ -67,4 +67,18 @@ public final class AgentRestartRules {
             .filter(it -> !it.equals(self) && view.heard(it).isPresent())
             .collect(Collectors.toSet()));
   }
+
+  /**
+   * The reachable members that must report the pause before the restart, and have not. A member
+   * that is being added is exempt: it has no vote, and gets no heartbeat until the leader has
+   * restarted.
+   */
+  public static List<NodeId> notPaused(NodeView view) {
+    return view.members().keySet().stream()
+        .filter(it ->
+            view.store().isPresent()
+                || view.record().filter(record -> !record.voterNodes().contains(it)).isEmpty())
+        .filter(it -> view.heard(it).filter(status -> !status.paused()).isPresent())
+        .toList();
+  }
 }

@@ -16,6 +16,9 @@ import java.util.List;
  * them may be the next primary.
  */
 final class LoginChecks {
+  /** The server is starting or shutting down. */
+  private static final String CANNOT_CONNECT_NOW = "57P03";
+
   private LoginChecks() {}
 
   private interface Login {
@@ -57,6 +60,12 @@ final class LoginChecks {
       login.run();
       return LOGINS.ok("the %s role can log in to %s".formatted(role, server));
     } catch (SQLException e) {
+      if (CANNOT_CONNECT_NOW.equals(e.getSQLState())) {
+        return LOGINS.unknown(
+            "the login of the %s role to %s was not checked: %s"
+                .formatted(role, server, e.getMessage()),
+            HostChecks.AFTER_START);
+      }
       return LOGINS.error(
           "the %s role could not log in to %s: %s".formatted(role, server, e.getMessage()),
           "Check postgresql.authentication.%s on this host, and pg_hba.conf of that server."

@@ -33,7 +33,11 @@ final class CandidateReasons {
     var obstacles = new ArrayList<String>();
     tags(status).ifPresent(obstacles::add);
     status.ability().map(Ability::reasons).ifPresent(obstacles::addAll);
-    data(scene, status).ifPresent(obstacles::add);
+    data(scene, status)
+        .ifPresent(it -> {
+          obstacles.removeIf(it::startsWith); // the same reason, with less detail
+          obstacles.add(it);
+        });
     lag(scene, status).ifPresent(obstacles::add);
     scene.storeObstacle().filter(_ -> scene.isSelf(node)).ifPresent(obstacles::add);
     alone(scene, node).or(scene::tooFewReachable).ifPresent(obstacles::add);

@@ -117,7 +117,15 @@ public final class Network implements AutoCloseable {
   private void connect(String hub, String own, int number) {
     ip(
         List.of("-n", hub, "link", "add", port(number), "type", "veth"),
-        List.of("peer", "name", "eth0", "netns", own));
+        // A host keeps its MAC address through a reboot, so the others' ARP entries stay valid.
+        List.of(
+            "peer",
+            "name",
+            "eth0",
+            "address",
+            "02:00:00:00:00:%02x".formatted(number),
+            "netns",
+            own));
     ip("-n", hub, "link", "set", port(number), "master", "br0", "up");
     ip("-n", own, "link", "set", "lo", "up");
     if (family == Family.IPV4) {

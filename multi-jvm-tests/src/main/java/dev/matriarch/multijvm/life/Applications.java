@@ -61,8 +61,8 @@ final class Applications implements AutoCloseable {
     // Without keepalives the subscriber waits a minute for a host that has lost power.
     subscriber.subscribe(
         ("host=%s dbname=postgres user=%s password=%s sslmode=require"
-             + " target_session_attrs=read-write connect_timeout=2 keepalives_idle=1"
-             + " keepalives_interval=1 tcp_user_timeout=4000")
+                + " target_session_attrs=read-write connect_timeout=2 keepalives_idle=1"
+                + " keepalives_interval=1 tcp_user_timeout=4000")
             .formatted(hosts, ADMINISTRATOR, NodeFile.PASSWORD),
         "failover = true");
   }

@@ -63,8 +63,13 @@ final class Hosts {
       node.setPrograms(programs(OLD_MAJOR));
       node.edit("    postgresql:\n", DYNAMIC.indent(4));
       var sockets = "    unix_socket_directories:";
-      
-      node.edit(sockets, "ssl: 'on'\nssl_cert_file: %1$s/member.crt\nssl_key_file: %1$s/member.key".formatted(etc(node)).indent(4) + sockets);
+
+      node.edit(
+          sockets,
+          "ssl: 'on'\nssl_cert_file: %1$s/member.crt\nssl_key_file: %1$s/member.key"
+                  .formatted(etc(node))
+                  .indent(4)
+              + sockets);
     }
   }
 

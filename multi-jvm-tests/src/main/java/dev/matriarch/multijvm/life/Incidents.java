@@ -46,7 +46,7 @@ record Incidents(Life life) {
     }
   }
 
-  /** Fills the disks of these members until each of their servers has failed. */
+  /** Fills the disks of these members until each has stopped working. */
   void fullDisks(List<JvmNode> members) {
     var leader = life.leader();
     var running = new HashSet<>(members);
@@ -54,7 +54,10 @@ record Incidents(Life life) {
     life.await(
         "the servers to run out of space",
         () -> {
-          running.removeIf(it -> it.tryQuery("SELECT 1").isEmpty());
+          running.removeIf(it ->
+              it.equals(leader)
+                  ? it.tryQuery("SELECT 1").isEmpty()
+                  : !life.cluster().withRole(leader, "quorum_standby").contains(it));
           members.forEach(it -> life.hosts().disk(it).fill());
           leader.tryQuery("SELECT pg_logical_emit_message(false, 'life', ''), pg_switch_wal()");
           return running.isEmpty();

@@ -1,6 +1,5 @@
 package dev.matriarch.multijvm.life;
 
-import java.util.List;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.multijvm.chaos.ClusterHealth;
 import dev.matriarch.multijvm.cluster.JvmNode;
@@ -10,6 +9,7 @@ import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.os.Await;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -21,7 +21,8 @@ record Inspection(TestCluster cluster, Terminal terminal) {
   private static final Duration RECOVERY = Duration.ofMinutes(3);
 
   /** The check {@code services} is about the machine that runs the test, not about a member. */
-private static final Pattern COMPLAINT = Pattern.compile("^[^\t]*\t(?!services)\\w+\t(error|warning|unknown)\t");
+  private static final Pattern COMPLAINT =
+      Pattern.compile("^[^\t]*\t(?!services)\\w+\t(error|warning|unknown)\t");
 
   /** Waits until all members stream and vote, and have a copy of the subscriber's slot. */
   void awaitWhole() {
@@ -73,21 +74,28 @@ private static final Pattern COMPLAINT = Pattern.compile("^[^\t]*\t(?!services)\
   void awaitDoctorRed(JvmNode node, String finding) {
     var pattern = Pattern.compile(finding);
     awaitDoctor(
-        node,
-        "doctor to report: " + finding,
-        it -> it.stream().anyMatch(pattern.asPredicate()));
+        node, "doctor to report: " + finding, it -> it.stream().anyMatch(pattern.asPredicate()));
   }
 
   private void awaitDoctor(JvmNode node, String what, Predicate<List<String>> expected) {
-var runs = new ArrayList<List<String>>();
-Await.until(what, TestCluster.PATIENCE, () -> { runs.add(complaints(node)); return expected.test(runs.getLast()); }, () -> String.join("\n", runs.getLast()));
-}
+    var runs = new ArrayList<List<String>>();
+    Await.until(
+        what,
+        TestCluster.PATIENCE,
+        () -> {
+          runs.add(complaints(node));
+          return expected.test(runs.getLast());
+        },
+        () -> String.join("\n", runs.getLast()));
+  }
 
-private List<String> complaints(JvmNode node) {
-var output = terminal.attempt(node, "doctor -f tsv");
-if (!output.contains("\tok\t")) { throw new AssertionError("doctor checked nothing: " + output); }
-return output.lines().filter(COMPLAINT.asPredicate()).toList();
-}
+  private List<String> complaints(JvmNode node) {
+    var output = terminal.attempt(node, "doctor -f tsv");
+    if (!output.contains("\tok\t")) {
+      throw new AssertionError("doctor checked nothing: " + output);
+    }
+    return output.lines().filter(COMPLAINT.asPredicate()).toList();
+  }
 
   /** Waits until a member's forecast promises a failover without loss, or until it does not. */
   void awaitForecast(JvmNode node, boolean promisesFailover) {

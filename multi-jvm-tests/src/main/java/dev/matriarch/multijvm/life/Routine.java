@@ -15,7 +15,7 @@ record Routine(Life life) {
 
   void look() {
     List.of("list", "explain", "history", "slots", "show-config").forEach(life::matriarch);
-    life.require("the web UI", life.anyMember().rest().get("/ui").ok());
+    life.require("the web UI", life.anyMember().rest().get("/ui/").ok());
   }
 
   /** With {@code switchover} or {@code failover}. */

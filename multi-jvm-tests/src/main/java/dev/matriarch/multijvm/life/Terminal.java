@@ -44,7 +44,8 @@ final class Terminal {
   }
 
   /** Runs {@code matriarch}, whatever its exit status. */
-  String attempt(JvmNode node, String words) { return run(node + "# matriarch " + words, launch(node, words), "").output();
+  String attempt(JvmNode node, String words) {
+    return run(node + "# matriarch " + words, launch(node, words), "").output();
   }
 
   /** Runs another program on a host as the user {@code postgres}, and requires success. */

@@ -1,31 +1,38 @@
 package dev.matriarch.multijvm.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.multijvm.life.LifeRun;
 import dev.matriarch.multijvm.life.LifeStep;
 import java.time.Duration;
-import org.junit.jupiter.api.Test;
 import java.util.EnumSet;
-import dev.matriarch.multijvm.life.LifeRun;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 class LifeTest {
-private static final long SEED = 1;
-private static final int STEPS = 12;
+  private static final long SEED = 1;
+  private static final int STEPS = 12;
 
-@Test
-@Tag("life")
-void aShortLifeHasNoProblem() {
-var steps = LifeStep.schedule(SEED, STEPS);
-assertThat(new LifeRun(SEED, System.out::println).run(steps, Duration.ofDays(1))).isEmpty();
-}
+  @Test
+  @Tag("life")
+  void aShortLifeHasNoProblem() {
+    var steps = LifeStep.schedule(SEED, STEPS);
+    assertThat(new LifeRun(SEED, System.out::println).run(steps, Duration.ofDays(1))).isEmpty();
+  }
 
-@Test
-void aScheduleHasEveryStepInAPossibleOrder() {
-for (var seed = 0; seed < 50; seed++) {
-var steps = LifeStep.schedule(seed, 150);
-assertThat(steps).containsAll(EnumSet.complementOf(EnumSet.of(LifeStep.LOSS_OF_ALL_DATA))).isNotEqualTo(LifeStep.schedule(seed + 1L, 150));
-assertThat(steps.subList(0, 10)).isEqualTo(LifeStep.schedule(seed, 10));
-for (var index = 0; index < steps.size(); index++) {
-assertThat(steps.get(index).canFollow(steps.subList(0, index))).as("step %d of seed %d", index, seed).isTrue();
-} } }
+  @Test
+  void aScheduleHasEveryStepInAPossibleOrder() {
+    for (var seed = 0; seed < 50; seed++) {
+      var steps = LifeStep.schedule(seed, 150);
+      assertThat(steps)
+          .containsAll(EnumSet.complementOf(EnumSet.of(LifeStep.LOSS_OF_ALL_DATA)))
+          .isNotEqualTo(LifeStep.schedule(seed + 1L, 150));
+      assertThat(steps.subList(0, 10)).isEqualTo(LifeStep.schedule(seed, 10));
+      for (var index = 0; index < steps.size(); index++) {
+        assertThat(steps.get(index).canFollow(steps.subList(0, index)))
+            .as("step %d of seed %d", index, seed)
+            .isTrue();
+      }
+    }
+  }
 }

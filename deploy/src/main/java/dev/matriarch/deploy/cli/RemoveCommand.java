@@ -1,5 +1,7 @@
 package dev.matriarch.deploy.cli;
 
+import java.util.concurrent.locks.LockSupport;
+import java.time.Duration;
 import dev.matriarch.deploy.cli.client.ChangeCommand;
 import dev.matriarch.deploy.cli.client.CliFailure;
 import dev.matriarch.deploy.cli.client.Consent;
@@ -14,7 +16,12 @@ import picocli.CommandLine.Parameters;
 @Command(name = "remove", description = "Remove a member from the cluster permanently.")
 public final class RemoveCommand extends ChangeCommand {
 
-  @Mixin private final Consent consent = new Consent();
+  /** The leader needs a few seconds to notice that an agent has stopped. */
+private static final Duration STOP_NOTICED = Duration.ofSeconds(5);
+
+private static final Duration RETRY = Duration.ofSeconds(1);
+
+@Mixin private final Consent consent = new Consent();
 
   @Parameters(
       paramLabel = "MEMBER",
@@ -41,7 +48,11 @@ public final class RemoveCommand extends ChangeCommand {
           "Are you sure you want to remove member %s permanently?".formatted(name),
           "Aborting, nothing was changed",
           out());
-      var reply = agents.post(Optional.of(leader.agent()), "/remove", Map.of("member", name));
+      var deadline = System.nanoTime() + STOP_NOTICED.toNanos();
+var reply = agents.post(Optional.of(leader.agent()), "/remove", Map.of("member", name));
+while (reply.status() == 412 && cluster.member(name).isPresent() && System.nanoTime() < deadline) {
+LockSupport.parkNanos(RETRY.toNanos());
+reply = agents.post(Optional.of(leader.agent()), "/remove", Map.of("member", name)); }
       if (reply.status() != 200) {
         throw new CliFailure(reply.text());
       }

@@ -53,7 +53,7 @@ record Upgrades(Life life) {
         "-d",
         data,
         "-D",
-        next);
+        next, "-O", "-c wal_level=logical");
     terminal.asPostgres(
         leader,
         "cp",

@@ -1,13 +1,13 @@
 package dev.matriarch.deploy.cli;
 
-import java.util.concurrent.locks.LockSupport;
-import java.time.Duration;
 import dev.matriarch.deploy.cli.client.ChangeCommand;
 import dev.matriarch.deploy.cli.client.CliFailure;
 import dev.matriarch.deploy.cli.client.Consent;
 import dev.matriarch.deploy.cli.table.MemberListing;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -17,11 +17,11 @@ import picocli.CommandLine.Parameters;
 public final class RemoveCommand extends ChangeCommand {
 
   /** The leader needs a few seconds to notice that an agent has stopped. */
-private static final Duration STOP_NOTICED = Duration.ofSeconds(5);
+  private static final Duration STOP_NOTICED = Duration.ofSeconds(5);
 
-private static final Duration RETRY = Duration.ofSeconds(1);
+  private static final Duration RETRY = Duration.ofSeconds(1);
 
-@Mixin private final Consent consent = new Consent();
+  @Mixin private final Consent consent = new Consent();
 
   @Parameters(
       paramLabel = "MEMBER",
@@ -49,10 +49,13 @@ private static final Duration RETRY = Duration.ofSeconds(1);
           "Aborting, nothing was changed",
           out());
       var deadline = System.nanoTime() + STOP_NOTICED.toNanos();
-var reply = agents.post(Optional.of(leader.agent()), "/remove", Map.of("member", name));
-while (reply.status() == 412 && cluster.member(name).isPresent() && System.nanoTime() < deadline) {
-LockSupport.parkNanos(RETRY.toNanos());
-reply = agents.post(Optional.of(leader.agent()), "/remove", Map.of("member", name)); }
+      var reply = agents.post(Optional.of(leader.agent()), "/remove", Map.of("member", name));
+      while (reply.status() == 412
+          && cluster.member(name).isPresent()
+          && System.nanoTime() < deadline) {
+        LockSupport.parkNanos(RETRY.toNanos());
+        reply = agents.post(Optional.of(leader.agent()), "/remove", Map.of("member", name));
+      }
       if (reply.status() != 200) {
         throw new CliFailure(reply.text());
       }

@@ -38,7 +38,8 @@ public final class Leftovers {
           "a guardian",
           Pattern.compile("^\\S*/bash .*/libexec/guardian "),
           "a postmaster",
-          Pattern.compile("^\\S*/postgres -D "));
+          // The trial start of a rehearsal is no server.
+          Pattern.compile("^\\S*/postgres -D (?!\\S*/matriarch-start)"));
 
   private final TestCluster cluster;
 

@@ -53,7 +53,9 @@ record Upgrades(Life life) {
         "-d",
         data,
         "-D",
-        next, "-O", "-c wal_level=logical");
+        next,
+        "-O",
+        "-c wal_level=logical");
     terminal.asPostgres(
         leader,
         "cp",

@@ -77,10 +77,18 @@ public final class TestHost implements AutoCloseable {
    */
   public TestHost(String name, Path root, String parameters, String bootstrap, String more)
       throws IOException {
+    this(name, root, parameters, bootstrap, more, TestPrograms.BINARIES.directory());
+  }
+
+  /** With the PostgreSQL in {@code programs}. */
+  public TestHost(
+      String name, Path root, String parameters, String bootstrap, String more, Path programs)
+      throws IOException {
     this.root = root;
     Files.setPosixFilePermissions(root, PosixFilePermissions.fromString("rwxr-xr-x"));
     var file = root.resolve("agent.yml");
-    Files.writeString(file, file(name, root, TestPorts.next(), parameters, bootstrap) + more);
+    Files.writeString(
+        file, file(name, root, TestPorts.next(), parameters, bootstrap, programs) + more);
     agent =
         switch (SettingsLoader.load(file)) {
           case SettingsResult.Loaded(var settings, _) -> settings;
@@ -231,7 +239,7 @@ public final class TestHost implements AutoCloseable {
   }
 
   private static String file(
-      String name, Path root, int port, String parameters, String bootstrap) {
+      String name, Path root, int port, String parameters, String bootstrap, Path programs) {
     return """
     scope: test
     name: %1$s
@@ -262,7 +270,7 @@ public final class TestHost implements AutoCloseable {
             port,
             7400 + name.charAt(0) - 'a',
             parameters,
-            TestPrograms.BINARIES.directory(),
+            programs,
             bootstrap.indent(2).stripTrailing());
   }
 }

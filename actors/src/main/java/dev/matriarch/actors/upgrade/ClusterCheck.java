@@ -20,7 +20,7 @@ import java.util.function.Consumer;
 /** The leader's check of an upgrade. It names all problems at once, and changes nothing. */
 record ClusterCheck(
     PostgresHost host, UpgradeLinks links, UpgradePlan plan, Consumer<String> activity) {
-  private static final int FIRST_KEEPING_LOGICAL = 17;
+  
   private static final Duration RESPONSE = Duration.ofSeconds(10);
   private static final Duration MEMBER_CHECK = Duration.ofMinutes(10);
 
@@ -43,10 +43,6 @@ record ClusterCheck(
       UNION ALL
       SELECT 'template0 allows connections. Disallow them.' FROM pg_database WHERE datname = 'template0' AND datallowconn
       UNION ALL
-      SELECT format('the logical slot %I has no consumer, so its changes cannot be sent first. Start the consumer, or drop the slot.', slot_name)
-      FROM pg_replication_slots
-      WHERE slot_type = 'logical' AND NOT active AND current_setting('server_version_num')::int >= 170000
-      UNION ALL
       SELECT 'WAL archiving fails. Repair it first.' FROM pg_stat_archiver
       WHERE current_setting('archive_mode') <> 'off' AND last_failed_time > coalesce(last_archived_time, '-infinity')
       """;
@@ -63,7 +59,7 @@ record ClusterCheck(
             (lacksLinks || plan.linked().contains(member) ? problems : notes)
                 .add("%s cannot link its table files: %s".formatted(member, reason)));
     var logical = new Names();
-    if (plan.from() < FIRST_KEEPING_LOGICAL) {
+    if (plan.from() < LogicalConsumers.FIRST_KEEPING_SLOTS) {
       ServerFacts.query(host, LOGICAL).forEach(logical::add);
     }
     if (!logical.isEmpty()) {
@@ -76,7 +72,8 @@ record ClusterCheck(
         problems.add(loss + " Use --lose-logical to accept that.");
       }
     }
-    var unlogged = new Names();
+    var drain = new LogicalConsumers(host, plan).check(problems, notes);
+var unlogged = new Names();
     ServerFacts.scanAllDatabases(host, UNLOGGED, unlogged::add);
     if (!unlogged.isEmpty()) {
       notes.add("Unlogged tables will be empty, as after a switchover: %s.".formatted(unlogged));
@@ -86,7 +83,7 @@ record ClusterCheck(
     failures.forEach(
         (member, reasons) -> reasons.lines().forEach(it -> problems.add(member + ": " + it)));
     if (!failures.containsKey(plan.owner())) {
-      rehearse(problems, notes);
+      rehearse(drain, problems, notes);
     }
     return new UpgradeState(
         plan,
@@ -111,7 +108,7 @@ record ClusterCheck(
   /**
    * pg_upgrade --check does not find all that fails, such as a view on a removed catalog column.
    */
-  private void rehearse(List<String> problems, List<String> notes)
+  private void rehearse(Duration drain, List<String> problems, List<String> notes)
       throws IOException, SQLException {
     activity.accept("rehearsing the upgrade on a copy of the schema");
     var directories = UpgradeDirectories.of(host, plan.suffix());
@@ -140,8 +137,8 @@ record ClusterCheck(
               it -> notes.add("The rehearsal lacks a part of the schema: %s.".formatted(it)));
       next.create(Optional.empty());
       var began = HostClock.now();
-      var _ = new PgUpgrade(old, next).run(_ -> {});
-      var seconds = HostClock.now().minus(began).plusMillis(999).toSeconds();
+      var _ = new PgUpgrade(old, next, false).run(_ -> {});
+      var seconds = HostClock.now().minus(began).plus(drain).plusMillis(999).toSeconds();
       notes.addFirst(
           "pg_upgrade took %d s in the rehearsal. Writes pause for that time and a few seconds more."
               .formatted(seconds));

@@ -138,7 +138,7 @@ final class Conversion {
     snapshot.create(control);
     old.configure();
     var began = HostClock.now();
-    var notes = new PgUpgrade(old, next).run(it -> activity.accept("pg_upgrade: " + it));
+    var notes = new PgUpgrade(old, next, plan.options().losesLogical()).run(it -> activity.accept("pg_upgrade: " + it));
     LOG.info("pg_upgrade took {} ms", HostClock.now().minus(began).toMillis());
     snapshot.deleteFromTablespaces(plan.to());
     next.unconfigure();

@@ -16,8 +16,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Runs {@code pg_upgrade --link} between two scratch clusters. */
-record PgUpgrade(ScratchCluster old, ScratchCluster next) {
+/**
+ * Runs {@code pg_upgrade --link} between two scratch clusters.
+ *
+ * @param losesSlots the logical slots that pg_upgrade refuses are dropped from {@code old}
+ */
+record PgUpgrade(ScratchCluster old, ScratchCluster next, boolean losesSlots) {
+  private static final Pattern REFUSED_SLOT =
+      Pattern.compile("(?m)^The slot \"([a-z0-9_]+)\" (has not consumed|is invalid)");
   private static final int FIRST_WITH_NO_SYNC = 15;
   private static final int LINES_MAX = 12;
   private static final Pattern STEP = Pattern.compile("([A-Z].*?) +ok");
@@ -53,7 +59,17 @@ record PgUpgrade(ScratchCluster old, ScratchCluster next) {
     var result =
         programs.command(next.work(), argv).run(PostgresHost.LOCAL_WORK, new Steps(progress));
     if (result instanceof PgCommand.Result.Exited(var code, var output, var said) && code != 0) {
-      throw new StepFailure("pg_upgrade failed: " + explanation(output, said));
+      var reason = explanation(output, said);
+      var slots = REFUSED_SLOT.matcher(reason).results().map(it -> it.group(1)).toList();
+      if (slots.isEmpty()) {
+        throw new StepFailure("pg_upgrade failed: " + reason);
+      }
+      if (!losesSlots) {
+        throw new StepFailure(
+            "pg_upgrade refused logical slots that are invalid or have unconfirmed changes: %s. Stop the writes, let the consumers catch up, and try again. %s"
+                .formatted(String.join(", ", slots), LogicalConsumers.WAY_OUT));
+      }
+      return runWithout(slots, progress);
     }
     StepFailure.unless(PgCommand.of(Optional.empty(), argv).outcome(result));
     var script = next.work().resolve("update_extensions.sql");
@@ -62,6 +78,21 @@ record PgUpgrade(ScratchCluster old, ScratchCluster next) {
         : List.of(
             "Extensions have newer versions. To update them, run in psql:\n"
                 + head(script, lines -> lines, 100));
+  }
+
+  /** pg_upgrade checks the slots before it changes either cluster. */
+  private List<String> runWithout(List<String> slots, Consumer<String> progress)
+      throws IOException {
+    var notes = new ArrayList<String>();
+    for (var slot : slots) {
+      UpgradeDirectories.delete(old.directory().resolve("pg_replslot").resolve(slot).toRealPath());
+      notes.add(
+          "The logical slot %s was dropped with unconfirmed changes. Synchronize its consumer again."
+              .formatted(slot));
+    }
+    UpgradeDirectories.delete(next.directory().resolve("pg_upgrade_output.d"));
+    notes.addAll(run(progress));
+    return notes;
   }
 
   /** The directories are deleted next, so the files that the output names are quoted. */

@@ -1,8 +1,12 @@
 package dev.matriarch.actors.postgres;
 
+import dev.matriarch.actors.postgres.os.PgCommand;
 import dev.matriarch.actors.postgres.process.PgBinaries;
 import dev.matriarch.config.dynamic.ServerTraits;
+import dev.matriarch.protocol.postgres.Outcome;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /** The PostgreSQL that the tests run. */
@@ -25,4 +29,14 @@ public final class TestPrograms {
   public static final ServerTraits TRAITS = BINARIES.version().traits();
 
   private TestPrograms() {}
+
+  /** The path that a script of {@code deploy/lib} prints for this version of a program. */
+  public static Path unpacked(String program, String version) {
+    var script = Path.of("../deploy/lib/%s.sh".formatted(program)).toAbsolutePath().toString();
+    return switch (PgCommand.of(Optional.empty(), List.of(script, version))
+        .runToSuccess(Duration.ofMinutes(10))) {
+      case Outcome.Done(var path) -> Path.of(path);
+      case Outcome.Failed(var reason) -> throw new IllegalStateException(reason);
+    };
+  }
 }

@@ -7,6 +7,7 @@ import dev.matriarch.actors.ChildJvm;
 import dev.matriarch.actors.TestHost;
 import dev.matriarch.actors.TestMount;
 import dev.matriarch.actors.backup.PgBackRest;
+import dev.matriarch.actors.postgres.TestPrograms;
 import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.actors.postgres.os.OsUser;
 import dev.matriarch.actors.postgres.os.PgCommand;
@@ -14,7 +15,6 @@ import dev.matriarch.actors.replacement.DiskReserve;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
-import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.restore.RestorePlan;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,7 +24,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,12 +42,7 @@ class TrialRestoreTest {
 
   /** pgBackRest and its configuration are found through the environment. */
   private void run(String version, String scenario) throws IOException {
-    var script = Path.of("../deploy/lib/pgbackrest.sh").toAbsolutePath().toString();
-    var found =
-        PgCommand.of(Optional.empty(), List.of(script, version))
-            .runToSuccess(Duration.ofMinutes(10));
-    StepFailure.unless(found);
-    var program = Path.of(((Outcome.Done) found).detail());
+    var program = TestPrograms.unpacked("pgbackrest", version);
     Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxrwxrwx"));
     try (var _ = TestMount.at(folder.resolve("data"), 1000);
         var _ = TestMount.at(folder.resolve("wal"), 4000);

@@ -51,7 +51,7 @@ public final class UpgradeCommand extends ChangeCommand {
       names = "--lose-logical",
       description =
           "Accept that PostgreSQL 16 and older lose logical replication slots and the state of"
-              + " subscriptions.")
+              + " subscriptions, and that later versions lose slots with unconfirmed changes.")
   private boolean losesLogical;
 
   @Option(

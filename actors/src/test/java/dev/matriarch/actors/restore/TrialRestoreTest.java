@@ -8,6 +8,7 @@ import dev.matriarch.actors.TestHost;
 import dev.matriarch.actors.TestMount;
 import dev.matriarch.actors.backup.PgBackRest;
 import dev.matriarch.actors.postgres.TestPrograms;
+import dev.matriarch.actors.postgres.connection.Sql;
 import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.actors.postgres.os.OsUser;
 import dev.matriarch.actors.postgres.os.PgCommand;
@@ -40,7 +41,10 @@ class TrialRestoreTest {
     run(version, "space");
   }
 
-  /** pgBackRest and its configuration are found through the environment. */
+  @ParameterizedTest @ValueSource(strings = {"2.45", "newest"})
+void aBackupOnAnAbandonedTimelineIsRestored(String version) throws IOException { run(version, "abandoned"); }
+
+/** pgBackRest and its configuration are found through the environment. */
   private void run(String version, String scenario) throws IOException {
     var program = TestPrograms.unpacked("pgbackrest", version);
     Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxrwxrwx"));
@@ -74,7 +78,8 @@ class TrialRestoreTest {
         scenario.start();
         switch (arguments[1]) {
           case "space" -> scenario.space();
-          default -> throw new IllegalArgumentException(arguments[1]);
+          case "abandoned" -> scenario.abandoned();
+default -> throw new IllegalArgumentException(arguments[1]);
         }
       }
       System.out.println("passed");
@@ -135,7 +140,27 @@ class TrialRestoreTest {
       assertThatThrownBy(() -> asOwner("sh", "-c", test)).hasMessageContaining("status 1");
     }
 
-    private void requireStopped(RestoreDirectory directory, DiskReserve.Work work)
+    private void abandoned() throws Exception {
+var fork = host.query("SELECT pg_current_wal_lsn()");
+var plan = plan(backUp());
+for (var i = 0; i < 3; i++) { fill("t" + i, "pg_default", 1); new WalSwitch(host.postgres).run(); }
+var history = Files.writeString(folder.resolve("00000002.history"), "1\t%s\trestore\n".formatted(fork));
+asOwner("pgbackrest", "--stanza=main", "archive-push", history.toString());
+var directory = new RestoreDirectory(host.postgres, plan);
+var server = new PrivateServer(host.postgres, plan);
+
+directory.copy(_ -> {});
+
+assertThat(directory.path().resolve("postgresql.auto.conf.restored")).content().doesNotContain("restore_command", "recovery_target");
+try {
+ assertThat(server.recover(host.dynamic(), _ -> {})).isPresent();
+ try (var connection = host.postgres.local().openBySocket(directory.path(), TestHost.PATIENCE)) {
+  assertThat(Sql.value(connection, "SELECT count(*) FROM t2")).contains("128");
+ }
+} finally { server.stop(); }
+}
+
+private void requireStopped(RestoreDirectory directory, DiskReserve.Work work)
         throws Exception {
       assertThatThrownBy(work::run).hasMessageContaining("less than 64 MB were left");
       assertThat(directory.path()).doesNotExist();

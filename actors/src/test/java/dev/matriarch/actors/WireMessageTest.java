@@ -130,7 +130,7 @@ class WireMessageTest {
     var calls =
         List.of(
             new PeerCall.Status(Optional.of(true)),
-            new PeerCall.Check(plan),
+            new PeerCall.Check(plan, Optional.of(List.of("wal2json"))),
             new PeerCall.Prepare(plan),
             new PeerCall.Replay(POSITION),
             new PeerCall.Receive(plan.suffix(), 3, "AAAA"),

@@ -1,7 +1,6 @@
 package dev.matriarch.actors.upgrade;
 
 import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.status.NodeView;
@@ -12,6 +11,8 @@ import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -20,7 +21,8 @@ import java.util.function.Consumer;
 /** The leader's check of an upgrade. It names all problems at once, and changes nothing. */
 record ClusterCheck(
     PostgresHost host, UpgradeLinks links, UpgradePlan plan, Consumer<String> activity) {
-  
+
+  private static final int SAMPLE_PARTS = 15;
   private static final Duration RESPONSE = Duration.ofSeconds(10);
   private static final Duration MEMBER_CHECK = Duration.ofMinutes(10);
 
@@ -73,7 +75,7 @@ record ClusterCheck(
       }
     }
     var drain = new LogicalConsumers(host, plan).check(problems, notes);
-var unlogged = new Names();
+    var unlogged = new Names();
     ServerFacts.scanAllDatabases(host, UNLOGGED, unlogged::add);
     if (!unlogged.isEmpty()) {
       notes.add("Unlogged tables will be empty, as after a switchover: %s.".formatted(unlogged));
@@ -83,7 +85,11 @@ var unlogged = new Names();
     failures.forEach(
         (member, reasons) -> reasons.lines().forEach(it -> problems.add(member + ": " + it)));
     if (!failures.containsKey(plan.owner())) {
-      rehearse(drain, problems, notes);
+      rehearse(
+          drain,
+          plan.linked().stream().filter(it -> !failures.containsKey(it)).toList(),
+          problems,
+          notes);
     }
     return new UpgradeState(
         plan,
@@ -92,62 +98,65 @@ var unlogged = new Names();
         problems);
   }
 
-  private SortedMap<NodeId, String> checkMembers(NodeView view) throws InterruptedException {
+  private SortedMap<NodeId, String> checkMembers(NodeView view)
+      throws SQLException, InterruptedException {
+    var plugins = Optional.of(new LogicalConsumers(host, plan).plugins());
     var reachable = view.everybody().stream().filter(it -> view.heard(it).isPresent()).toList();
     try (var checks =
         UpgradeLinks.Parallel.start(
             reachable,
             member -> {
               var _ = links.call(member, new PeerCall.Status(), RESPONSE);
-              var _ = links.call(member, new PeerCall.Check(plan), MEMBER_CHECK);
+              var _ = links.call(member, new PeerCall.Check(plan, plugins), MEMBER_CHECK);
             })) {
       return checks.failures();
     }
   }
 
-  /**
-   * pg_upgrade --check does not find all that fails, such as a view on a removed catalog column.
-   */
-  private void rehearse(Duration drain, List<String> problems, List<String> notes)
-      throws IOException, SQLException {
+  private void rehearse(
+      Duration drain, List<NodeId> standbys, List<String> problems, List<String> notes)
+      throws IOException, SQLException, InterruptedException {
     activity.accept("rehearsing the upgrade on a copy of the schema");
-    var directories = UpgradeDirectories.of(host, plan.suffix());
-    var work = directories.createDirectory(directories.work());
-    var facts = ServerFacts.of(host);
-    var old = new ScratchCluster(Programs.of(host, plan.from()), facts, work.resolve("old"), work);
-    var next = new ScratchCluster(Programs.of(host, plan.to()), facts, work.resolve("new"), work);
     try {
-      var schema = work.resolve("schema.sql");
-      old.programs()
-          .runClient(
-              "pg_dumpall",
-              List.of(
-                  "--schema-only",
-                  "--no-tablespaces",
-                  "--no-subscriptions",
-                  "--no-role-passwords",
-                  "--no-sync",
-                  "--lock-wait-timeout=60000",
-                  "--file=" + schema));
-      old.create(Optional.empty());
-      old.runScript(schema).stream()
-          .filter(it -> !it.equals("role \"%s\" already exists".formatted(facts.installUser())))
-          .findFirst()
-          .ifPresent(
-              it -> notes.add("The rehearsal lacks a part of the schema: %s.".formatted(it)));
-      next.create(Optional.empty());
-      var began = HostClock.now();
-      var _ = new PgUpgrade(old, next, false).run(_ -> {});
-      var seconds = HostClock.now().minus(began).plus(drain).plusMillis(999).toSeconds();
+      var estimate = new Rehearsal(host, plan, notes::add).run();
+      var seconds =
+          seconds(estimate.total().plus(drain).plus(sending(standbys, estimate.parcelBytes())));
+      var objects =
+          estimate.largeObjects().isZero()
+              ? ""
+              : ", and needs about %d s more for large objects"
+                  .formatted(seconds(estimate.largeObjects()));
       notes.addFirst(
-          "pg_upgrade took %d s in the rehearsal. Writes pause for that time and a few seconds more."
-              .formatted(seconds));
+          "pg_upgrade took %d s in the rehearsal%s. Writes pause for about %d s, plus a restart of PostgreSQL."
+              .formatted(seconds(estimate.schema()), objects, seconds));
       if (seconds > plan.options().maxOutageSeconds()) {
-        problems.add("pg_upgrade needs about %d s. Raise --max-outage.".formatted(seconds));
+        problems.add("the upgrade needs about %d s. Raise --max-outage.".formatted(seconds));
       }
     } catch (StepFailure e) {
       problems.add("in the rehearsal, " + StepFailure.reason(e));
     }
+  }
+
+  /** To the slowest standby, by the median of a few parts. */
+  private Duration sending(List<NodeId> standbys, long bytes)
+      throws IOException, SQLException, InterruptedException {
+    var content = Base64.getEncoder().encodeToString(new byte[Conversion.PART_BYTES]);
+    var medians = new ArrayList<>(List.of(Duration.ZERO));
+    for (var standby : standbys) {
+      var times = new ArrayList<Duration>();
+      for (var i = 0L; i < SAMPLE_PARTS; i++) {
+        var part = new PeerCall.Receive(plan.suffix(), i * Conversion.PART_BYTES, content);
+        times.add(Rehearsal.time(() -> links.call(standby, part, MEMBER_CHECK)));
+      }
+      var _ = links.call(standby, new PeerCall.CleanUp(), MEMBER_CHECK);
+      Collections.sort(times);
+      medians.add(times.get(SAMPLE_PARTS / 2));
+    }
+    return Rehearsal.scaled(Collections.max(medians), bytes, Conversion.PART_BYTES);
+  }
+
+  private static long seconds(Duration time) {
+    return time.plusMillis(999).toSeconds();
   }
 
   /** Keeps the first of any number of names. */

@@ -37,7 +37,7 @@ final class Conversion {
   static final Duration STANDBY_TIMEOUT = Duration.ofSeconds(30);
 
   /** In Base64 this is half of the largest message between agents. */
-  private static final int PART_BYTES = 96 * 1024;
+  static final int PART_BYTES = 96 * 1024;
 
   /** The converted data, and what the operator should know afterwards. */
   record Result(PreparedUpgrade upgrade, List<String> notes) {}
@@ -138,7 +138,9 @@ final class Conversion {
     snapshot.create(control);
     old.configure();
     var began = HostClock.now();
-    var notes = new PgUpgrade(old, next, plan.options().losesLogical()).run(it -> activity.accept("pg_upgrade: " + it));
+    var notes =
+        new PgUpgrade(old, next, plan.options().losesLogical())
+            .run(it -> activity.accept("pg_upgrade: " + it));
     LOG.info("pg_upgrade took {} ms", HostClock.now().minus(began).toMillis());
     snapshot.deleteFromTablespaces(plan.to());
     next.unconfigure();
@@ -155,7 +157,7 @@ final class Conversion {
             standbys,
             member -> {
               send(parcel, member);
-              var _ = links.call(member, link, STANDBY_TIMEOUT);
+              var _ = links.call(member, link, plan.linkTimeout());
             })) {
       directories.complete(plan.id());
       return linked.failures();

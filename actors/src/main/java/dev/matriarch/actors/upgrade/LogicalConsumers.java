@@ -13,21 +13,28 @@ import java.util.List;
  */
 record LogicalConsumers(PostgresHost host, UpgradePlan plan) {
   static final int FIRST_KEEPING_SLOTS = 17;
-  static final String WAY_OUT = "Or use --lose-logical, which drops the slots that have unconfirmed changes.";
+  static final String WAY_OUT =
+      "Or use --lose-logical, which drops the slots that have unconfirmed changes.";
 
   private static final Duration POLL_EVERY = Duration.ofMillis(200);
-  private static final String SLOTS = "SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'logical' AND NOT temporary";
+  private static final String SLOTS =
+      "SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'logical' AND NOT temporary";
 
   /** Gives the consumers as much time as the shutdown will. Returns how long they delay it. */
-  Duration check(List<String> problems, List<String> notes) throws SQLException, InterruptedException {
+  Duration check(List<String> problems, List<String> notes)
+      throws SQLException, InterruptedException {
     var limit = host.settings().pgCtlTimeout();
     var silent = unconfirmed(limit);
     var keepsSlots = plan.from() >= FIRST_KEEPING_SLOTS;
     var loses = plan.options().losesLogical();
     for (var slot : silent) {
-      var fact = "consumer of the logical slot %s has not confirmed the end of WAL within %d s".formatted(slot, limit.toSeconds());
+      var fact =
+          "consumer of the logical slot %s has not confirmed the end of WAL within %d s"
+              .formatted(slot, limit.toSeconds());
       if (keepsSlots && !loses) {
-        problems.add("the %s. Make it confirm the positions of keepalive messages. %s".formatted(fact, WAY_OUT));
+        problems.add(
+            "the %s. Make it confirm the positions of keepalive messages. %s"
+                .formatted(fact, WAY_OUT));
       } else {
         notes.add("The %s. Stop it first, or the outage is that much longer.".formatted(fact));
       }
@@ -35,13 +42,27 @@ record LogicalConsumers(PostgresHost host, UpgradePlan plan) {
     if (keepsSlots) {
       for (var slot : ServerFacts.query(host, SLOTS + (loses ? "" : " AND NOT active"))) {
         if (loses) {
-          notes.add("The logical slot %s is dropped if it has unconfirmed changes when the primary stops.".formatted(slot));
+          notes.add(
+              "The logical slot %s is dropped if it has unconfirmed changes when the primary stops."
+                  .formatted(slot));
         } else {
-          problems.add("the logical slot %s has no consumer, so its changes cannot be sent first. Start the consumer. %s".formatted(slot, WAY_OUT));
+          problems.add(
+              "the logical slot %s has no consumer, so its changes cannot be sent first. Start the consumer. %s"
+                  .formatted(slot, WAY_OUT));
         }
       }
     }
     return silent.isEmpty() ? Duration.ZERO : limit;
+  }
+
+  /** The output plugins of the slots that the upgrade keeps. */
+  List<String> plugins() throws SQLException {
+    return plan.from() < FIRST_KEEPING_SLOTS
+        ? List.of()
+        : ServerFacts.query(
+            host,
+            "SELECT DISTINCT plugin FROM pg_replication_slots WHERE slot_type = 'logical' AND NOT"
+                + " temporary");
   }
 
   private List<String> unconfirmed(Duration limit) throws SQLException, InterruptedException {
@@ -50,7 +71,12 @@ record LogicalConsumers(PostgresHost host, UpgradePlan plan) {
     var slots = ServerFacts.query(host, behind);
     if (!slots.isEmpty()) {
       // WAL without a change, which only a keepalive message announces.
-      var _ = ServerFacts.query(host, plan.from() >= FIRST_KEEPING_SLOTS ? "SELECT pg_log_standby_snapshot()" : "SELECT txid_current()");
+      var _ =
+          ServerFacts.query(
+              host,
+              plan.from() >= FIRST_KEEPING_SLOTS
+                  ? "SELECT pg_log_standby_snapshot()"
+                  : "SELECT txid_current()");
     }
     var deadline = HostClock.now().plus(limit);
     while (!slots.isEmpty() && HostClock.now().compareTo(deadline) < 0) {

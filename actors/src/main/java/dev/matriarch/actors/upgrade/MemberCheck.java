@@ -41,13 +41,15 @@ record MemberCheck(PostgresHost host, UpgradePlan plan, NodeView view) {
       FROM pg_extension
       """;
 
-  List<String> problems() throws IOException, SQLException {
+  List<String> problems(List<String> plugins) throws IOException, SQLException {
     var directories = UpgradeDirectories.of(host, plan.suffix());
     var problems = new ArrayList<>(directories.problems());
     var isWritable = problems.isEmpty();
     var self = view.self().node();
     if (!self.equals(plan.owner()) && !plan.linked().contains(self)) {
       CopySpace.of(host.dataDir()).flatMap(CopySpace::shortage).ifPresent(problems::add);
+    } else {
+      problems.addAll(CatalogSize.of(host).shortages(directories, self.equals(plan.owner())));
     }
     ConfPlace.of(host.settings()).obstacleToVersion(plan.to()).ifPresent(problems::add);
     try {
@@ -63,6 +65,7 @@ record MemberCheck(PostgresHost host, UpgradePlan plan, NodeView view) {
         scratch.create(Optional.empty());
         ofPgBackRest(scratch).ifPresent(problems::add);
         problems.addAll(ofLibraries(scratch, directories));
+        problems.addAll(ofPlugins(scratch, directories, plugins));
       }
     } catch (StepFailure e) {
       problems.add(StepFailure.reason(e));
@@ -125,6 +128,26 @@ record MemberCheck(PostgresHost host, UpgradePlan plan, NodeView view) {
     return scratch.runScript(script).stream()
         .map(it -> "PostgreSQL %d: %s. Install the extension, or drop it.".formatted(plan.to(), it))
         .toList();
+  }
+
+  static List<String> ofPlugins(
+      ScratchCluster scratch, UpgradeDirectories directories, List<String> plugins)
+      throws IOException {
+    var problems = new ArrayList<String>();
+    for (var plugin : plugins) {
+      var script = scratch.work().resolve("plugin.sql");
+      directories.createFile(
+          script,
+          stream(
+              "SELECT pg_create_logical_replication_slot('trial', '%s', true);"
+                  .formatted(plugin.replace("'", "''"))));
+      for (var error : scratch.runScript(script)) {
+        problems.add(
+            "PostgreSQL %d cannot use the output plugin %s: %s. Install it and list it in output_plugin_libraries, or drop its slots."
+                .formatted(scratch.programs().major(), plugin, error));
+      }
+    }
+    return problems;
   }
 
   /**

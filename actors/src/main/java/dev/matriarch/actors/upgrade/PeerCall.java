@@ -31,8 +31,12 @@ public sealed interface PeerCall {
     }
   }
 
-  /** Fails with one line for each problem. */
-  record Check(UpgradePlan plan) implements PeerCall {}
+  /**
+   * Fails with one line for each problem.
+   *
+   * @param plugins of the leader's logical slots
+   */
+  record Check(UpgradePlan plan, Optional<List<String>> plugins) implements PeerCall {}
 
   /** All that can be done before the outage. */
   record Prepare(UpgradePlan plan) implements PeerCall {}

@@ -26,6 +26,7 @@ import java.util.regex.Pattern;
  * @param work has the socket and the log
  */
 record ScratchCluster(Programs programs, ServerFacts facts, Path directory, Path work) {
+  private static final String PLUGINS = "output_plugin_libraries";
   private static final int ERRORS_MAX = 10;
   private static final Duration END_TIMEOUT = Duration.ofSeconds(5);
   private static final int FIRST_WITH_CHECKSUMS_BY_DEFAULT = 18;
@@ -56,6 +57,11 @@ record ScratchCluster(Programs programs, ServerFacts facts, Path directory, Path
 
   void configure() throws IOException {
     var settings = new TreeMap<>(facts.settings());
+    // Only recent minor releases know it.
+    if (settings.containsKey(PLUGINS)
+        && !programs.run(work, "postgres", List.of("--describe-config")).contains(PLUGINS)) {
+      settings.remove(PLUGINS);
+    }
     // An extension's worker could write to the linked tables.
     settings.put("max_worker_processes", "0");
     settings.put("fsync", "off");
@@ -90,6 +96,7 @@ record ScratchCluster(Programs programs, ServerFacts facts, Path directory, Path
    */
   List<String> runScript(Path script) throws IOException {
     var log = work.resolve(directory.getFileName() + ".log");
+    Files.deleteIfExists(log);
     var timeout = "--timeout=" + PostgresHost.LOCAL_WORK.toSeconds();
     try {
       var _ =

@@ -31,7 +31,7 @@ record ServerFacts(
         'dynamic_library_path', 'max_active_replication_origins', 'max_connections',
         'max_locks_per_transaction', 'max_prepared_transactions', 'max_replication_slots',
         'max_wal_senders', 'shared_preload_libraries', 'track_commit_timestamp', 'wal_level',
-        'wal_log_hints')
+        'wal_log_hints', 'output_plugin_libraries')
       """;
 
   /** The columns of pg_database differ between versions. */

@@ -196,7 +196,7 @@ public final class Upgrades {
         }
         return job.map(it -> it.state().step().name()).orElse("");
       }
-      case PeerCall.Check(var plan) -> check(plan);
+      case PeerCall.Check(var plan, var plugins) -> check(plan, plugins.orElse(List.of()));
       case PeerCall.Prepare(var plan) -> {
         requireNothingPrepared();
         standby.prepare(plan);
@@ -216,11 +216,11 @@ public final class Upgrades {
     return "";
   }
 
-  private void check(UpgradePlan plan) throws IOException, SQLException {
+  private void check(UpgradePlan plan, List<String> plugins) throws IOException, SQLException {
     requireNothingPrepared();
     cleanUp();
     try {
-      var problems = new MemberCheck(host, plan, links.cluster().view()).problems();
+      var problems = new MemberCheck(host, plan, links.cluster().view()).problems(plugins);
       if (!problems.isEmpty()) {
         throw new StepFailure(String.join("\n", problems));
       }

@@ -2,6 +2,7 @@ package dev.matriarch.protocol.upgrade;
 
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.request.UpgradeRequest;
+import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -30,6 +31,11 @@ public record UpgradePlan(
 
   public int to() {
     return options.to();
+  }
+
+  /** How long a standby may take to link its files. The rest of the outage can end without it. */
+  public Duration linkTimeout() {
+    return Duration.ofSeconds(Math.max(30, options.maxOutageSeconds() / 2));
   }
 
   /** The ID as the REST API shows it. */

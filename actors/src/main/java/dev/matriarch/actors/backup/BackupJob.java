@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -83,7 +84,9 @@ final class BackupJob {
       // The backups of the former data are the way back from the upgrade.
       options = List.of("--type=full", "--no-expire-auto");
     }
-    pgBackRest.write("backup", options, it -> percent = it);
+    var chosen = request.repository().map(it -> "--repo=" + it);
+    pgBackRest.write(
+        "backup", Stream.concat(options.stream(), chosen.stream()).toList(), it -> percent = it);
     var after = repository.check();
     return after
         .last()

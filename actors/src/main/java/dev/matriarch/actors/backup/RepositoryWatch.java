@@ -14,10 +14,12 @@ import dev.matriarch.protocol.timeline.TimelineHistory;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
 
 /** Reads the stanza periodically, and compares it with the WAL of the local primary. */
 final class RepositoryWatch {
@@ -87,10 +89,16 @@ final class RepositoryWatch {
     try {
       var first = read();
       // A backup that ended during the check may have expired the WAL of the previous one.
-      return first.hole().isPresent() ? read() : first;
+      var others = first.others().orElse(List.of());
+      return first.hole().isPresent() || others.stream().anyMatch(it -> it.hole().isPresent())
+          ? read()
+          : first;
     } catch (IOException | SQLException | RuntimeException e) {
       return new Repository(
-          known.flatMap(Repository::last), known.flatMap(Repository::hole), Optional.of(reason(e)));
+          known.flatMap(Repository::last),
+          known.flatMap(Repository::hole),
+          Optional.of(reason(e)),
+          known.flatMap(Repository::others));
     }
   }
 
@@ -104,12 +112,15 @@ final class RepositoryWatch {
     if (last.isEmpty() && !stanza.errors().isEmpty()) {
       throw new PgBackRest.Failure(stanza.errors().getFirst());
     }
+    Function<Stanza.Backup, Optional<String>> hole =
+        backup ->
+            BackupRules.hole(
+                backup, primary, backlog, it -> pgBackRest.archived(backup.database(), it));
     return new Repository(
         last.map(Stanza.Backup::summary),
-        last.flatMap(backup ->
-            BackupRules.hole(
-                backup, primary, backlog, it -> pgBackRest.archived(backup.database(), it))),
-        BackupRules.problem(stanza, primary));
+        last.flatMap(hole),
+        BackupRules.problem(stanza, primary),
+        last.map(it -> BackupRules.others(stanza, primary, it, hole)));
   }
 
   /** Kept, so that checks also work while PostgreSQL restarts. */

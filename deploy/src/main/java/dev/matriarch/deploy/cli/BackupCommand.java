@@ -35,6 +35,12 @@ public final class BackupCommand extends ChangeCommand {
   private Optional<String> type = Optional.empty();
 
   @Option(
+      names = "--repo",
+      paramLabel = "NUMBER",
+      description = "The pgBackRest repository to write to (default: the first).")
+  private Optional<Integer> repository = Optional.empty();
+
+  @Option(
       names = "--if-leader",
       description = "Do nothing unless this host's member is the leader; for timers and cron.")
   private boolean ifLeader;
@@ -53,6 +59,7 @@ public final class BackupCommand extends ChangeCommand {
       throw new ParameterException(spec.commandLine(), "--type must be full, diff or incr");
     }
     type.ifPresent(it -> body.put("type", it));
+    repository.ifPresent(it -> body.put("repo", it));
     body.put("if_leader", ifLeader);
     body.put("stanza_upgrade", stanzaUpgrade);
     try (var agents = agents()) {
@@ -63,6 +70,11 @@ public final class BackupCommand extends ChangeCommand {
         case 200 -> out().println(reply.text());
         case 202 -> {
           var job = new ObjectMapper().readTree(reply.text());
+          if (repository.isPresent() && !job.has("repo")) {
+            throw new CliFailure(
+                "the agent at %s does not know --repo, and is writing to the first repository. Upgrade it."
+                    .formatted(agent));
+          }
           agents.prefer(agent);
           follow(agents, job.path("member").asText(), job.path("id").asLong());
         }

@@ -33,6 +33,13 @@ final class BackupApi {
         return now(400, flag + " must be true or false");
       }
     }
+    var repo = Optional.of(body.path("repo")).filter(_ -> body.hasNonNull("repo"));
+    if (repo.filter(
+            it -> !it.isInt() || it.asInt() < 1 || it.asInt() > BackupRequest.REPOSITORY_MAX)
+        .isPresent()) {
+      return now(400, "repo must be a number from 1 to " + BackupRequest.REPOSITORY_MAX);
+    }
+    var repository = repo.map(JsonNode::asInt);
     var member = agent.identity().name().value();
     var isElsewhere =
         agent
@@ -44,17 +51,19 @@ final class BackupApi {
       return now(200, member + " does not run the primary; no backup was started");
     }
     return ask.apply(
-        new BackupRequest(type.map(JsonNode::asText), body.path(STANZA_UPGRADE).asBoolean()),
+        new BackupRequest(
+            type.map(JsonNode::asText), body.path(STANZA_UPGRADE).asBoolean(), repository),
         it ->
             it.result() == OperatorAnswer.Result.DONE
-                ? accepted(member, Long.parseLong(it.text()))
+                ? accepted(member, Long.parseLong(it.text()), repository)
                 : Answer.text(it.result() == OperatorAnswer.Result.BUSY ? 409 : 412, it.text()));
   }
 
-  private static Answer accepted(String member, long id) {
+  private static Answer accepted(String member, long id, Optional<Integer> repository) {
     var job = new LinkedHashMap<String, Object>();
     job.put("member", member);
     job.put("id", id);
+    repository.ifPresent(it -> job.put("repo", it));
     return Answer.json(202, job);
   }
 

@@ -25,6 +25,24 @@ class BackupTest extends WithPgBackRest {
   private static final String FAILING = "matriarch_archive_failing_seconds";
 
   @Test
+  void aSecondRepositoryIsReportedUntilItHasABackup() throws IOException {
+    configure("backup-repositories", 1);
+    var file = configuration(cluster.nodes().getFirst());
+    Files.writeString(
+        file,
+        Files.readString(file).replace("[main]", "repo2-path=%s/second\n[main]".formatted(shared)));
+    cluster.startAll();
+    var leader = cluster.awaitWhole();
+    createStanza(leader, leader.dataDir());
+
+    leader.operate("backup");
+    await("the warning", () -> leader.operate("list").contains("no good backup in repo2"));
+
+    assertThat(leader.operate("backup", "--repo", "2")).contains("Success");
+    await("the end of the warning", () -> !leader.operate("list").contains("no good backup"));
+  }
+
+  @Test
   void aFailingArchiverAHoleAndAFailoverAreShownAndANewBackupHeals() throws IOException {
     configure("backup", 3);
     cluster.startAll();

@@ -108,7 +108,7 @@ abstract class WithPgBackRest {
     return new Launch(words).from(shared);
   }
 
-  private Path configuration(JvmNode node) {
+  Path configuration(JvmNode node) {
     return shared.resolve(node.name() + ".conf");
   }
 

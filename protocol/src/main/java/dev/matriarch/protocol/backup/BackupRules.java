@@ -1,7 +1,9 @@
 package dev.matriarch.protocol.backup;
 
 import dev.matriarch.protocol.status.ArchiveBacklog;
+import dev.matriarch.protocol.status.BackupReport;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
@@ -27,6 +29,24 @@ public final class BackupRules {
         .max(
             Comparator.comparing(Stanza.Backup::lastSegment)
                 .thenComparingLong(it -> it.summary().finishedAt()));
+  }
+
+  /** The repositories of this data other than the one that has {@code newest}. */
+  public static List<BackupReport.Other> others(
+      Stanza stanza,
+      Lineage primary,
+      Stanza.Backup newest,
+      Function<Stanza.Backup, Optional<String>> hole) {
+    return stanza.databases().stream()
+        .filter(it -> primary.matches(it) && !it.equals(newest.database()))
+        .map(database -> {
+          var own = stanza.backups().stream().filter(it -> it.database().equals(database)).toList();
+          var last =
+              lastGood(new Stanza(stanza.name(), List.of(database), own, List.of()), primary);
+          return new BackupReport.Other(
+              database.repository(), last.map(Stanza.Backup::summary), last.flatMap(hole));
+        })
+        .toList();
   }
 
   /**

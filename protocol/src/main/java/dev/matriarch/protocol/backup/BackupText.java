@@ -59,6 +59,11 @@ public final class BackupText {
             problems.add(
                 "found a hole in the WAL archive: %s is missing, so a recovery from the last good backup would stop early%s"
                     .formatted(it, RUN)));
+    for (var other : repository.others().orElse(List.of())) {
+      problem(other, settings, now)
+          .ifPresent(
+              it -> problems.add("%s in repo%d%s --repo %2$d".formatted(it, other.number(), RUN)));
+    }
     report
         .job()
         .filter(job -> last.filter(it -> it.startedAt() * 1000 > job.id()).isEmpty())
@@ -66,6 +71,16 @@ public final class BackupText {
         .filter(it -> !it.succeeded() && !repository.error().equals(Optional.of(it.text())))
         .ifPresent(it -> problems.add("could not take a backup: " + it.text()));
     return problems;
+  }
+
+  private static Optional<String> problem(
+      BackupReport.Other other, BackupSettings settings, Instant now) {
+    if (other.last().isEmpty()) {
+      return Optional.of("has no good backup");
+    }
+    return age(other.last().get(), now).compareTo(settings.maxAge()) > 0
+        ? Optional.of("has no good backup younger than backup.max_age")
+        : other.hole().map("found a hole in the WAL archive: %s is missing"::formatted);
   }
 
   private static Duration age(BackupReport.Backup backup, Instant now) {

@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.status;
 
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -18,8 +19,20 @@ public record BackupReport(
    * @param last the last good backup
    * @param hole a file that a recovery from that backup needs, and that the archive lacks
    * @param error why the stanza cannot be read or used; the other values may then be outdated
+   * @param others the repositories that do not have {@code last}; absent from earlier agents
    */
-  public record Repository(Optional<Backup> last, Optional<String> hole, Optional<String> error) {}
+  public record Repository(
+      Optional<Backup> last,
+      Optional<String> hole,
+      Optional<String> error,
+      Optional<List<Other>> others) {
+    public Repository(Optional<Backup> last, Optional<String> hole, Optional<String> error) {
+      this(last, hole, error, Optional.empty());
+    }
+  }
+
+  /** The last good backup of a further repository, and a file that its archive lacks. */
+  public record Other(int number, Optional<Backup> last, Optional<String> hole) {}
 
   /** A completed backup, with pgBackRest's label and type. */
   public record Backup(String label, String type, long startedAt, long finishedAt) {}

@@ -2,9 +2,12 @@ package dev.matriarch.protocol.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.settings.BackupSettings;
 import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.timeline.TimelineHistory;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -116,6 +119,30 @@ class BackupRulesTest {
     assertThat(problem(List.of(OURS, other)).orElseThrow())
         .contains("PostgreSQL 15 with system identifier 70", "PostgreSQL 17 with 71")
         .endsWith("matriarch backup --stanza-upgrade");
+  }
+
+  @Test
+  void eachRepositoryNeedsItsOwnBackupAndArchive() {
+    var second = new Stanza.Database(2, "17-1", "71", "17");
+    var third = new Stanza.Database(3, "17-1", "71", "17");
+    var older =
+        new Stanza.Backup(
+            FIRST.summary(), third, FIRST.firstSegment(), FIRST.firstSegment(), false, 0);
+    var stanza = new Stanza("main", List.of(OURS, second, third), List.of(FIRST, older), List.of());
+    var others = BackupRules.others(stanza, PRIMARY, FIRST, _ -> Optional.of("X"));
+    var repository =
+        new BackupReport.Repository(
+            Optional.of(FIRST.summary()), Optional.empty(), Optional.empty(), Optional.of(others));
+    var report = new BackupReport(Optional.of(repository), Optional.empty(), Optional.empty());
+    var settings = new BackupSettings("main", Duration.ofSeconds(10));
+
+    assertThat(BackupText.problems(report, settings, Instant.EPOCH))
+        .containsExactly(
+            "has no good backup in repo2. Run: matriarch backup --repo 2",
+            "found a hole in the WAL archive: X is missing in repo3. Run: matriarch backup --repo"
+                + " 3");
+    assertThat(BackupText.problems(report, settings, Instant.ofEpochSecond(60)))
+        .anyMatch(it -> it.contains("backup.max_age in repo3"));
   }
 
   private static Optional<String> problem(List<Stanza.Database> databases, String... errors) {

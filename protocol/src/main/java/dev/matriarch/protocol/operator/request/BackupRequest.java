@@ -9,14 +9,22 @@ import java.util.Optional;
  * @param type one of {@link #TYPES}; empty: pgBackRest's default
  * @param upgradesStanza the operator confirms that the stanza is this cluster's, even if it was
  *     made for other data
+ * @param repository the number of pgBackRest's repository; empty: its default, the first
  */
-public record BackupRequest(Optional<String> type, boolean upgradesStanza)
+public record BackupRequest(
+    Optional<String> type, boolean upgradesStanza, Optional<Integer> repository)
     implements OperatorRequest {
   public static final List<String> TYPES = List.of("full", "diff", "incr");
+  public static final int REPOSITORY_MAX = 256;
+
+  public BackupRequest(Optional<String> type, boolean upgradesStanza) {
+    this(type, upgradesStanza, Optional.empty());
+  }
 
   /** Whether a backup that was started by {@code running} also fulfills this request. */
   public boolean isFulfilledBy(BackupRequest running) {
     return (type.isEmpty() || type.equals(running.type))
+        && ((type.isEmpty() && repository.isEmpty()) || repository.equals(running.repository))
         && (!upgradesStanza || running.upgradesStanza);
   }
 }

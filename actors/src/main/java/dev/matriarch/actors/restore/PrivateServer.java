@@ -6,6 +6,7 @@ import dev.matriarch.actors.postgres.conf.ConfPlace;
 import dev.matriarch.actors.postgres.conf.PgConf;
 import dev.matriarch.actors.postgres.conf.StandbyLimits;
 import dev.matriarch.actors.postgres.connection.PgConnection;
+import dev.matriarch.actors.postgres.file.DurableFiles;
 import dev.matriarch.actors.postgres.file.OwnedFile;
 import dev.matriarch.actors.postgres.file.ParameterText;
 import dev.matriarch.actors.postgres.file.PidFile;
@@ -33,10 +34,12 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /**
@@ -51,6 +54,8 @@ final class PrivateServer {
 
   private static final String HBA = "matriarch.restore.hba";
   private static final String LOG = "matriarch.restore.log";
+  private static final String SPOOL = "matriarch.restore.spool";
+  private static final long DEFAULT_BUFFER_BYTES = 128 << 20;
   private static final Duration POLL_EVERY = Duration.ofMillis(100);
   private static final Pattern SEGMENT = Pattern.compile("[0-9A-F]{24}");
 
@@ -108,8 +113,24 @@ final class PrivateServer {
     return lastCommit();
   }
 
-  void stop() {
-    StepFailure.unless(new PgStop(directory, PgStop.Mode.FAST, PostgresHost.LOCAL_WORK).run());
+  void stop() throws IOException {
+    stop(PgStop.Mode.FAST);
+  }
+
+  /** Also ends the prefetching, which pgBackRest detaches from the server. */
+  void stop(PgStop.Mode mode) throws IOException {
+    StepFailure.unless(new PgStop(directory, mode, PostgresHost.LOCAL_WORK).run());
+    var spool = directory.resolve(SPOOL);
+    if (Files.exists(spool)) {
+      var fetching =
+          ServerProcesses.all().stream()
+              .filter(it -> it.commandLine().orElse("").contains("--spool-path=" + spool))
+              .toList();
+      fetching.forEach(ServerProcesses::killAll);
+      var _ = ServerProcesses.awaitEnd(fetching, PostgresHost.LOCAL_WORK);
+      DurableFiles.deleteContent(spool);
+      DurableFiles.delete(spool);
+    }
   }
 
   /** For the stopped server. */
@@ -134,7 +155,7 @@ final class PrivateServer {
     }
   }
 
-  private SortedMap<String, String> recovery(DynamicSettings dynamic) {
+  SortedMap<String, String> recovery(DynamicSettings dynamic) {
     var settings = inherited(dynamic);
     settings.put("hot_standby", "off");
     settings.put("recovery_target_action", "promote");
@@ -146,15 +167,42 @@ final class PrivateServer {
     var guard =
         DiskReserve.SHELL_TEST.replace("%", "%%")
             + " || { echo 'the disk is almost full' >&2; exit 126; }; ";
-    // Status 1 means that the file is missing. Any other failure must not pass for the end.
+    var get =
+        "pgbackrest --stanza=%s --pg1-path=\"$PWD\" --log-level-console=warn archive-get %%f \"%%p\""
+            .formatted(plan.stanza());
+    // The running server's archive-push must keep the configured spool and lock to itself.
+    var prefetching =
+        get
+            + " --archive-async --spool-path=\"$PWD/%1$s\" --lock-path=\"$PWD/%1$s\""
+                .formatted(SPOOL);
+    // Only status 1 of a direct read means that the file is missing, and may end the recovery.
     settings.put(
         PgConf.RESTORE_COMMAND,
-        guard
-            + ("pgbackrest --stanza=%s --pg1-path=\"$PWD\" --no-archive-async"
-                    + " --log-level-console=warn archive-get %%f \"%%p\" || exit $(($? == 1 ? 1 :"
-                    + " 126))")
-                .formatted(plan.stanza()));
+        "%s%s || %s --no-archive-async || exit $(($? == 1 ? 1 : 126))"
+            .formatted(guard, prefetching, get));
+    settings.putAll(sizes());
     return settings;
+  }
+
+  /** From the member's settings, but so that its server keeps its memory and its disk space. */
+  private Map<String, String> sizes() {
+    var tools = tools();
+    var conf = new PgConf(ConfPlace.of(host.settings()), tools.binaries().version());
+    Function<String, Long> member =
+        name -> {
+          var value = new AskedSetting(tools.binaries(), tools.user(), conf, name).inForce();
+          return value.matches("\\d+") ? Long.parseLong(value) : 0;
+        };
+    var buffers = member.apply("shared_buffers") * 8192 / 4;
+    var wal =
+        Math.min(
+            member.apply("max_wal_size") << 20,
+            directory.resolve("pg_wal").toFile().getUsableSpace() / 4);
+    return Map.of(
+        "shared_buffers",
+        (Math.max(DEFAULT_BUFFER_BYTES, buffers) >> 20) + "MB",
+        "max_wal_size",
+        (Math.max(RestoreDirectory.WAL_BYTES, wal) >> 20) + "MB");
   }
 
   private SortedMap<String, String> inherited(DynamicSettings dynamic) {
@@ -171,6 +219,7 @@ final class PrivateServer {
     settings.put("archive_mode", "on");
     settings.put("cluster_name", "restore");
     settings.put("hba_file", directory.resolve(HBA).toString());
+    settings.put("huge_pages", "off");
     settings.put("ident_file", "/dev/null");
     settings.put("listen_addresses", "");
     settings.put("max_logical_replication_workers", "0");

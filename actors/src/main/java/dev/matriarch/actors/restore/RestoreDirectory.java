@@ -98,8 +98,7 @@ record RestoreDirectory(PostgresHost host, RestorePlan plan) {
         .during(
             work,
             () -> {
-              StepFailure.unless(
-                  new PgStop(path(), PgStop.Mode.IMMEDIATE, PostgresHost.LOCAL_WORK).run());
+              new PrivateServer(host, plan).stop(PgStop.Mode.IMMEDIATE);
               delete();
             });
   }

@@ -41,10 +41,13 @@ class TrialRestoreTest {
     run(version, "space");
   }
 
-  @ParameterizedTest @ValueSource(strings = {"2.45", "newest"})
-void aBackupOnAnAbandonedTimelineIsRestored(String version) throws IOException { run(version, "abandoned"); }
+  @ParameterizedTest
+  @ValueSource(strings = {"2.45", "newest"})
+  void aBackupOnAnAbandonedTimelineIsRestored(String version) throws IOException {
+    run(version, "abandoned");
+  }
 
-/** pgBackRest and its configuration are found through the environment. */
+  /** pgBackRest and its configuration are found through the environment. */
   private void run(String version, String scenario) throws IOException {
     var program = TestPrograms.unpacked("pgbackrest", version);
     Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxrwxrwx"));
@@ -79,7 +82,7 @@ void aBackupOnAnAbandonedTimelineIsRestored(String version) throws IOException {
         switch (arguments[1]) {
           case "space" -> scenario.space();
           case "abandoned" -> scenario.abandoned();
-default -> throw new IllegalArgumentException(arguments[1]);
+          default -> throw new IllegalArgumentException(arguments[1]);
         }
       }
       System.out.println("passed");
@@ -95,7 +98,8 @@ default -> throw new IllegalArgumentException(arguments[1]);
           repo1-cipher-pass=sesame
           repo1-bundle=y
           lock-path=%1$s/lock
-          log-level-file=off
+          log-path=%1$s
+          log-level-file=detail
           compress-type=lz4
           start-fast=y
           [main]
@@ -141,26 +145,39 @@ default -> throw new IllegalArgumentException(arguments[1]);
     }
 
     private void abandoned() throws Exception {
-var fork = host.query("SELECT pg_current_wal_lsn()");
-var plan = plan(backUp());
-for (var i = 0; i < 3; i++) { fill("t" + i, "pg_default", 1); new WalSwitch(host.postgres).run(); }
-var history = Files.writeString(folder.resolve("00000002.history"), "1\t%s\trestore\n".formatted(fork));
-asOwner("pgbackrest", "--stanza=main", "archive-push", history.toString());
-var directory = new RestoreDirectory(host.postgres, plan);
-var server = new PrivateServer(host.postgres, plan);
+      var fork = host.query("SELECT pg_current_wal_lsn()");
+      var plan = plan(backUp());
+      for (var i = 0; i < 3; i++) {
+        host.execute("CREATE ROLE r" + i);
+        new WalSwitch(host.postgres).run();
+      }
+      var history =
+          Files.writeString(folder.resolve("00000002.history"), "1\t%s\trestore\n".formatted(fork));
+      asOwner("pgbackrest", "--stanza=main", "archive-push", history.toString());
+      var directory = new RestoreDirectory(host.postgres, plan);
+      var server = new PrivateServer(host.postgres, plan);
 
-directory.copy(_ -> {});
+      directory.copy(_ -> {});
 
-assertThat(directory.path().resolve("postgresql.auto.conf.restored")).content().doesNotContain("restore_command", "recovery_target");
-try {
- assertThat(server.recover(host.dynamic(), _ -> {})).isPresent();
- try (var connection = host.postgres.local().openBySocket(directory.path(), TestHost.PATIENCE)) {
-  assertThat(Sql.value(connection, "SELECT count(*) FROM t2")).contains("128");
- }
-} finally { server.stop(); }
-}
+      assertThat(directory.path().resolve("postgresql.auto.conf.restored"))
+          .content()
+          .doesNotContain("restore_command", "recovery_target");
+      try {
+        host.execute("ALTER SYSTEM SET shared_buffers = '1GB'");
+        assertThat(server.recovery(host.dynamic())).containsEntry("shared_buffers", "256MB");
+        assertThat(server.recover(host.dynamic(), _ -> {})).isPresent();
+        assertThat(folder.resolve("main-archive-get-async.log")).content().contains("found 0000");
+        assertThat(directory.path()).isDirectoryNotContaining("glob:**.spool");
+        try (var connection =
+            host.postgres.local().openBySocket(directory.path(), TestHost.PATIENCE)) {
+          assertThat(Sql.value(connection, "SELECT count(*) FROM pg_roles WHERE rolname ~ '^r[0-2]'")).contains("3");
+        }
+      } finally {
+        server.stop();
+      }
+    }
 
-private void requireStopped(RestoreDirectory directory, DiskReserve.Work work)
+    private void requireStopped(RestoreDirectory directory, DiskReserve.Work work)
         throws Exception {
       assertThatThrownBy(work::run).hasMessageContaining("less than 64 MB were left");
       assertThat(directory.path()).doesNotExist();

@@ -91,12 +91,21 @@ public record PgCommand(
     return List.copyOf(full);
   }
 
+  /** Times out only once neither the program nor its children have run for {@code idle}. */
+  public Result runWhileActive(Duration idle, Listener listener) {
+    return run(idle, listener, new Activity()::continues);
+  }
+
   public Result run(Duration timeout) {
     return run(timeout, Listener.NONE);
   }
 
   /** As {@link #run(Duration)}, with somebody who listens. */
   public Result run(Duration timeout, Listener listener) {
+    return run(timeout, listener, _ -> false);
+  }
+
+  private Result run(Duration timeout, Listener listener, Predicate<ProcessHandle> mayContinue) {
     var command = new ArrayList<>(Priority.leavingAutogroup());
     command.addAll(asUser(osUser, argv));
     var builder = new ProcessBuilder(command).directory(Path.of("/").toFile());
@@ -124,7 +133,10 @@ public record PgCommand(
                     stdout));
     var err = Thread.ofVirtual().start(() -> listen(process, listener, stderr));
     try {
-      var ended = process.waitFor(timeout.toNanos(), TimeUnit.NANOSECONDS);
+      boolean ended;
+      do {
+        ended = process.waitFor(timeout.toNanos(), TimeUnit.NANOSECONDS);
+      } while (!ended && mayContinue.test(process.toHandle()));
       if (!ended) {
         end(process);
       }

@@ -180,6 +180,9 @@ public final class Restores {
       }
       state.lastCommit().ifPresent(it -> json.put("last_commit", it));
       state.error().ifPresent(it -> json.put("error", it));
+      if (!state.isRunning() && (state.step() == Step.READY || state.step() == Step.DONE)) {
+        Subscriptions.of(host, current.get().path()).forEach(json.putArray("subscriptions")::add);
+      }
     }
     return json.toString();
   }

@@ -147,10 +147,14 @@ class TrialRestoreTest {
     private void abandoned() throws Exception {
       var fork = host.query("SELECT pg_current_wal_lsn()");
       var plan = plan(backUp());
+      host.execute(
+          "CREATE SUBSCRIPTION orders CONNECTION 'dbname=none' PUBLICATION p WITH (connect ="
+              + " false)");
       for (var i = 0; i < 3; i++) {
         host.execute("CREATE ROLE r" + i);
         new WalSwitch(host.postgres).run();
       }
+      host.execute("ALTER SUBSCRIPTION orders RENAME TO later");
       var history =
           Files.writeString(folder.resolve("00000002.history"), "1\t%s\trestore\n".formatted(fork));
       asOwner("pgbackrest", "--stanza=main", "archive-push", history.toString());
@@ -168,9 +172,12 @@ class TrialRestoreTest {
         assertThat(server.recover(host.dynamic(), _ -> {})).isPresent();
         assertThat(folder.resolve("main-archive-get-async.log")).content().contains("found 0000");
         assertThat(directory.path()).isDirectoryNotContaining("glob:**.spool");
+        assertThat(Subscriptions.of(host.postgres, directory.path())).containsExactly("orders");
         try (var connection =
             host.postgres.local().openBySocket(directory.path(), TestHost.PATIENCE)) {
-          assertThat(Sql.value(connection, "SELECT count(*) FROM pg_roles WHERE rolname ~ '^r[0-2]'")).contains("3");
+          assertThat(
+                  Sql.value(connection, "SELECT count(*) FROM pg_roles WHERE rolname ~ '^r[0-2]'"))
+              .contains("3");
         }
       } finally {
         server.stop();

@@ -80,14 +80,24 @@ record RestoreClient(StepClient steps, PrintWriter out) {
 
   static String describe(Member owner, JsonNode status) {
     return "%s has restored the data to %s. %s"
-        .formatted(
-            owner.name(),
-            status.path("to").asText(),
-            status
-                .optional("last_commit")
-                .map(it -> "The last commit in it was at %s.".formatted(it.asText()))
-                .orElse(
-                    "It has no commit after backup %s.".formatted(status.path("backup").asText())));
+            .formatted(
+                owner.name(),
+                status.path("to").asText(),
+                status
+                    .optional("last_commit")
+                    .map(it -> "The last commit in it was at %s.".formatted(it.asText()))
+                    .orElse(
+                        "It has no commit after backup %s."
+                            .formatted(status.path("backup").asText())))
+        + subscriptions(status);
+  }
+
+  private static String subscriptions(JsonNode status) {
+    var names = status.path("subscriptions").valueStream().map(JsonNode::asText).toList();
+    return names.isEmpty()
+        ? ""
+        : "\nWarning: the publishers do not send the changes since then again, so these subscriptions skip them: %s. Copy their tables again."
+            .formatted(String.join(", ", names));
   }
 
   /** Says what the operator can do next, and fails if the restore has. */

@@ -77,7 +77,7 @@ final class DataRequests {
             (member, call) -> send(self, member, call),
             this::outage,
             made -> with.supervisor().tell(new Supervisor.Input(made)));
-    restores = with.host().map(it -> new Restores(it, control));
+    restores = with.host().map(it -> new Restores(it, links));
     upgrades = with.host().map(it -> new Upgrades(it, links));
   }
 

@@ -4,6 +4,7 @@ import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.replacement.ClusterControl;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.actors.replacement.StepFile;
+import dev.matriarch.actors.upgrade.UpgradeLinks;
 import dev.matriarch.protocol.operator.request.BackupRequest;
 import dev.matriarch.protocol.restore.RestoreState;
 import dev.matriarch.protocol.restore.RestoreState.Step;
@@ -26,6 +27,7 @@ final class RestoreJob {
   private final StepFile<RestoreState> file;
   private final RestoreDirectory directory;
   private final PrivateServer server;
+  private final MembersCheck members;
   private final Thread thread = Thread.ofPlatform().daemon().name("restore").unstarted(this::run);
   private volatile RestoreState state;
   private volatile String activity = "starting";
@@ -33,19 +35,20 @@ final class RestoreJob {
 
   /** Stores the state, and continues from it. */
   static RestoreJob start(
-      PostgresHost host, ClusterControl cluster, StepFile<RestoreState> file, RestoreState state)
+      PostgresHost host, UpgradeLinks links, StepFile<RestoreState> file, RestoreState state)
       throws IOException {
-    var job = new RestoreJob(host, cluster, file, state);
+    var job = new RestoreJob(host, links, file, state);
     file.write(state);
     job.thread.start();
     return job;
   }
 
   private RestoreJob(
-      PostgresHost host, ClusterControl cluster, StepFile<RestoreState> file, RestoreState state)
+      PostgresHost host, UpgradeLinks links, StepFile<RestoreState> file, RestoreState state)
       throws IOException {
     this.host = host;
-    this.cluster = cluster;
+    cluster = links.cluster();
+    members = new MembersCheck(host, links);
     this.file = file;
     this.state = state;
     directory = new RestoreDirectory(host, state.plan());
@@ -153,6 +156,7 @@ final class RestoreJob {
   private RestoreState prepare() throws IOException, SQLException, InterruptedException {
     activity = "preparing to replace the data";
 
+    members.run(path());
     // A server that was killed has to be shut down cleanly.
     var _ = server.recover(cluster.view().settings(), _ -> {});
     server.stop();

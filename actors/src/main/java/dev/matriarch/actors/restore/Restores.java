@@ -9,6 +9,7 @@ import dev.matriarch.actors.replacement.ClusterControl;
 import dev.matriarch.actors.replacement.ReplacedData;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.actors.replacement.StepFile;
+import dev.matriarch.actors.upgrade.UpgradeLinks;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
 import dev.matriarch.protocol.operator.request.RestoreRequest;
@@ -32,15 +33,17 @@ public final class Restores {
 
   private final PostgresHost host;
   private final ClusterControl cluster;
+  private final UpgradeLinks links;
   private final StepFile<RestoreState> file;
   private final ReentrantLock changing = new ReentrantLock();
   private volatile Optional<RestoreJob> job = Optional.empty();
   private volatile boolean isLoaded;
   private boolean hasBegun;
 
-  public Restores(PostgresHost host, ClusterControl cluster) {
+  public Restores(PostgresHost host, UpgradeLinks links) {
     this.host = host;
-    this.cluster = cluster;
+    this.links = links;
+    cluster = links.cluster();
     file = StepFile.of(host, "restore", RestoreState.class);
   }
 
@@ -124,7 +127,7 @@ public final class Restores {
   }
 
   private void start(RestoreState state) throws IOException {
-    job = Optional.of(RestoreJob.start(host, cluster, file, state));
+    job = Optional.of(RestoreJob.start(host, links, file, state));
   }
 
   private void begin(RestoreRequest.Begin request) throws IOException {

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.process.ControlData;
+import dev.matriarch.actors.replacement.CloneSite;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.status.MemberStatus;
@@ -20,8 +21,9 @@ import java.util.concurrent.ConcurrentHashMap;
  * What a member reports about its data before an upgrade or a restore.
  *
  * @param hasChecksums empty if its control file cannot be read
+ * @param site empty for an earlier agent
  */
-public record MemberFacts(Optional<Boolean> hasChecksums) {
+public record MemberFacts(Optional<Boolean> hasChecksums, Optional<CloneSite> site) {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final JsonMapper JSON =
       JsonMapper.builder()
@@ -34,7 +36,7 @@ public record MemberFacts(Optional<Boolean> hasChecksums) {
         host.control() instanceof ControlData.Reading.Read(var control)
             ? Optional.of(control.dataChecksums())
             : Optional.<Boolean>empty();
-    return new MemberFacts(checksums);
+    return new MemberFacts(checksums, Optional.of(CloneSite.of(host.dataDir())));
   }
 
   String json() throws IOException {
@@ -58,6 +60,7 @@ public record MemberFacts(Optional<Boolean> hasChecksums) {
                     it, parse(links.call(it, new PeerCall.Status(Optional.of(true)), TIMEOUT))))) {
       StepFailure.ifAny(
           calls.failures().entrySet().stream()
+              .filter(it -> links.cluster().view().heard(it.getKey()).isPresent())
               .map(it -> it.getKey() + ": " + it.getValue())
               .toList());
       return new TreeMap<>(facts);
@@ -71,7 +74,7 @@ public record MemberFacts(Optional<Boolean> hasChecksums) {
   private static MemberFacts parse(String answer) throws IOException {
     return answer.startsWith("{")
         ? JSON.readValue(answer, MemberFacts.class)
-        : new MemberFacts(Optional.empty());
+        : new MemberFacts(Optional.empty(), Optional.empty());
   }
 
   /** The members whose table files may not fit the control file of this one, with the reasons. */

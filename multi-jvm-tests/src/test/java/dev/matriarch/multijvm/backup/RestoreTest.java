@@ -40,6 +40,16 @@ class RestoreTest extends WithPgBackRest {
     var ready = leader.operate("restore", "--to", time, "--on", owner.name());
     assertThat(look(ready)).isEqualTo("1,2");
     assertThat(leader.tryQuery(ROWS)).isEmpty();
+    var started = leader.query("SELECT pg_postmaster_start_time()");
+    var mounted = leader.dataDir().resolve("pg_notify").toString();
+    OsProcess.require(List.of("mount", "--bind", mounted, mounted));
+    try {
+      assertThatThrownBy(() -> leader.operate("restore", "--confirm", "--force"))
+          .hasMessageContaining("%s: %s is a mount point".formatted(leader, mounted));
+    } finally {
+      OsProcess.require(List.of("umount", mounted));
+    }
+    assertThat(leader.query("SELECT pg_postmaster_start_time()")).isEqualTo(started);
 
     assertThat(leader.operate("restore", "--confirm", "--force"))
         .contains("Every later commit will be lost", "Success");

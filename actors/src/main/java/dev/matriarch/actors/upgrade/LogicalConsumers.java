@@ -2,6 +2,7 @@ package dev.matriarch.actors.upgrade;
 
 import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.os.HostClock;
+import dev.matriarch.actors.postgres.process.PgStop;
 import dev.matriarch.protocol.upgrade.UpgradePlan;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -20,7 +21,7 @@ record LogicalConsumers(PostgresHost host, UpgradePlan plan) {
   private static final String SLOTS =
       "SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'logical' AND NOT temporary";
 
-  /** Gives the consumers as much time as the shutdown will. Returns how long they delay it. */
+  /** Returns how long the consumers delay the shutdown. */
   Duration check(List<String> problems, List<String> notes)
       throws SQLException, InterruptedException {
     var limit = host.settings().pgCtlTimeout();
@@ -36,7 +37,7 @@ record LogicalConsumers(PostgresHost host, UpgradePlan plan) {
             "the %s. Make it confirm the positions of keepalive messages. %s"
                 .formatted(fact, WAY_OUT));
       } else {
-        notes.add("The %s. Stop it first, or the outage is that much longer.".formatted(fact));
+        notes.add("The %s. Stop it first, or it delays the shutdown.".formatted(fact));
       }
     }
     if (keepsSlots) {
@@ -52,7 +53,7 @@ record LogicalConsumers(PostgresHost host, UpgradePlan plan) {
         }
       }
     }
-    return silent.isEmpty() ? Duration.ZERO : limit;
+    return silent.isEmpty() ? Duration.ZERO : PgStop.DRAIN;
   }
 
   /** The output plugins of the slots that the upgrade keeps. */

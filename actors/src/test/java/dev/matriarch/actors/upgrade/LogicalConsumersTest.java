@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class LogicalConsumersTest {
   @Test
   void aConsumerThatDoesNotConfirmIsNamedAndOnlyItsSlotIsLost() throws Exception {
-    try (var server = OldServer.start("17.10", ", autovacuum: off", "  pg_ctl_timeout: 10\n")) {
+    try (var server = OldServer.start("17.10", ", autovacuum: off", "  pg_ctl_timeout: 20\n")) {
       var host = server.host();
       var silent = consume(server, "silent");
       var prompt = consume(server, "prompt");

@@ -4,6 +4,7 @@ import dev.matriarch.actors.TestHost;
 import dev.matriarch.actors.postgres.TestPlace;
 import dev.matriarch.actors.postgres.TestPrograms;
 import dev.matriarch.actors.postgres.os.HostClock;
+import dev.matriarch.actors.postgres.process.PgStop;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.protocol.operator.request.UpgradeRequest;
@@ -68,7 +69,7 @@ record OldServer(TestHost host, int major) implements AutoCloseable {
   /** Stops the server, and returns the snapshot. */
   ScratchCluster stopFor(ScratchCluster next) throws IOException, SQLException {
     var snapshot = Snapshot.of(host.postgres, directories());
-    StepFailure.unless(host.postgres.stopFast(List.of(), host.settings().pgCtlTimeout()));
+    StepFailure.unless(host.postgres.stopFast(List.of(), PgStop.DRAIN));
     var old =
         new ScratchCluster(
             Programs.of(host.postgres, major), next.facts(), snapshot.path(), next.work());

@@ -55,6 +55,11 @@ final class BusyOptions {
       description = "busy: 15 MB of data and a few sessions, to try the benchmark itself")
   private boolean small;
 
+  @Option(
+      names = "--no-capabilities",
+      description = "busy: run the agents without CPU priority and locked memory")
+  private boolean noCapabilities;
+
   Map<Product, Integer> runs(Program program, int runs) {
     patroniRuns.ifPresent(it -> program.require("--patroni-runs", it, 1, 1000));
     var counts = new EnumMap<Product, Integer>(Product.class);
@@ -71,6 +76,7 @@ final class BusyOptions {
         program.chooseAll("--disturbances", disturbances, List.of(Disturbance.values())),
         small ? Size.SMALL : Size.FULL,
         Duration.ofSeconds(seconds),
+        !noCapabilities,
         set);
   }
 }

@@ -42,6 +42,7 @@ public final class JvmNode {
   private final Path file;
   private final Path log;
   private final Map<String, String> environment = new TreeMap<>();
+  private List<String> wrapper = List.of();
   private Runnable beforeStart = () -> {};
   private Optional<Path> program = Optional.empty();
   private Optional<ChildProcess> agent = Optional.empty();
@@ -106,6 +107,12 @@ public final class JvmNode {
   /** What the agent and all that it starts finds in its environment, from its next start on. */
   public void setEnvironment(String variable, String value) {
     environment.put(variable, value);
+  }
+
+  /** From its next start on, the agent cannot raise its priority or lock its memory. */
+  public void dropCapabilities() {
+    wrapper =
+        List.of("setpriv", "--bounding-set=-sys_nice,-ipc_lock,-sys_resource,-sys_admin", "--");
   }
 
   /** Does this before each start of the agent. */
@@ -188,6 +195,7 @@ public final class JvmNode {
   public Launch launch(List<String> arguments) {
     var words = new ArrayList<>(arguments);
     words.addFirst(program.orElseGet(Distribution::program).toString());
+    words.addAll(0, wrapper);
     return new Launch(words)
         .inside(place.namespace())
         .with(Map.of("MATRIARCH_CACHE_DIR", Distribution.CACHE.toString()))

@@ -37,6 +37,7 @@ public final class BusyBench {
       List<Disturbance> disturbances,
       Size size,
       Duration time,
+      boolean hasCapabilities,
       Map<String, String> set) {}
 
   private final Plan plan;
@@ -65,6 +66,9 @@ public final class BusyBench {
               plan.size().cluster().with(product == Product.MATRIARCH ? plan.set() : Map.of());
           System.err.printf("busy, %s: creating the cluster and its tables%n", product.option());
           try (var cluster = new BusyCluster("busy", product, settings)) {
+            if (!plan.hasCapabilities()) {
+              cluster.hosts().nodes().forEach(JvmNode::dropCapabilities);
+            }
             switch (product) {
               case MATRIARCH -> cluster.hosts().startAll();
               case PATRONI -> cluster.startPatroni(settings);

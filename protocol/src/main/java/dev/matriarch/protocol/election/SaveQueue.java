@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Holds back the effects and the view of each {@link ElectionStep} until its voter state is on
@@ -20,6 +21,9 @@ import java.util.Optional;
  * <p>Heartbeats and their answers are the exception, so that a slow disk does not end a lease. A
  * restarted voter honors a grant because of the promise, the leader and the longest {@code ttl} in
  * its file. While no pending save changes these, a grant does not depend on the save.
+ *
+ * <p>Nothing waits for a save that only ends a fence. If it is lost, the restarted voter is fenced
+ * again for a ballot that has already been won, and any later ballot needs a fence of its own.
  *
  * @param stallsAfter a member whose save takes this long cannot be the leader, because it could not
  *     replace a failed synchronous standby
@@ -94,9 +98,11 @@ public record SaveQueue(
     var isLater = waiting.isPresent() || (writing.isPresent() && step.save().isPresent());
     var held = new ArrayList<>((isLater ? waiting : writing).map(Batch::effects).orElse(List.of()));
     var passed = new ArrayList<ElectionEffect>();
+    var isFree = !holdsBack(now) && onlyEndsFence(voter.get());
     for (var effect : step.effects()) {
-      if (effect instanceof ElectionEffect.Send(_, var message)
-          && passes(message, voter.get(), now)) {
+      if (isFree
+          || (effect instanceof ElectionEffect.Send(_, var message)
+              && passes(message, voter.get(), now))) {
         passed.add(effect);
       } else if (effect instanceof ElectionEffect.Decided
           || (held.size() < HELD_MAX && !held.contains(effect))) {
@@ -112,7 +118,11 @@ public record SaveQueue(
             isLater ? batch : waiting,
             writing.isPresent() ? since : now,
             lastTook);
-    return new Output(next, voter.filter(_ -> writing.isEmpty()), passed, next.visible(shown, now));
+    return new Output(
+        next,
+        voter.filter(_ -> writing.isEmpty()),
+        passed,
+        isFree ? current : next.visible(shown, now));
   }
 
   /** The state of the last {@link Output#write} is on disk. */
@@ -120,11 +130,31 @@ public record SaveQueue(
     var done = writing.orElseThrow();
     var next =
         new SaveQueue(stallsAfter, done.voter(), waiting, Optional.empty(), now, now.minus(since));
+    if (waiting.isPresent() && !next.holdsBack(now)) {
+      var rest = waiting.get();
+      var released = Optional.of(new Batch(rest.voter(), List.of(), rest.view()));
+      return new Output(
+          new SaveQueue(stallsAfter, done.voter(), released, Optional.empty(), now, next.lastTook),
+          Optional.of(rest.voter()),
+          Stream.concat(done.effects().stream(), rest.effects().stream()).toList(),
+          rest.view());
+    }
     return new Output(
         next,
         waiting.map(Batch::voter),
         done.effects(),
         waiting.isEmpty() ? done.view() : next.visible(done.view(), now));
+  }
+
+  /** Whether steps have to wait for a save. */
+  public boolean holdsBack(Duration now) {
+    return waiting.isPresent()
+        || isStalled(now)
+        || writing.filter(it -> !onlyEndsFence(it.voter())).isPresent();
+  }
+
+  private boolean onlyEndsFence(VoterState unsaved) {
+    return unsaved.equals(durable.fenced(false));
   }
 
   private boolean keepsLease(VoterState unsaved) {

@@ -14,7 +14,10 @@ import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionInput;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.record.VoterState;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -112,6 +115,42 @@ class SaveQueueTest {
     var leader = savingLeader();
     leader.sendsAfter(it -> it.takes(new ElectionInput.Resign(it.now)));
     assertThat(leader.last.view().lease()).isInstanceOf(LeaseView.Vacant.class);
+  }
+
+  @Test
+  void theEndOfAFenceWaitsForTheRecordButNotForItsOwnSave() {
+    for (var isRecordSaved : List.of(true, false)) {
+      var ballot = ballot(6, C);
+      var set = Bench.set(2, Bench.A, B, C);
+      var voter =
+          new Member(
+              Bench.synchronous(set)
+                  .hears(new ElectionMessage.Prepare(ballot, Optional.empty(), true))
+                  .reports(Bench.held(100, Optional.of(ballot))));
+      var first = value(ballot, 1, record(6, C, 4).withSync(Optional.of(set)));
+      var promoted =
+          new ElectionMessage.Beat(
+              C,
+              first.version(),
+              1,
+              Bench.TTL_MS,
+              Optional.of(new Position(4, new Lsn(100))),
+              true);
+
+      voter.sendsAfter(it -> it.hears(new ElectionMessage.Accept(first)));
+      if (isRecordSaved) {
+        voter.sendsOnceSaved();
+        voter.sendsAfter(it -> it.hears(promoted));
+      } else {
+        voter.sendsAfter(it -> it.hears(promoted));
+        assertThat(voter.last.view().orders().fenceFor()).contains(ballot);
+        assertThat(voter.sendsOnceSaved()).hasSize(2);
+      }
+
+      assertThat(voter.last.view().orders().fenceFor()).isEmpty();
+      assertThat(voter.last.write().map(VoterState::fenced)).contains(false);
+      assertThat(voter.sendsOnceSaved()).isEmpty();
+    }
   }
 
   private static Member savingLeader() {

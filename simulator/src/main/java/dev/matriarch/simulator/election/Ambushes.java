@@ -80,6 +80,13 @@ final class Ambushes {
           oldLeaderReturns(host, before, now.proposal().value().version().ballot());
       default -> {}
     }
+    if (before.voter().fenced() && !step.state().voter().fenced() && dice.hits(likely / 2)) {
+      faults.note(host, "crashes before the end of its fence is saved");
+      host.diskFails = true;
+      var us = dice.between(1_000, 300_000);
+      faults.soon(us, () -> host.restartAgent(dice.between(500, 5_000)));
+      world.time.after(us, () -> host.diskFails = false);
+    }
     var promised = step.state().voter().promised();
     if (!before.voter().promised().equals(promised)) {
       if (dice.hits(likely / 2)) {

@@ -57,7 +57,7 @@ final class ElectionAgent extends Program implements Leadership {
 
   private SaveQueue saves;
 
-  /** The referee sees a step once it is durable: one list for each batch of {@link #saves}. */
+  /** The referee sees a step once it is released: one list for each batch of {@link #saves}. */
   private final Deque<List<Runnable>> unobserved = new ArrayDeque<>();
 
   /** What each start of the agent creates anew. */
@@ -79,7 +79,10 @@ final class ElectionAgent extends Program implements Leadership {
   @Override
   public void start() {
     begins();
-    crashAt = Optional.empty();
+    if (isSaving() && host.disk.fenced() && shown.orders().fenceFor().isEmpty()) {
+world.marks.reached(Mark.END_OF_FENCE_LOST);
+}
+crashAt = Optional.empty();
     saves = SaveQueue.of(host.disk, saves.stallsAfter());
     unobserved.clear();
     state = rules.booted(host.disk, host.now());
@@ -242,7 +245,7 @@ final class ElectionAgent extends Program implements Leadership {
         || (output.queue().waiting().isPresent() && saves.waiting().isEmpty())) {
       unobserved.addLast(new ArrayList<>());
     }
-    if (unobserved.isEmpty()) {
+    if (!output.queue().holdsBack(input.now())) {
       world.observed(host, before, input, step);
     } else {
       unobserved.getLast().add(() -> world.observed(host, before, input, step));
@@ -273,6 +276,10 @@ final class ElectionAgent extends Program implements Leadership {
     saves = output.queue();
     store(saves.durable());
     unobserved.removeFirst().forEach(Runnable::run);
+if (isSaving() && !saves.holdsBack(host.now())) {
+unobserved.getFirst().forEach(Runnable::run);
+unobserved.getFirst().clear();
+}
     carryOut(output);
   }
 

@@ -32,6 +32,7 @@ public enum Mark implements Situation {
   TTL_LOWERED,
   LINE_WAS_LATE,
   CRASHED_UNSAVED,
+END_OF_FENCE_LOST,
   REWOUND,
   POSTGRES_SET_BEFORE_RECORD,
   FENCED,

@@ -214,8 +214,10 @@ final class CandidateRules {
             : turn.timing().roundTimeout();
     var wait = round.multipliedBy(WinRules.fetch(turn).isPresent() ? 10 : 1);
     if (LatencyRules.isOver(turn, preparing.startedAt().plus(wait))) {
-      backOff(
+      LateAnswerRules.timeOut(
           turn,
+          preparing.purpose(),
+          preparing.held(),
           PauseRules.whyInVain(turn, preparing).orElse("a majority of the members did not vote"));
       return;
     }

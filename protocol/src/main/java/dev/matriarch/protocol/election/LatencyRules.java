@@ -7,6 +7,7 @@ import dev.matriarch.protocol.election.state.Latency;
 import dev.matriarch.protocol.record.Ballot;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Extends the timeouts of an election until it can finish on slow disks and links. No safety
@@ -107,7 +108,8 @@ final class LatencyRules {
             .orElse(0L);
     if (took > Math.max(allowed, turn.timing().rankStep().toNanos())) {
       var grown = Duration.ofNanos(Math.min(took + took / 2, 2 * allowed + rounds(turn, 2)));
-      turn.latency = new Latency(latency.rounds(), grown, turn.now, latency.saveTime());
+      turn.latency =
+          new Latency(latency.rounds(), grown, turn.now, latency.saveTime(), latency.timedOut());
     }
   }
 
@@ -120,7 +122,8 @@ final class LatencyRules {
             List.of(),
             isOld ? Duration.ZERO : latency.allowance(),
             latency.grownAt(),
-            latency.saveTime());
+            latency.saveTime(),
+            Optional.empty());
   }
 
   private static long rounds(Transition turn, int count) {

@@ -196,7 +196,11 @@ final class WinRules {
       // Some have promised the term to another, or are not heard: now it takes a vote.
       CandidateRules.prepare(turn, ElectionRole.Purpose.Lead.because(reason), Optional.empty());
     } else if (isOver) {
-      CandidateRules.backOff(turn, "a majority of the members did not store the cluster record");
+      LateAnswerRules.timeOut(
+          turn,
+          accepting.purpose(),
+          accepting.held(),
+          "a majority of the members did not store the cluster record");
     } else if (turn.reached(proposal.sendAgainAt())) {
       ElectionMessage request = new ElectionMessage.Accept(proposal.value());
       if (accepting.purpose() instanceof ElectionRole.Purpose.Inherit) {

@@ -20,12 +20,34 @@ class LatencyRulesTest {
   void aRoundThatWasAnsweredLateMakesTheNextOneLonger() {
     var node = Bench.following(C).stands();
     var first = node.ballot();
-    node.ticksAfter(1_500).hears(promise(B, first, Optional.empty()));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    node.ticksAfter(1_500).stands().hears(promise(B, first, Optional.empty()));
 
-    var second = node.stands().ballot();
-    node.ticksAfter(1_500).hears(promise(B, second, Optional.empty()));
+    assertThat(node.ticksAfter(1_500).state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+  }
+
+  @Test
+  void lateAnswersCompleteTheirRounds() {
+    var node = Bench.following(C).stands();
+    var ballot = node.ballot();
+    assertThat(node.ticksAfter(1_500).state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    node.hears(promise(B, ballot, Optional.empty()));
     assertThat(node.state.standing()).isInstanceOf(ElectionRole.Accepting.class);
+
+    assertThat(node.ticksAfter(10_000).state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    node.hears(new ElectionMessage.Accepted(B, store(B), new Version(ballot, 1)));
+    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Leading.class);
+    assertThat(node.view()).as("the grant has expired").isInstanceOf(LeaseView.Vacant.class);
+  }
+
+  @Test
+  void aLateAnswerIsIgnoredAfterAVoteForAnotherCandidate() {
+    var node = Bench.following(C).stands();
+    var ballot = node.ballot();
+    node.ticksAfter(1_500)
+        .hears(new ElectionMessage.Prepare(Bench.ballot(9, C), Optional.empty(), false));
+
+    assertThat(node.hears(promise(B, ballot, Optional.empty())).state.standing())
+        .isInstanceOf(ElectionRole.Idle.class);
   }
 
   @Test

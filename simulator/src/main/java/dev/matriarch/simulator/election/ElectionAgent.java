@@ -4,6 +4,7 @@ import dev.matriarch.protocol.election.SaveQueue;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionInput;
 import dev.matriarch.protocol.election.state.ElectionMessage;
+import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.election.state.ElectionState;
 import dev.matriarch.protocol.election.state.ElectionStep;
 import dev.matriarch.protocol.election.state.ElectionView;
@@ -22,6 +23,7 @@ import dev.matriarch.simulator.basis.Program;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.mutation.MutantRules;
+import dev.matriarch.simulator.mutation.MutantState;
 import dev.matriarch.simulator.world.Gossip;
 import dev.matriarch.simulator.world.Leadership;
 import dev.matriarch.simulator.world.Supervisor;
@@ -80,9 +82,9 @@ final class ElectionAgent extends Program implements Leadership {
   public void start() {
     begins();
     if (isSaving() && host.disk.fenced() && shown.orders().fenceFor().isEmpty()) {
-world.marks.reached(Mark.END_OF_FENCE_LOST);
-}
-crashAt = Optional.empty();
+      world.marks.reached(Mark.END_OF_FENCE_LOST);
+    }
+    crashAt = Optional.empty();
     saves = SaveQueue.of(host.disk, saves.stallsAfter());
     unobserved.clear();
     state = rules.booted(host.disk, host.now());
@@ -222,8 +224,8 @@ crashAt = Optional.empty();
 
   void handle(Function<Duration, ElectionInput> made) {
     var input = made.apply(host.now());
-    var before = state;
-    var step = rules.step(before.withSaveTime(saves.saveTime(input.now())), input);
+    var step = rules.step(state.withSaveTime(saves.saveTime(input.now())), input);
+    var before = origin(step);
     world.referee.decides(before, step);
     if (crashAt.isPresent() && (step.save().isPresent() || !step.effects().isEmpty())) {
       crashIn(step, before, input);
@@ -255,6 +257,28 @@ crashAt = Optional.empty();
     }
   }
 
+  /**
+   * The state before a step. After a late answer, the referee checks the round that it completed.
+   */
+  private ElectionState origin(ElectionStep step) {
+    var after = step.state();
+    var timedOut = state.latency().timedOut();
+    if (timedOut.isEmpty()
+        || isElectedOrProposing(state)
+        || state.standing() instanceof ElectionRole.Preparing
+        || !isElectedOrProposing(after)
+        || after.highestTerm() != state.highestTerm()) {
+      return state;
+    }
+    world.marks.reached(Mark.LATE_ANSWER_COUNTED);
+    return MutantState.with(state, state.voter(), timedOut.get());
+  }
+
+  private static boolean isElectedOrProposing(ElectionState state) {
+    return state.standing() instanceof ElectionRole.Accepting
+        || state.standing() instanceof ElectionRole.Leading;
+  }
+
   private void carryOut(SaveQueue.Output output) {
     saves = output.queue();
     output.effects().forEach(this::perform);
@@ -276,10 +300,10 @@ crashAt = Optional.empty();
     saves = output.queue();
     store(saves.durable());
     unobserved.removeFirst().forEach(Runnable::run);
-if (isSaving() && !saves.holdsBack(host.now())) {
-unobserved.getFirst().forEach(Runnable::run);
-unobserved.getFirst().clear();
-}
+    if (isSaving() && !saves.holdsBack(host.now())) {
+      unobserved.getFirst().forEach(Runnable::run);
+      unobserved.getFirst().clear();
+    }
     carryOut(output);
   }
 

@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /** States and steps with one thing changed. */
-final class MutantState {
+public final class MutantState {
   private MutantState() {}
 
   static ElectionState with(ElectionState state, Grant grant, Duration silentUntil) {
@@ -36,7 +36,7 @@ final class MutantState {
         state.latency());
   }
 
-  static ElectionState with(ElectionState state, VoterState voter, ElectionRole standing) {
+  public static ElectionState with(ElectionState state, VoterState voter, ElectionRole standing) {
     return new ElectionState(
         voter,
         state.grant(),

@@ -35,7 +35,9 @@ public record ElectionState(
 
   /** See {@link Latency#saveTime}. */
   public ElectionState withSaveTime(Duration time) {
-    var timed = new Latency(latency.rounds(), latency.allowance(), latency.grownAt(), time);
+    var timed =
+        new Latency(
+            latency.rounds(), latency.allowance(), latency.grownAt(), time, latency.timedOut());
     return new ElectionState(
         voter,
         grant,

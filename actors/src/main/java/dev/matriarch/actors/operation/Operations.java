@@ -163,10 +163,12 @@ public final class Operations {
       case Decision.Promote promote -> {
         var slots = StandbyProvisions.slots(node);
         var synchronous = node.isSynchronous();
+        var isRecorded = node.record().filter(ClusterRecord::isElected).isPresent();
         var defers = ArchiveBacklog.isBeingArchived(node.members().all().values());
 
         Supplier<Promote.Result> run =
-            () -> promotion.run(promote, names, slots, backlog, defers, fence.handOver());
+            () ->
+                promotion.run(promote, names, slots, backlog, defers, isRecorded, fence.handOver());
         yield () ->
             promotion
                 .refusal(dynamic)

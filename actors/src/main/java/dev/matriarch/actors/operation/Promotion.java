@@ -47,6 +47,7 @@ record Promotion(PostgresHost host) {
    * @param slots that are to be made
    * @param backlog what the previous primary had not archived; empty: not known
    * @param defers whether the previous primary may still be archiving it
+   * @param isRecorded whether the voter state file already has the new timeline
    * @param prepared a connection of the superuser; closed here
    */
   Promote.Result run(
@@ -55,6 +56,7 @@ record Promotion(PostgresHost host) {
       SortedSet<String> slots,
       Optional<ArchiveBacklog> backlog,
       boolean defers,
+      boolean isRecorded,
       Optional<Connection> prepared) {
     try {
       var connection = prepared.isPresent() ? prepared.get() : connect();
@@ -69,7 +71,7 @@ record Promotion(PostgresHost host) {
         if (archiver.isOn()) {
           takeOverArchiving(backlog, order.from(), archiver.segmentBytes(), defers);
         }
-        note(order.timeline());
+        note(order.timeline(), isRecorded);
         return new Promote(host.resources().numbers(), slots)
             .run(connection, order.from(), order.timeline(), host.settings().pgCtlTimeout());
       } finally {
@@ -97,10 +99,21 @@ record Promotion(PostgresHost host) {
 
   /**
    * Before the promotion. If the agent dies during it, nothing else may show that it was not
-   * manual: with etcd, the history gets its entry only afterwards.
+   * manual: with etcd, the history gets its entry only afterwards. Otherwise the note is a second
+   * copy, and clients do not wait for its disk.
    */
-  private void note(int timeline) {
+  private void note(int timeline, boolean isRecorded) {
     if (host.promotionFile().write(timeline) instanceof Outcome.Failed(var reason)) {
+      LOG.warn("{}", reason);
+    } else if (isRecorded) {
+      Thread.ofPlatform().name("promotion-note").daemon().start(this::syncNote);
+    } else {
+      syncNote();
+    }
+  }
+
+  private void syncNote() {
+    if (host.promotionFile().sync() instanceof Outcome.Failed(var reason)) {
       LOG.warn("{}", reason);
     }
   }

@@ -9,6 +9,7 @@ import dev.matriarch.simulator.basis.Program;
 import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.mutation.Mutation;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /** One machine: a clock, a PostgreSQL server and its guardian. A subclass adds the agent. */
@@ -106,6 +107,9 @@ public abstract class Host {
     on = false;
     agent().crash();
     postgres.died();
+    if (world.time.nowUs() < postgres.promotionSyncedAtUs) {
+      postgres.promotedTo = Optional.empty();
+    }
     world.clients.crashed(this);
     world.time.after(
         forUs,

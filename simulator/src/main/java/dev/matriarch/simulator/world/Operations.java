@@ -11,6 +11,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.postgres.Instance;
+import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.sync.IncarnationName;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.timeline.TimelineOwnership;
@@ -172,6 +173,9 @@ final class Operations {
       return;
     }
     postgres.promotedTo = Optional.of(timeline);
+    if (node.record().filter(ClusterRecord::isElected).isPresent()) {
+      postgres.promotionSyncedAtUs = world.time.nowUs() + 1_000_000;
+    }
     postgres.inherited = supervisor.archiveBacklog();
     postgres.promote(
         timeline,

@@ -37,6 +37,9 @@ public final class Postgres {
   /** The timeline that the agent noted in the data directory after its last promotion. */
   public Optional<Integer> promotedTo = Optional.empty();
 
+  /** Until then a power failure loses {@link #promotedTo}. */
+  long promotionSyncedAtUs;
+
   /** Its WAL comes from a manual promotion. */
   public boolean foreign;
 

@@ -39,6 +39,10 @@ public final class OwnedFile {
    * @return whether it differed
    */
   public static boolean replace(Path file, byte[] text, Path dataDir) throws IOException {
+return replace(file, text, dataDir, true);
+}
+
+private static boolean replace(Path file, byte[] text, Path dataDir, boolean syncs) throws IOException {
     if (Files.exists(file) && Arrays.equals(Files.readAllBytes(file), text)) {
       return false;
     }
@@ -47,9 +51,19 @@ public final class OwnedFile {
     if (like.permissions().contains(PosixFilePermission.GROUP_READ)) {
       permissions.add(PosixFilePermission.GROUP_READ);
     }
-    write(file, text, like, file.startsWith(dataDir) ? permissions : outside(file, permissions));
-    return true;
-  }
+    write(file, text, like, file.startsWith(dataDir) ? permissions : outside(file, permissions), syncs); return true; }
+
+/** As {@link #replace}, but until {@link #sync} a power failure may leave the file old or empty. */
+static void replaceUnsynced(Path file, byte[] text, Path dataDir) throws IOException {
+var _ = replace(file, text, dataDir, false);
+}
+
+static void sync(Path file) throws IOException {
+try (var channel = FileChannel.open(file, StandardOpenOption.READ, LinkOption.NOFOLLOW_LINKS)) {
+channel.force(true);
+}
+syncDirectoryOf(file);
+}
 
   /**
    * Debian's psql and pg_dump read {@code postgresql.conf} and its includes as the calling user.
@@ -71,26 +85,24 @@ public final class OwnedFile {
         file,
         text,
         like,
-        EnumSet.of(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE));
+        EnumSet.of(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE), true);
   }
 
   private static void write(
-      Path file, byte[] text, PosixFileAttributes like, Set<PosixFilePermission> permissions)
+      Path file, byte[] text, PosixFileAttributes like, Set<PosixFilePermission> permissions, boolean syncs)
       throws IOException {
     var temporary = unfinished(file);
     Files.deleteIfExists(temporary);
     try {
-      create(temporary, text, like, permissions);
+      create(temporary, text, like, permissions, syncs);
       Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
     } catch (IOException e) {
       Files.deleteIfExists(temporary); // it may hold passwords, and a full disk's last room
-      throw e;
-    }
-    syncDirectoryOf(file);
+      throw e; } if (syncs) { syncDirectoryOf(file); }
   }
 
   private static void create(
-      Path temporary, byte[] text, PosixFileAttributes like, Set<PosixFilePermission> permissions)
+      Path temporary, byte[] text, PosixFileAttributes like, Set<PosixFilePermission> permissions, boolean syncs)
       throws IOException {
     // Must not exist: in a directory of another user a link could lead elsewhere.
     try (var channel =
@@ -100,9 +112,7 @@ public final class OwnedFile {
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
       var bytes = ByteBuffer.wrap(text);
       while (bytes.hasRemaining()) {
-        channel.write(bytes);
-      }
-      channel.force(true);
+        channel.write(bytes); } if (syncs) { channel.force(true); }
     }
     var view =
         Files.getFileAttributeView(

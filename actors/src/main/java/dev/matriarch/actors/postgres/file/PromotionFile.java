@@ -30,13 +30,24 @@ public record PromotionFile(Path dataDir, NodeId node) {
     }
   }
 
-  /** Before a promotion; it is durable when the call returns. */
+  /**
+   * Before a promotion; it survives a crash of the agent, and after {@link #sync} one of the host.
+   */
   public Outcome write(int timeline) {
     try {
-      OwnedFile.replace(file(), line(timeline).getBytes(StandardCharsets.UTF_8), dataDir);
+      OwnedFile.replaceUnsynced(file(), line(timeline).getBytes(StandardCharsets.UTF_8), dataDir);
       return new Outcome.Done("promoted to timeline " + timeline);
     } catch (IOException e) {
       return new Outcome.Failed("could not write %s: %s".formatted(file(), e));
+    }
+  }
+
+  public Outcome sync() {
+    try {
+      OwnedFile.sync(file());
+      return new Outcome.Done("synced " + file());
+    } catch (IOException e) {
+      return new Outcome.Failed("could not sync %s: %s".formatted(file(), e));
     }
   }
 

@@ -21,6 +21,7 @@ class PromotionFileTest {
     for (var timeline : new int[] {2, 17}) {
       PgFixture.assertDone(file.write(timeline));
       assertThat(file.read()).contains(timeline);
+      PgFixture.assertDone(file.sync());
     }
   }
 

@@ -149,7 +149,9 @@ public record ElectionMachine(
         ReplacementRules.onPrepare(turn, prepare);
         VoterRules.onPrepare(turn, prepare);
       }
-      case ElectionMessage.Promise promise -> LateAnswerRules.onAnswer(turn, promise.ballot(), () -> CandidateRules.onPromise(turn, promise));
+      case ElectionMessage.Promise promise ->
+          LateAnswerRules.onAnswer(
+              turn, promise.ballot(), () -> CandidateRules.onPromise(turn, promise));
       case ElectionMessage.Refused refused -> {
         turn.saw(refused.highestTerm());
         LeaderRules.onRefused(turn, refused);
@@ -164,7 +166,8 @@ public record ElectionMachine(
         VoterRules.onInherit(turn, value);
       }
       case ElectionMessage.Accepted accepted -> {
-        LateAnswerRules.onAnswer(turn, accepted.version().ballot(), () -> WinRules.onAccepted(turn, accepted));
+        LateAnswerRules.onAnswer(
+            turn, accepted.version().ballot(), () -> WinRules.onAccepted(turn, accepted));
         ProposalRules.onAccepted(turn, accepted);
       }
       case ElectionMessage.Release release -> VoterRules.onRelease(turn, release);
@@ -227,7 +230,8 @@ public record ElectionMachine(
         FenceRules.fenceFor(turn),
         WinRules.fetch(turn),
         IncarnationRules.ordered(turn),
-        PauseRules.guardFor(turn));
+        PauseRules.guardFor(turn),
+        FenceRules.awaitsTimeline(turn));
   }
 
   /**

@@ -4,8 +4,10 @@ import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.election.state.ElectionState;
 import dev.matriarch.protocol.election.state.LocalPostgres;
+import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.postgres.WalSource;
 import dev.matriarch.protocol.record.Ballot;
+import dev.matriarch.protocol.record.ClusterRecord;
 import java.util.Optional;
 
 /**
@@ -58,6 +60,16 @@ final class FenceRules {
     return turn.fencing
         .map(ElectionState.Fencing::ballot)
         .or(() -> Optional.of(turn.voter.promised()).filter(_ -> turn.voter.fenced()));
+  }
+
+  /** A standby that has not promised waits for the same heartbeat as the fenced ones. */
+  static boolean awaitsTimeline(Transition turn) {
+    return turn.isSynchronous()
+        && turn.voter.leader().filter(it -> !it.equals(turn.self())).isPresent()
+        && !turn.hearing
+            .leaderPosition()
+            .map(Position::timeline)
+            .equals(turn.voter.record().map(ClusterRecord::timeline));
   }
 
   static void onLocal(Transition turn, LocalPostgres local) {

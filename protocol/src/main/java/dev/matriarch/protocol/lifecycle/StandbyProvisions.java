@@ -16,6 +16,7 @@ import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.sync.SyncMode;
 import dev.matriarch.protocol.sync.SyncSetting;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -33,7 +34,32 @@ public final class StandbyProvisions {
   /** The standbys for which commits wait under the record. */
   public static StandbyNames standbyNames(NodeState node) {
     var set = node.syncSet();
-    return StandbyNames.of(node.syncPolicy(node.self()).settingFor(set), node.self());
+    return StandbyNames.of(
+        node.syncPolicy(node.self()).settingFor(set, unchecked(node)), node.self());
+  }
+
+  /**
+   * The members that may connect with diverged WAL, and would then confirm commits that they do not
+   * have. An agent checks its standby when it changes the upstream. But a standby that never
+   * reached the parent of the current timeline may still have this node as its upstream, from
+   * before this node was rewound.
+   */
+  static Set<NodeId> unchecked(NodeState node) {
+    int parent =
+        node.record()
+            .filter(it -> it.isElected() && !it.history().isEmpty())
+            .flatMap(it -> it.history().getLast().parent())
+            .orElse(1);
+    var timelines = node.members().timelines();
+    var members = new HashSet<>(timelines.keySet());
+    node.syncSet().ifPresent(set -> set.members().forEach(it -> members.add(it.node())));
+    members.removeIf(it -> it.equals(node.self()) || timelines.getOrDefault(it, 1) >= parent);
+    // A restarted agent has no reports yet, and trusts the setting of its primary.
+    node.sync()
+        .waitsFor()
+        .flatMap(it -> it.asked().waitsFor())
+        .ifPresent(set -> members.removeIf(set::names));
+    return members;
   }
 
   /** The value for a restarted primary, given the one in its configuration files. */

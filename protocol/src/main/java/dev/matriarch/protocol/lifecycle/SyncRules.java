@@ -106,7 +106,8 @@ public final class SyncRules {
                 .proposal()
                 .filter(it ->
                     it.by().equals(lease.ballot()) && !(it.chosen() && it.set().equals(set))));
-    var standbys = StandbyRules.standbys(turn, me, lease.record());
+    var unchecked = StandbyProvisions.unchecked(turn.node());
+    var standbys = StandbyRules.standbys(turn, me, lease.record(), unchecked);
     if (turn.sync.pace().working()) {
       return;
     }
@@ -121,7 +122,8 @@ public final class SyncRules {
     }
     var proposed = turn.sync.proposal().isPresent();
     var view =
-        new SyncView(me, set, proposed, turn.sync.waitsFor().orElseThrow(), standbys, turn.now);
+        new SyncView(
+            me, set, proposed, turn.sync.waitsFor().orElseThrow(), standbys, unchecked, turn.now);
     var step = SyncPlan.next(turn.node().syncPolicy(me.node()), view);
     var suspects =
         standbys.stream()

@@ -271,7 +271,7 @@ final class FollowerRules {
       return new Decision.Fence("its WAL position is needed before it can follow " + source);
     }
     if (Divergence.isRuledOut(standby.position(), record)) {
-      return follow;
+      return view.orders().awaitsTimeline() && !goal.source().ready() ? unready(source) : follow;
     }
     if (!goal.source().ready()) {
       return unready(source);

@@ -23,7 +23,10 @@ public final class SyncPlan {
     this.policy = policy;
     this.view = view;
     this.postgres = view.postgres();
-    this.own = isKept(postgres.asked()) ? postgres.asked() : policy.settingFor(view.record());
+    this.own =
+        isKept(postgres.asked())
+            ? postgres.asked()
+            : policy.settingFor(view.record(), view.unchecked());
   }
 
   /** A restarted agent does not know the sites yet, and trusts the setting that it finds. */
@@ -88,12 +91,13 @@ public final class SyncPlan {
   }
 
   /**
-   * Where two sites are required, a set on one site blocks commits. Such a setting can neither be
-   * proven nor justify a change of the record, except to the leader alone, from where any set is
-   * one step away.
+   * Where two sites are required, a set on one site blocks commits, and so does one with too few
+   * checked members. Such a setting can neither be proven nor justify a change of the record,
+   * except to the leader alone, from where any set is one step away.
    */
   private SyncSet practicable(SyncSet next) {
-    if (!policy.requiresTwoSites() || view.record().isEmpty()) {
+    var mayBeHeld = policy.requiresTwoSites() || !own.equals(policy.settingFor(view.record()));
+    if (!mayBeHeld || view.record().isEmpty()) {
       return next;
     }
     var leader = view.leader().node();
@@ -155,6 +159,9 @@ public final class SyncPlan {
   }
 
   private SyncStep postgresFirst(SyncSet next) {
+    if (view.unchecked().stream().anyMatch(next::names)) {
+      return rest("a standby has not been checked for divergence yet");
+    }
     var setting = policy.settingFor(Optional.of(next));
     if (postgres.asked().equals(setting)) {
       if (!postgres.inForce(setting)) {

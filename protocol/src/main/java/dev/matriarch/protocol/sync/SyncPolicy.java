@@ -3,8 +3,10 @@ package dev.matriarch.protocol.sync;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.SyncSet;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 
 /**
  * What the operator asks of synchronous replication.
@@ -81,6 +83,19 @@ public record SyncPolicy(
           set, mode == SyncMode.PRIORITY && set.copies() == set.members().size());
     }
     return strict && mode != SyncMode.OFF ? new SyncSetting.Held() : new SyncSetting.Unset();
+  }
+
+  /** As above, without the {@code unchecked} members. Commits are held if too few remain. */
+  public SyncSetting settingFor(Optional<SyncSet> record, Set<NodeId> unchecked) {
+    var whole = settingFor(record);
+    if (!(whole instanceof SyncSetting.Members(var set, _))) {
+      return whole;
+    }
+    var checked = new HashSet<>(set.members());
+    checked.removeIf(it -> unchecked.contains(it.node()));
+    return checked.size() < set.copies()
+        ? new SyncSetting.Held()
+        : settingFor(Optional.of(new SyncSet(checked, set.copies())));
   }
 
   /**

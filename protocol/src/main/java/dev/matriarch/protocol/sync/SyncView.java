@@ -20,6 +20,7 @@ import java.util.Set;
  *     nobody knows, since the leader had to stand again meanwhile, counts until it is elected anew:
  *     a winner may adopt the record with or without it
  * @param standbys one row per incarnation; a member of the record without a row counts as gone
+ * @param unchecked members whose WAL may have diverged; no setting may name them
  * @param now monotonic, the clock of {@link Standby#suspectedSince}
  */
 public record SyncView(
@@ -28,10 +29,22 @@ public record SyncView(
     boolean proposed,
     Postgres postgres,
     List<Standby> standbys,
+    Set<NodeId> unchecked,
     Duration now) {
 
   public SyncView {
     standbys = List.copyOf(standbys);
+  }
+
+  /** With all standbys checked. */
+  public SyncView(
+      Incarnation leader,
+      Optional<SyncSet> record,
+      boolean proposed,
+      Postgres postgres,
+      List<Standby> standbys,
+      Duration now) {
+    this(leader, record, proposed, postgres, standbys, Set.of(), now);
   }
 
   /**

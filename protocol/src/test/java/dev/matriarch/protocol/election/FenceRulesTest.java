@@ -143,6 +143,16 @@ class FenceRulesTest {
   }
 
   @Test
+  void aVoterThatDidNotPromiseWaitsForTheSameHeartbeat() {
+    var record = Bench.record(6, C, 4).withSync(Optional.of(set(2, A, B, C)));
+    voter.hears(new ElectionMessage.Accept(Bench.value(ballot(6, C), 1, record)));
+    assertThat(voter.hears(beat(ballot(6, C), at(3, 100), false)).orders().awaitsTimeline())
+        .isTrue();
+    assertThat(voter.hears(beat(ballot(6, C), at(4, 100), true)).orders().awaitsTimeline())
+        .isFalse();
+  }
+
+  @Test
   void aFenceThatIsNoLongerOrderedIsNoneEvenIfTheCandidateAsksAgain() {
     voter.hears(prepare(ballot(6, C))).hears(primaryBeat(3));
     assertThat(voter.orders().fenceFor()).as("its leader is there after all").isEmpty();

@@ -2,6 +2,7 @@ package dev.matriarch.protocol.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
@@ -41,6 +42,16 @@ class FollowerRulesTest extends HaPolicySpace {
     var view = sealedAt(FORK, TIMELINE - 1);
     view.leaderReady = false;
     assertThat(HaPolicy.decide(view.build())).isEqualTo(FOLLOW);
+  }
+
+  @Test
+  void aStandbyDoesNotFollowALeaderThatMayStillServeAPartialRecord() {
+    var view = sealedAt(FORK, TIMELINE - 1);
+    view.leaderReady = false;
+    view.orders =
+        new ElectionOrders(
+            Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), true);
+    assertThat(HaPolicy.decide(view.build())).isInstanceOf(Decision.Stay.class);
   }
 
   @Test

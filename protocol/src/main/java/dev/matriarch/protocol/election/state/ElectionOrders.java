@@ -15,12 +15,15 @@ import java.util.Optional;
  * @param incarnation the number to be kept in the data directory from now on, which has another
  * @param guardFor a change with this number ends a pause: the guardian is to have the deadline of
  *     the lease again before it is proposed, and keep it
+ * @param awaitsTimeline no heartbeat has reported the timeline of the record yet, so the leader may
+ *     still serve part of a WAL record that its promotion discards
  */
 public record ElectionOrders(
     Optional<Ballot> fenceFor,
     Optional<Fetch> fetch,
     Optional<Long> incarnation,
-    Optional<Long> guardFor) {
+    Optional<Long> guardFor,
+    boolean awaitsTimeline) {
   /** Nothing is asked for. */
   public static final ElectionOrders NONE =
       new ElectionOrders(Optional.empty(), Optional.empty(), Optional.empty());
@@ -29,6 +32,14 @@ public record ElectionOrders(
   public ElectionOrders(
       Optional<Ballot> fenceFor, Optional<Fetch> fetch, Optional<Long> incarnation) {
     this(fenceFor, fetch, incarnation, Optional.empty());
+  }
+
+  public ElectionOrders(
+      Optional<Ballot> fenceFor,
+      Optional<Fetch> fetch,
+      Optional<Long> incarnation,
+      Optional<Long> guardFor) {
+    this(fenceFor, fetch, incarnation, guardFor, false);
   }
 
   /**
@@ -40,11 +51,11 @@ public record ElectionOrders(
   public ElectionOrders forData(Optional<Long> found, Optional<Long> told) {
     return found.equals(told) || incarnation.isEmpty()
         ? this
-        : new ElectionOrders(fenceFor, fetch, Optional.empty(), guardFor);
+        : new ElectionOrders(fenceFor, fetch, Optional.empty(), guardFor, awaitsTimeline);
   }
 
   public ElectionOrders withoutFence() {
-    return new ElectionOrders(Optional.empty(), fetch, incarnation, guardFor);
+    return new ElectionOrders(Optional.empty(), fetch, incarnation, guardFor, awaitsTimeline);
   }
 
   /** Stream from {@code from} until {@code upTo} is held, and be fenced again. */

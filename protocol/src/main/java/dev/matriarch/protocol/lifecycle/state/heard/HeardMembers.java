@@ -23,6 +23,7 @@ import java.util.TreeMap;
  * @param witnesses members without PostgreSQL, reachable or not
  * @param addresses the last known PostgreSQL address of each member, reachable or not
  * @param tags the last known tags of each member, reachable or not
+ * @param timelines the newest timeline that each member has reported, reachable or not
  * @param atLook the leader's status when the last local observation ended
  * @param beforeLook the same for the observation before
  */
@@ -31,18 +32,27 @@ public record HeardMembers(
     Set<NodeId> witnesses,
     SortedMap<NodeId, Endpoint> addresses,
     Map<NodeId, Tags> tags,
+    Map<NodeId, Integer> timelines,
     Optional<MemberStatus> atLook,
     Optional<MemberStatus> beforeLook) {
   public static final HeardMembers NOBODY =
       new HeardMembers(
-          new TreeMap<>(), Set.of(), new TreeMap<>(), Map.of(), Optional.empty(), Optional.empty());
+          new TreeMap<>(),
+          Set.of(),
+          new TreeMap<>(),
+          Map.of(),
+          Map.of(),
+          Optional.empty(),
+          Optional.empty());
 
   public HeardMembers heard(SortedMap<NodeId, MemberStatus> now) {
     var without = new HashSet<>(witnesses);
     var at = new TreeMap<>(addresses);
     var tagged = new HashMap<>(tags);
+    var reached = new HashMap<>(timelines);
     for (var status : now.values()) {
       tagged.put(status.node(), status.tags());
+      status.timeline().ifPresent(it -> reached.merge(status.node(), it, Math::max));
       if (status.postgres().isEmpty()) {
         without.add(status.node());
       } else {
@@ -50,12 +60,12 @@ public record HeardMembers(
         at.put(status.node(), status.postgres().get());
       }
     }
-    return new HeardMembers(now, without, at, tagged, atLook, beforeLook);
+    return new HeardMembers(now, without, at, tagged, reached, atLook, beforeLook);
   }
 
   /** A local observation has ended. Observations do not overlap. */
   public HeardMembers looked(Optional<MemberStatus> leader) {
-    return new HeardMembers(all, witnesses, addresses, tags, leader, atLook);
+    return new HeardMembers(all, witnesses, addresses, tags, timelines, leader, atLook);
   }
 
   /**

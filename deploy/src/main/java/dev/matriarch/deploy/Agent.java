@@ -8,6 +8,7 @@ import dev.matriarch.actors.postgres.guardian.LogRotation;
 import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.actors.postgres.os.Latest;
 import dev.matriarch.actors.postgres.os.Priority;
+import dev.matriarch.actors.postgres.process.CpuReserve;
 import dev.matriarch.actors.postgres.process.RunningPostmaster;
 import dev.matriarch.actors.postgres.sql.ProgressQuery;
 import dev.matriarch.actors.store.FailsafeEndpoint;
@@ -132,7 +133,7 @@ final class Agent {
         Logging.apply(settings.log());
         // A lease may be running out. Otherwise the start is not urgent, and gets no priority.
         if (settings.postgresql().flatMap(it -> RunningPostmaster.find(it.dataDir())).isPresent()) {
-          Priority.raise();
+          raisePriority(settings.postgresql().map(it -> it.dataDir()));
         }
         warnings.forEach(it -> LOG.warn("{}: {}", source, it));
         settings.postgresql().ifPresent(it -> it.withoutPassword().forEach(LOG::warn));
@@ -245,11 +246,15 @@ final class Agent {
     return listening && ending.get() != Node.Ending.FAILED;
   }
 
+  private static void raisePriority(Optional<Path> dataDir) {
+    Priority.raise(() -> dataDir.ifPresent(CpuReserve::maintain));
+  }
+
   /** The agent works once it has looked at its PostgreSQL, in whatever state it found that. */
   private void tellReady() {
     awaitFirstLook();
     try {
-      Priority.raise();
+      raisePriority(file.get().postgresql().map(it -> it.dataDir()));
     } finally {
       ServiceNotice.tell(ServiceNotice.READY);
       MemberMarker.of(file.get()).ifPresent(MemberMarker::write);

@@ -56,8 +56,12 @@ public final class Priority {
     return refused;
   }
 
-  /** Raises the priority on the first call, and logs a warning if that is not permitted. */
-  public static void raise() {
+  /**
+   * Raises the priority on the first call, and logs a warning if that is not permitted.
+   *
+   * @param fallback runs on a thread of its own if the CPU priority is refused
+   */
+  public static void raise(Runnable fallback) {
     if (NICE >= 0 || RAISED.getAndSet(true)) {
       return;
     }
@@ -65,6 +69,7 @@ public final class Priority {
     var hasPriority = setNice(NICE);
     if (!hasPriority) {
       missing.add("raise the agent's CPU priority (requires CAP_SYS_NICE)");
+      Thread.ofPlatform().name("cpu-reserve").daemon().start(fallback);
     }
     if (PosixCalls.lockMemory() < 0) {
       missing.add("lock the agent's memory (requires CAP_IPC_LOCK)");

@@ -137,14 +137,22 @@ public final class ServerProcesses {
   }
 
   private static Stream<ProcessId> eachChild(ProcessId parent) {
+    return childPids(parent).stream().flatMap(child -> ProcessId.childOf(parent, child).stream());
+  }
+
+  static List<Integer> childPids(ProcessId parent) {
     var pid = Integer.toString(parent.pid());
     try {
       var listed = Files.readString(Path.of("/proc", pid, "task", pid, "children")).strip();
-      return (listed.isEmpty() ? Stream.<String>of() : Stream.of(listed.split(" +", -1)))
-          .flatMap(child -> ProcessId.childOf(parent, Integer.parseInt(child)).stream());
+      return listed.isEmpty()
+          ? List.of()
+          : Stream.of(listed.split(" ", -1)).map(Integer::valueOf).toList();
     } catch (IOException e) {
       // A kernel without this list.
-      return all().stream().flatMap(child -> ProcessId.childOf(parent, child.pid()).stream());
+      return all().stream()
+          .map(ProcessId::pid)
+          .filter(child -> ProcessId.childOf(parent, child).isPresent())
+          .toList();
     }
   }
 

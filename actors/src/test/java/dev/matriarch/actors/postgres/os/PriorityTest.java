@@ -32,8 +32,8 @@ class PriorityTest {
     private Agent() {}
 
     static void main() {
-      Priority.raise();
-      Priority.raise();
+      Priority.raise(() -> {});
+      Priority.raise(() -> {});
       var program = PgCommand.of(Optional.empty(), List.of("bash", "-c", REPORT));
       System.out.println(
           switch (program.runToSuccess(Duration.ofSeconds(30))) {

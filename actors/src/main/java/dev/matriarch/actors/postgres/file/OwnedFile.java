@@ -39,10 +39,11 @@ public final class OwnedFile {
    * @return whether it differed
    */
   public static boolean replace(Path file, byte[] text, Path dataDir) throws IOException {
-return replace(file, text, dataDir, true);
-}
+    return replace(file, text, dataDir, true);
+  }
 
-private static boolean replace(Path file, byte[] text, Path dataDir, boolean syncs) throws IOException {
+  private static boolean replace(Path file, byte[] text, Path dataDir, boolean syncs)
+      throws IOException {
     if (Files.exists(file) && Arrays.equals(Files.readAllBytes(file), text)) {
       return false;
     }
@@ -51,19 +52,28 @@ private static boolean replace(Path file, byte[] text, Path dataDir, boolean syn
     if (like.permissions().contains(PosixFilePermission.GROUP_READ)) {
       permissions.add(PosixFilePermission.GROUP_READ);
     }
-    write(file, text, like, file.startsWith(dataDir) ? permissions : outside(file, permissions), syncs); return true; }
+    write(
+        file,
+        text,
+        like,
+        file.startsWith(dataDir) ? permissions : outside(file, permissions),
+        syncs);
+    return true;
+  }
 
-/** As {@link #replace}, but until {@link #sync} a power failure may leave the file old or empty. */
-static void replaceUnsynced(Path file, byte[] text, Path dataDir) throws IOException {
-var _ = replace(file, text, dataDir, false);
-}
+  /**
+   * As {@link #replace}, but until {@link #sync} a power failure may leave the file old or empty.
+   */
+  static void replaceUnsynced(Path file, byte[] text, Path dataDir) throws IOException {
+    var _ = replace(file, text, dataDir, false);
+  }
 
-static void sync(Path file) throws IOException {
-try (var channel = FileChannel.open(file, StandardOpenOption.READ, LinkOption.NOFOLLOW_LINKS)) {
-channel.force(true);
-}
-syncDirectoryOf(file);
-}
+  static void sync(Path file) throws IOException {
+    try (var channel = FileChannel.open(file, StandardOpenOption.READ, LinkOption.NOFOLLOW_LINKS)) {
+      channel.force(true);
+    }
+    syncDirectoryOf(file);
+  }
 
   /**
    * Debian's psql and pg_dump read {@code postgresql.conf} and its includes as the calling user.
@@ -78,18 +88,29 @@ syncDirectoryOf(file);
         : otherwise;
   }
 
-  /** As {@link #replace}, readable for nobody but the owner, and written also if equal. */
+  /**
+   * As {@link #replace}, readable for nobody but the owner, and written also if only its owner or
+   * mode differs.
+   */
   public static void replacePrivate(Path file, byte[] text, Path dataDir) throws IOException {
     var like = Files.getFileAttributeView(dataDir, PosixFileAttributeView.class).readAttributes();
-    write(
-        file,
-        text,
-        like,
-        EnumSet.of(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE), true);
+    var permissions = EnumSet.of(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE);
+    var isCurrent =
+        Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)
+            && Files.getOwner(file).equals(like.owner())
+            && Files.getPosixFilePermissions(file).equals(permissions)
+            && Arrays.equals(Files.readAllBytes(file), text);
+    if (!isCurrent) {
+      write(file, text, like, permissions, true);
+    }
   }
 
   private static void write(
-      Path file, byte[] text, PosixFileAttributes like, Set<PosixFilePermission> permissions, boolean syncs)
+      Path file,
+      byte[] text,
+      PosixFileAttributes like,
+      Set<PosixFilePermission> permissions,
+      boolean syncs)
       throws IOException {
     var temporary = unfinished(file);
     Files.deleteIfExists(temporary);
@@ -98,11 +119,19 @@ syncDirectoryOf(file);
       Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
     } catch (IOException e) {
       Files.deleteIfExists(temporary); // it may hold passwords, and a full disk's last room
-      throw e; } if (syncs) { syncDirectoryOf(file); }
+      throw e;
+    }
+    if (syncs) {
+      syncDirectoryOf(file);
+    }
   }
 
   private static void create(
-      Path temporary, byte[] text, PosixFileAttributes like, Set<PosixFilePermission> permissions, boolean syncs)
+      Path temporary,
+      byte[] text,
+      PosixFileAttributes like,
+      Set<PosixFilePermission> permissions,
+      boolean syncs)
       throws IOException {
     // Must not exist: in a directory of another user a link could lead elsewhere.
     try (var channel =
@@ -112,7 +141,11 @@ syncDirectoryOf(file);
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
       var bytes = ByteBuffer.wrap(text);
       while (bytes.hasRemaining()) {
-        channel.write(bytes); } if (syncs) { channel.force(true); }
+        channel.write(bytes);
+      }
+      if (syncs) {
+        channel.force(true);
+      }
     }
     var view =
         Files.getFileAttributeView(

@@ -17,6 +17,7 @@ import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.SQLException;
 import java.util.List;
@@ -26,6 +27,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 @Tag("postgres")
 class PgConfTest {
@@ -449,5 +451,21 @@ class PgConfTest {
 
     assertThat(instance.query("SELECT system_identifier FROM pg_control_system()"))
         .isEqualTo(instance.control().systemIdentifier());
+  }
+
+  @Test
+  void thePasswordFileIsWrittenOnlyIfItsTextOrModeDiffers(@TempDir Path directory)
+      throws IOException {
+    var file = directory.resolve("pgpass");
+    var entries = List.of(new PgPass.Entry("*", "*", "*", "replicator", "secret"));
+    var _ = new PgPass(file).write(entries, directory);
+    var first = Files.createLink(directory.resolve("first"), file);
+
+    var _ = new PgPass(file).write(entries, directory);
+    assertThat(Files.isSameFile(file, first)).isTrue();
+
+    Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
+    var _ = new PgPass(file).write(entries, directory);
+    assertThat(Files.isSameFile(file, first)).isFalse();
   }
 }

@@ -2,6 +2,7 @@ package dev.matriarch.protocol.slot;
 
 import dev.matriarch.protocol.sync.IncarnationName;
 import dev.matriarch.protocol.sync.StandbyNames;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -19,6 +20,9 @@ public final class AwaitedSlots {
   private AwaitedSlots() {}
 
   public static SortedSet<String> of(StandbyNames names) {
+    if (names.count() > names.names().size()) {
+      return new TreeSet<>(Set.of(PLACEHOLDER)); // an intermediate value that holds all commits
+    }
     return names.names().stream()
         .map(it ->
             IncarnationName.parse(it).map(data -> SlotNames.of(data.node())).orElse(PLACEHOLDER))

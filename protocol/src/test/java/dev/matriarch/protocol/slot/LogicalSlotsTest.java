@@ -150,6 +150,8 @@ class LogicalSlotsTest {
     var names = new StandbyNames(false, 1, List.of("db-2_00000000000000ff", "Db.3"));
     assertThat(AwaitedSlots.of(names)).containsExactly("db_2", "db_3");
     assertThat(AwaitedSlots.of(StandbyNames.NONE)).isEmpty();
+    assertThat(AwaitedSlots.of(new StandbyNames(false, 2, List.of("a"))))
+        .containsExactly(AwaitedSlots.PLACEHOLDER);
     assertThat(AwaitedSlots.of(StandbyNames.HOLD)).containsExactly(AwaitedSlots.PLACEHOLDER);
   }
 

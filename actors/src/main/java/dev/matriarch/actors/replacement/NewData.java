@@ -42,6 +42,22 @@ public record NewData(PostgresHost host, Optional<DirectorySwap> swap) {
     return new NewData(host, swap.isPresent() && swap.get().isDone() ? Optional.empty() : swap);
   }
 
+  /** Whether a data directory exists, and none of its linked directories has been moved away. */
+  public static boolean isComplete(Path directory) throws IOException {
+    var major = PgVersion.majorOf(directory);
+    if (major.isEmpty() || !Files.isDirectory(directory.resolve("pg_wal/archive_status"))) {
+      return false;
+    }
+    try (var tablespaces = Files.list(directory.resolve("pg_tblspc"))) {
+      for (var link : tablespaces.toList()) {
+        if (!Files.isDirectory(link) || !DirectorySwap.hasTablespace(link, major.get())) {
+          return false;
+        }
+      }
+    }
+    return true;
+  }
+
   /** Changes nothing. */
   public Inspection inspect() throws IOException {
     var self = host.agent().name();

@@ -1,14 +1,9 @@
 package dev.matriarch.actors.upgrade;
 
 import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.process.ControlData;
-import dev.matriarch.actors.postgres.process.ControlFile;
-import dev.matriarch.actors.postgres.process.PgVersion;
 import dev.matriarch.actors.replacement.ClusterControl;
-import dev.matriarch.actors.replacement.ReplacedData;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.protocol.operator.AcceptDataPolicy;
-import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.upgrade.UpgradePlan;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -31,28 +26,17 @@ record Revert(PostgresHost host, ClusterControl cluster, UpgradePlan plan) {
     var _ = directory();
   }
 
-  /** Empty: the data directory itself. */
   private Optional<Path> directory() throws IOException {
-    if (PgVersion.majorOf(host.dataDir()).equals(Optional.of(plan.from()))) {
-      return Optional.empty();
-    }
-    var kept = new ReplacedData(host, cluster.view(), Revert::isKept).all();
-    if (kept.isEmpty()) {
-      throw new StepFailure(
-          "the old data is gone. Restore a backup of PostgreSQL %d.".formatted(plan.from()));
-    }
-    return Optional.of(kept.getLast());
-  }
-
-  private static boolean isKept(Path directory, ClusterRecord record) {
-    var former = record.generation().map(it -> it.formerIdentifiers().getLast());
-    return ControlFile.read(directory).map(ControlData::systemIdentifier).equals(former);
+    return new KeptData(host, plan.from()).directory(cluster.view());
   }
 
   /** A repetition completes what was interrupted. */
   void run(Consumer<String> activity) throws IOException, InterruptedException {
     var directory = directory();
     if (cluster.record().isOfGeneration(plan.id())) {
+      if (directory.isPresent()) {
+        new KeptData(host, plan.from()).setPasswords(directory.get());
+      }
       activity.accept("stopping the primary");
       cluster.takePrimary();
       cluster.setPause(true);

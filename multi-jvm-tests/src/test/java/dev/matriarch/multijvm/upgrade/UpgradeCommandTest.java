@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.multijvm.cluster.JvmNode;
+import dev.matriarch.multijvm.cluster.NodeFile;
 import dev.matriarch.multijvm.cluster.PgBouncers;
 import dev.matriarch.multijvm.cluster.PostgresPrograms;
 import dev.matriarch.multijvm.cluster.TestCluster;
@@ -111,6 +112,7 @@ class UpgradeCommandTest {
       assertThat(cluster.leader().dataDir().resolve("pg_wal").toRealPath())
           .isEqualTo(cluster.leader().folder().resolve("wal"));
       cluster.leader().execute("DELETE FROM t");
+      changeReplicationPassword(upgraded);
       assertThat(leader.operate("upgrade", "--revert", "--force"))
           .contains("Every commit since the upgrade will be lost", "Success");
       var reverted = upgraded.awaitWhole();
@@ -286,6 +288,15 @@ class UpgradeCommandTest {
       assertThat(leader.operate("upgrade", "--finish", "--force"))
           .contains("deleted 3 directories");
     }
+  }
+
+  private static void changeReplicationPassword(UpgradedCluster upgraded) {
+    upgraded.cluster.leader().execute("ALTER ROLE replicator PASSWORD 'changed'");
+    for (var node : upgraded.cluster.nodes()) {
+      node.edit("password: " + NodeFile.REPLICATION_PASSWORD, "password: changed");
+      assertThat(node.rest().post("/reload", "", TestCluster.PATIENCE).status()).isEqualTo(202);
+    }
+    upgraded.awaitWhole();
   }
 
   private static void moveWal(UpgradedCluster upgraded, JvmNode node) throws IOException {

@@ -105,7 +105,7 @@ public record DirectorySwap(Path dataDir, Path controlDir, String name) {
     return Optional.empty();
   }
 
-  private static boolean hasTablespace(Path directory, int major) throws IOException {
+  public static boolean hasTablespace(Path directory, int major) throws IOException {
     try (var versions = Files.newDirectoryStream(directory, "PG_%d_*".formatted(major))) {
       return versions.iterator().hasNext();
     }

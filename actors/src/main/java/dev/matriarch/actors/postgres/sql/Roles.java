@@ -12,6 +12,8 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Base64;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.postgresql.util.PasswordUtil;
 
 /**
@@ -70,6 +72,19 @@ public final class Roles {
             ensureRewind(connection, settings);
           }
         });
+  }
+
+  /** Sets the configured passwords of the roles that exist; one statement on each line. */
+  public static String passwordScript(PostgresSettings settings) {
+    return Stream.concat(
+            settings.rewind().stream(), Stream.of(settings.replication(), settings.superuser()))
+        .filter(it -> it.password().isPresent())
+        .map(it ->
+            "DO $do$ BEGIN IF to_regrole($n$%s$n$) IS NOT NULL THEN ALTER ROLE %1$s PASSWORD '%s'; END IF; END $do$\n"
+                .formatted(
+                    quote(it.username()),
+                    PasswordUtil.encodeScramSha256(it.password().orElseThrow().toCharArray())))
+        .collect(Collectors.joining());
   }
 
   private interface Change {

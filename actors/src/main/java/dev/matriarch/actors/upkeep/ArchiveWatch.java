@@ -10,6 +10,8 @@ import dev.matriarch.actors.postgres.process.RunningPostmaster;
 import dev.matriarch.actors.postgres.sql.Archiver;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.Generation;
 import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.MemberStatus;
@@ -50,6 +52,7 @@ public final class ArchiveWatch {
   private Duration deferUntil = Duration.ZERO;
   private volatile Optional<Archiver.Stuck> lastStuck = Optional.empty();
   private Optional<ArchiveBacklog> backlog = Optional.empty();
+  private Optional<Long> generation = Optional.empty();
 
   public ArchiveWatch(PostgresHost host, Problems problems) {
     this.host = host;
@@ -72,6 +75,11 @@ public final class ArchiveWatch {
       unarchivedTimeline = Optional.empty();
     }
     problems.report("last segment", unarchivedTimeline.map(_ -> LastSegment.PROBLEM));
+    var current = node.record().flatMap(ClusterRecord::generation).map(Generation::id);
+    if (!current.equals(generation)) {
+      generation = current;
+      backlog = Optional.empty(); // it names WAL files of the replaced data
+    }
     var primary = primary(node);
     if (primary.isPresent()) {
       backlog = own.get().or(() -> backlog);

@@ -47,7 +47,8 @@ public final class BackupText {
     var repository = report.repository().get();
     var last = repository.last();
     repository.error().ifPresent(it -> problems.add("cannot use the backup repository: " + it));
-    if (last.isEmpty() && repository.error().isEmpty()) {
+    var isRunning = report.job().filter(it -> it.result().isEmpty()).isPresent();
+    if (last.isEmpty() && repository.error().isEmpty() && !isRunning) {
       problems.add("has no good backup in stanza " + settings.stanza() + RUN);
     }
     last.map(it -> age(it, now))

@@ -55,6 +55,14 @@ class BackupTextTest {
     assertThat(problems(report(GOOD, failedAt(999)), END)).isEmpty();
   }
 
+  @Test
+  void aMissingBackupIsNoProblemWhileOneIsBeingTaken() {
+    var empty = new Repository(Optional.empty(), Optional.empty(), Optional.empty());
+    assertThat(problems(report(empty, Optional.empty()), END)).hasSize(1);
+    assertThat(problems(report(empty, Optional.of(new Job(1, 40, Optional.empty()))), END))
+        .isEmpty();
+  }
+
   private static Optional<Job> failedAt(long second) {
     return Optional.of(new Job(second * 1000, 0, Optional.of(new Result(false, "denied"))));
   }

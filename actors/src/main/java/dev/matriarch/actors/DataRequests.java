@@ -3,17 +3,18 @@ package dev.matriarch.actors;
 import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.actors.replacement.ClusterControl;
 import dev.matriarch.actors.replacement.DataAcceptance;
-import dev.matriarch.actors.replacement.ReplacementProposal;
+import dev.matriarch.actors.replacement.OwnAgent;
 import dev.matriarch.actors.restore.Restores;
 import dev.matriarch.actors.upgrade.PeerCall;
 import dev.matriarch.actors.upgrade.UpgradeLinks;
 import dev.matriarch.actors.upgrade.Upgrades;
-import dev.matriarch.protocol.election.state.ElectionEffect;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.AcceptDataRequest;
 import dev.matriarch.protocol.operator.request.RestoreRequest;
 import dev.matriarch.protocol.operator.request.UpgradeRequest;
+import dev.matriarch.protocol.procedure.Action;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
 import java.util.Map;
@@ -22,7 +23,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
@@ -47,37 +47,26 @@ final class DataRequests {
 
   private final Map<Long, CompletableFuture<OperatorAnswer>> calls = new ConcurrentHashMap<>();
 
-  DataRequests(
-      ActorContext<Operator.Command> context,
-      Operator.Surroundings with,
-      Supplier<Duration> patience) {
+  DataRequests(ActorContext<Operator.Command> context, Operator.Surroundings with) {
     this.with = with;
     var self = context.getSelf();
     var scheduler = context.getSystem().scheduler();
-    acceptance =
-        new DataAcceptance(
-            with.host(),
-            new ReplacementProposal(
-                change ->
-                    AskPattern.<Election.Command, ElectionEffect.Verdict>ask(
-                        with.election(),
-                        it -> new Election.Change(change, it),
-                        patience.get(),
-                        scheduler),
-                with.view()::get));
-    var control =
-        new ClusterControl(
+    var agent =
+        new OwnAgent(
             request ->
                 AskPattern.<Operator.Command, OperatorAnswer>ask(
                     self, it -> new Operator.Ask(request, it), OWN_REQUEST_TIMEOUT, scheduler),
+            this::askNode,
+            made -> with.supervisor().tell(new Supervisor.Input(made)),
             with.view()::get);
     var links =
         new UpgradeLinks(
-            control,
+            new ClusterControl(agent.operator(), agent.views()),
             (member, call) -> send(self, member, call),
-            this::outage,
-            made -> with.supervisor().tell(new Supervisor.Input(made)));
-    restores = with.host().map(it -> new Restores(it, links));
+            limit -> askNode((now, id) -> new NodeInput.OutageAsked(now, id, limit)),
+            agent.inbox());
+    acceptance = new DataAcceptance(with.host(), agent);
+    restores = with.host().map(it -> new Restores(it, agent, links));
     upgrades = with.host().map(it -> new Upgrades(it, links));
   }
 
@@ -97,9 +86,9 @@ final class DataRequests {
     Optional.ofNullable(calls.get(id)).ifPresent(it -> it.complete(answer));
   }
 
-  private CompletableFuture<OperatorAnswer> outage(Duration limit) {
+  private CompletableFuture<OperatorAnswer> askNode(Action.NodeRequest request) {
     var answer = new CompletableFuture<OperatorAnswer>();
-    with.supervisor().tell(new Supervisor.Outage(limit, answer::complete));
+    with.supervisor().tell(new Supervisor.Request(request, answer::complete));
     return answer;
   }
 

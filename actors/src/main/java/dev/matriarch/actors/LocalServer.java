@@ -14,6 +14,7 @@ import dev.matriarch.actors.postgres.os.NodeInbox;
 import dev.matriarch.actors.postgres.os.ProcessId;
 import dev.matriarch.actors.postgres.sql.ArrivingWal;
 import dev.matriarch.actors.postgres.sql.OldestTransactions;
+import dev.matriarch.actors.replacement.NewData;
 import dev.matriarch.actors.upgrade.PreparedData;
 import dev.matriarch.actors.upkeep.ArchiveWatch;
 import dev.matriarch.actors.upkeep.ConfigurationWatch;
@@ -125,6 +126,10 @@ final class LocalServer {
     return new PreparedData(host, inbox);
   }
 
+  void swap(NodeEffect.SwapData effect) {
+    NewData.beginSwap(host, effect, inbox);
+  }
+
   Backups backups() {
     return backups;
   }
@@ -154,7 +159,7 @@ final class LocalServer {
   }
 
   void observe(long epoch, NodeState node) {
-    probe.tell(new Probe.Look(epoch, node.record()));
+    probe.tell(new Probe.Look(epoch, node.record(), node.replacement().generation()));
   }
 
   void leadershipChanged(NodeState node) {

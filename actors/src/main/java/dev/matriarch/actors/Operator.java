@@ -135,7 +135,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
     var self = context.getSelf();
     here = work -> self.tell(new GoOn(work));
     server = new ServerRequests(with.host(), with.supervisor());
-    data = new DataRequests(context, with, this::patience);
+    data = new DataRequests(context, with);
     schedules = new Schedules(with, this::propose, here);
     timers.startTimerWithFixedDelay(new Tick(), TICK);
   }

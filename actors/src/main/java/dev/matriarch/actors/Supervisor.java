@@ -19,6 +19,7 @@ import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.BackupRequest;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
+import dev.matriarch.protocol.procedure.Action;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.Failover;
 import dev.matriarch.protocol.status.FailoverLog;
@@ -26,6 +27,7 @@ import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -82,8 +84,8 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
   record Switch(SwitchoverRequest request, boolean elsewhere, Consumer<OperatorAnswer> reply)
       implements Command {}
 
-  /** See {@link NodeInput.OutageAsked}; {@code reply} is called in this actor. */
-  record Outage(Duration limit, Consumer<OperatorAnswer> reply) implements Command {}
+  /** Of a procedure; {@code reply} is called in this actor. */
+  record Request(Action.NodeRequest request, Consumer<OperatorAnswer> reply) implements Command {}
 
   record Input(Function<Duration, NodeInput> made) implements Command {}
 
@@ -187,8 +189,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
         var stopTimeout = server.map(LocalServer::stopTimeout).orElse(Duration.ZERO);
         take(new NodeInput.SwitchoverAsked(now, expect(reply), request, elsewhere, stopTimeout));
       }
-      case Outage(var limit, var reply) ->
-          take(new NodeInput.OutageAsked(now, expect(reply), limit));
+      case Request(var request, var reply) -> take(request.at(now, expect(reply)));
       case Stop(var replyTo) -> {
         stopReply = Optional.of(replyTo);
         take(new NodeInput.StopAsked(now));
@@ -255,6 +256,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
       case NodeEffect.Log(var level, var text) ->
           LOG.atLevel(Level.valueOf(level.name())).log("{}", text);
       case NodeEffect.OnElection request -> tell(request);
+      case NodeEffect.SwapData swap -> server.ifPresent(it -> it.swap(swap));
       case NodeEffect.AdoptUpgrade() -> server.ifPresent(it -> it.upgrade().adopt());
       case NodeEffect.DiscardUpgrade() -> server.ifPresent(it -> it.upgrade().discard());
       case NodeEffect.OnOperation operation -> server.ifPresent(it -> it.perform(operation, node));
@@ -287,6 +289,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
           election.tell(new Election.GiveUp(successor, upTo, because, occasion, took));
       case NodeEffect.ProposeUpgrade(var change) ->
           election.tell(new Election.Change(change, upgradeVerdicts));
+      case NodeEffect.ProposeReplacement(var change) -> proposeReplacement(change);
       case NodeEffect.Resign() -> election.tell(new Election.Resign());
       case NodeEffect.ForceElection(var reason) -> election.tell(new Election.Force(reason));
     }
@@ -294,6 +297,20 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
 
   private void propose(RecordChange change) {
     election.tell(new Election.Change(change, verdicts));
+  }
+
+  private void proposeReplacement(RecordChange.Replace change) {
+    var silence = new ElectionEffect.Verdict.Unknown("the election did not respond");
+    getContext()
+        .ask(
+            ElectionEffect.Verdict.class,
+            election,
+            OperatorAnswer.patience(node.dynamic().loopWait()),
+            it -> new Election.Change(change, it),
+            (verdict, _) ->
+                new Input(now ->
+                    new NodeInput.ProposalDecided(
+                        now, change, Objects.requireNonNullElse(verdict, silence))));
   }
 
   private void publish(Decision decision, Duration pollIn, Duration now) {

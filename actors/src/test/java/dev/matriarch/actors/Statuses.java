@@ -105,6 +105,7 @@ public final class Statuses {
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),
+        Optional.empty(),
         Optional.empty());
   }
 
@@ -149,6 +150,7 @@ public final class Statuses {
         Set.of(),
         incarnation,
         incarnation.map(_ -> Ability.FREE),
+        Optional.empty(),
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),

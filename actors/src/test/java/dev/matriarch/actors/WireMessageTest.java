@@ -437,6 +437,7 @@ class WireMessageTest {
                         4, 50, Optional.of(new BackupReport.Result(false, "canceled")))))),
         Optional.empty(),
         Optional.empty(),
+        Optional.empty(),
         Optional.empty());
   }
 

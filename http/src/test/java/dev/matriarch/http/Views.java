@@ -491,6 +491,7 @@ public final class Views {
         backup.filter(_ -> node.equals(self)),
         slots.filter(_ -> node.equals(self)),
         Optional.empty(),
-        poolers.filter(_ -> node.equals(self)));
+        poolers.filter(_ -> node.equals(self)),
+        Optional.empty());
   }
 }

@@ -8,6 +8,7 @@ import dev.matriarch.protocol.explain.OlderPatroni;
 import dev.matriarch.protocol.explain.Outage;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.request.MajorUpgrade;
+import dev.matriarch.protocol.lifecycle.state.request.Replacement;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.node.state.Operation;
@@ -72,9 +73,10 @@ public final class Journal {
   /** Another leader than before, or none. */
   public void leaderChanged(NodeState node, ElectionView view, Duration now) {
     if (node.upgrade()
-        .outage()
-        .filter(it -> it.stage() == MajorUpgrade.Outage.Stage.PROPOSED)
-        .isPresent()) {
+            .outage()
+            .filter(it -> it.stage() == MajorUpgrade.Outage.Stage.PROPOSED)
+            .isPresent()
+        || node.replacement().stage() instanceof Replacement.Stage.Proposing) {
       leaders.stepsDown();
     }
     leaders.changed(node.self(), view, node.members().all().values(), now).forEach(Journal::write);

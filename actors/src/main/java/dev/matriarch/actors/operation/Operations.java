@@ -271,7 +271,6 @@ public final class Operations {
 
   /** Called at every turn: what is done beside operations, or between them. */
   public void turn(NodeState node, Duration now) {
-    host.resources().startsDespitePause().set(node.startsDespitePause(now));
     firstWalFile.look(node, now);
     restores.look(node, now);
     keepReadyToFence(node, now);

@@ -21,8 +21,6 @@ import java.util.function.Supplier;
  * for whom commits wait, where the other members connect from, and which slot files are to change.
  *
  * @param generation of the newest record that is known here
- * @param proposedGeneration the ID with which an operator is having the local data accepted
- * @param startsDespitePause the agent would start any data that is put into the data directory
  * @param reloadRequested an operator has requested a reload that PostgreSQL has not received yet
  */
 public record HostResources(
@@ -34,8 +32,6 @@ public record HostResources(
     MemberAddresses members,
     SlotFiles slotFiles,
     Latest<Optional<Generation>> generation,
-    Latest<Optional<Long>> proposedGeneration,
-    Latest<Boolean> startsDespitePause,
     AtomicBoolean reloadRequested) {
   /**
    * That of an agent.
@@ -56,8 +52,6 @@ public record HostResources(
         new MemberAddresses(source.get().otherHosts().values()),
         new SlotFiles(settings.dataDir()),
         generation,
-        new Latest<>(Optional.empty()),
-        new Latest<>(false),
         new AtomicBoolean());
   }
 }

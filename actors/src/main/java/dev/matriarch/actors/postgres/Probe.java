@@ -43,8 +43,10 @@ public final class Probe {
    *
    * @param epoch goes into the observation
    * @param record the newest one that is known here
+   * @param proposed the generation ID with which this agent is having its data accepted
    */
-  public record Look(long epoch, Optional<ClusterRecord> record) implements Command {}
+  public record Look(long epoch, Optional<ClusterRecord> record, Optional<Long> proposed)
+      implements Command {}
 
   private record Looked(Observation observation) implements Command {}
 
@@ -55,6 +57,9 @@ public final class Probe {
 
   /** The generation ID that was last read from the data directory. */
   private Optional<Long> generation = Optional.empty();
+
+  /** Of the look in progress. */
+  private Optional<Long> proposed = Optional.empty();
 
   private Probe(PostgresHost host) {
     this.host = host;
@@ -114,6 +119,7 @@ public final class Probe {
   }
 
   private Observation look(Look look) {
+    proposed = look.proposed();
     clearUpOnce();
     Optional<RunningPostmaster> running = Optional.empty();
     Seen seen;
@@ -321,9 +327,6 @@ public final class Probe {
 
   private boolean isAccepted(ControlData control, Optional<ClusterRecord> record) {
     return TimelineOwnership.isAccepted(
-        generation.orElse(Generation.NONE),
-        control.newest().timeline(),
-        host.resources().proposedGeneration().get(),
-        record);
+        generation.orElse(Generation.NONE), control.newest().timeline(), proposed, record);
   }
 }

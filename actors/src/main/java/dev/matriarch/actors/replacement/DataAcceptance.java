@@ -4,21 +4,20 @@ import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.os.BlockingWork;
 import dev.matriarch.actors.postgres.os.Latest;
 import dev.matriarch.actors.postgres.process.PostgresInstallation;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.AcceptDataPolicy;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
 import dev.matriarch.protocol.operator.request.AcceptDataRequest;
-import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.NodeView;
+import dev.matriarch.protocol.status.Procedure;
 import java.io.IOException;
-import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -31,16 +30,15 @@ public final class DataAcceptance {
   /** Absent on a witness. */
   private final Optional<PostgresHost> host;
 
-  private final ReplacementProposal proposal;
-  private final AtomicBoolean busy = new AtomicBoolean();
+  private final OwnAgent agent;
   private final Latest<OperatorAnswer> progress =
       new Latest<>(
           OperatorAnswer.notPossible(
               "this agent is not accepting any data. Run the command again."));
 
-  public DataAcceptance(Optional<PostgresHost> host, ReplacementProposal proposal) {
+  public DataAcceptance(Optional<PostgresHost> host, OwnAgent agent) {
     this.host = host;
-    this.proposal = proposal;
+    this.agent = agent;
   }
 
   /** Returns at once; {@code reply} is called on another thread. */
@@ -49,7 +47,8 @@ public final class DataAcceptance {
         "accept-data", () -> answer(request, view), reply, e -> reply.accept(failed(e)));
   }
 
-  private OperatorAnswer answer(AcceptDataRequest request, NodeView view) throws IOException {
+  private OperatorAnswer answer(AcceptDataRequest request, NodeView view)
+      throws IOException, InterruptedException {
     return switch (request) {
       case AcceptDataRequest.Progress() -> progress.get();
       case AcceptDataRequest.CheckBinaries(var major) ->
@@ -91,9 +90,10 @@ public final class DataAcceptance {
    */
   private OperatorAnswer exclusively(
       AcceptDataRequest.Prepare request, Optional<List<NodeId>> others, NodeView view)
-      throws IOException {
-    if (!busy.compareAndSet(false, true)) {
-      return new OperatorAnswer(Result.BUSY, "this agent is already accepting data");
+      throws IOException, InterruptedException {
+    var conflict = agent.begin(Procedure.ACCEPT_DATA);
+    if (conflict.isPresent()) {
+      return new OperatorAnswer(Result.BUSY, conflict.get());
     }
     var isProposing = false;
     try {
@@ -107,10 +107,10 @@ public final class DataAcceptance {
             Result.WRONG, "the field others must name members of the cluster");
       }
       var data = check.data().orElseThrow();
-      var id =
-          check.isAccepted() ? data.generation() : request.id().orElseGet(DataAcceptance::newId);
+      var id = check.isAccepted() ? data.generation() : request.id().orElseGet(NewData::newId);
       if (!check.isAccepted()) {
-        NewData.in(host.orElseThrow(), request.offer().directory()).prepare(id);
+        agent.askNode(
+            (now, it) -> new NodeInput.SwapAsked(now, it, request.offer().directory(), id));
       }
       if (others.isPresent()) {
         var holders = Stream.concat(Stream.of(view.self().node()), others.get().stream());
@@ -120,21 +120,19 @@ public final class DataAcceptance {
       return done(HexFormat.of().toHexDigits(id));
     } finally {
       if (!isProposing) {
-        busy.set(false);
+        agent.end(Procedure.ACCEPT_DATA);
       }
     }
   }
 
   private void propose(RecordChange.Replace change) {
-    Consumer<String> waiting = it -> progress.set(new OperatorAnswer(Result.BUSY, it));
-    waiting.accept("the change is being proposed");
+    progress.set(new OperatorAnswer(Result.BUSY, "the change is being proposed"));
     BlockingWork.start(
         "replace-data",
-        () ->
-            switch (proposal.run(change, waiting)) {
-              case Outcome.Done(var text) -> done(text);
-              case Outcome.Failed(var reason) -> failed(reason);
-            },
+        () -> {
+          agent.askNode((now, id) -> new NodeInput.ProposalAsked(now, id, change));
+          return done("the cluster has accepted the data");
+        },
         this::ended,
         e -> ended(failed(e)));
   }
@@ -142,21 +140,17 @@ public final class DataAcceptance {
   private void ended(OperatorAnswer answer) {
     if (answer.result() != Result.DONE) {
       LOG.warn("{}", answer.text());
-      host.ifPresent(it -> it.resources().proposedGeneration().set(Optional.empty()));
     }
+    agent.end(Procedure.ACCEPT_DATA);
     progress.set(answer);
-    busy.set(false);
-  }
-
-  private static long newId() {
-    return new SecureRandom().nextLong(1, Long.MAX_VALUE);
   }
 
   private static OperatorAnswer done(String text) {
     return new OperatorAnswer(Result.DONE, text);
   }
 
-  private static OperatorAnswer failed(Object reason) {
-    return new OperatorAnswer(Result.FAILED, "could not accept the data: " + reason);
+  private static OperatorAnswer failed(Throwable failure) {
+    return new OperatorAnswer(
+        Result.FAILED, "could not accept the data: " + StepFailure.reason(failure));
   }
 }

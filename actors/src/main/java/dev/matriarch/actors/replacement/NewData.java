@@ -5,16 +5,23 @@ import dev.matriarch.actors.postgres.data.DirectorySwap;
 import dev.matriarch.actors.postgres.file.GenerationFile;
 import dev.matriarch.actors.postgres.file.IncarnationFile;
 import dev.matriarch.actors.postgres.file.RebuildMark;
+import dev.matriarch.actors.postgres.os.BlockingWork;
+import dev.matriarch.actors.postgres.os.NodeInbox;
 import dev.matriarch.actors.postgres.os.OsUser;
 import dev.matriarch.actors.postgres.process.ControlData;
 import dev.matriarch.actors.postgres.process.PgVersion;
 import dev.matriarch.actors.postgres.process.PostgresInstallation;
 import dev.matriarch.actors.postgres.process.RunningPostmaster;
+import dev.matriarch.protocol.lifecycle.state.NodeEffect;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.operator.AcceptDataPolicy;
 import dev.matriarch.protocol.operator.OfferedData;
+import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.procedure.Action;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -64,11 +71,7 @@ public record NewData(PostgresHost host, Optional<DirectorySwap> swap) {
     var problems = new ArrayList<String>();
     Consumer<String> report = it -> problems.add("%s: %s".formatted(self, it));
     running(host.dataDir()).ifPresent(report);
-    if (host.resources().startsDespitePause().get()) {
-      report.accept(
-          "the agent is trying to start PostgreSQL after a restart request. Restart the agent,"
-              + " which ends these attempts.");
-    }
+
     var directory = host.dataDir();
     var mark = host.resources().mark();
     if (swap.isPresent()) {
@@ -94,6 +97,21 @@ public record NewData(PostgresHost host, Optional<DirectorySwap> swap) {
       data.flatMap(it -> AcceptDataPolicy.problem(self, it)).ifPresent(problems::add);
     }
     return new Inspection(data, problems);
+  }
+
+  /** Fails if the data cannot be read. */
+  Action.Offer offer() throws IOException {
+    var found = inspect();
+    if (found.data().isEmpty()) {
+      throw new StepFailure(String.join("\n", found.problems()));
+    }
+    return new Action.Offer(
+        found.data().orElseThrow(), swap.map(DirectorySwap::name), newId(), found.problems());
+  }
+
+  /** A random generation ID. */
+  public static long newId() {
+    return new SecureRandom().nextLong(1, Long.MAX_VALUE);
   }
 
   private static Optional<String> running(Path directory) {
@@ -136,8 +154,20 @@ public record NewData(PostgresHost host, Optional<DirectorySwap> swap) {
     };
   }
 
-  /** Puts data without problems into place, and gives it the ID of its generation. */
-  public void prepare(long id) throws IOException {
+  /** Performs the node machine's effect, and returns at once. */
+  public static void beginSwap(PostgresHost host, NodeEffect.SwapData effect, NodeInbox inbox) {
+    Consumer<Outcome> ended = it -> inbox.send(now -> new NodeInput.SwapEnded(now, it));
+    BlockingWork.start(
+        "swap-data",
+        () -> {
+          in(host, effect.directory()).install(effect.generation());
+          return new Outcome.Done("the new data is in place");
+        },
+        ended,
+        e -> ended.accept(new Outcome.Failed(StepFailure.reason(e))));
+  }
+
+  private void install(long id) throws IOException {
     if (swap.isPresent()) {
       // An older copy must not pass for the synchronous copy that it once was.
       IncarnationFile.remove(swap.get().source().orElseThrow());
@@ -145,7 +175,7 @@ public record NewData(PostgresHost host, Optional<DirectorySwap> swap) {
       host.resources().mark().clear();
     }
     IncarnationFile.remove(host.dataDir());
-    host.resources().proposedGeneration().set(Optional.of(id));
+
     host.generationFile().write(id);
   }
 }

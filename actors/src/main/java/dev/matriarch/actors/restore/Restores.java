@@ -5,10 +5,11 @@ import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.file.GenerationFile;
 import dev.matriarch.actors.postgres.os.BlockingWork;
 import dev.matriarch.actors.postgres.process.ControlFile;
-import dev.matriarch.actors.replacement.ClusterControl;
+import dev.matriarch.actors.replacement.OwnAgent;
 import dev.matriarch.actors.replacement.ReplacedData;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.actors.replacement.StepFile;
+import dev.matriarch.actors.replacement.WalSwitch;
 import dev.matriarch.actors.upgrade.UpgradeLinks;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
@@ -32,7 +33,7 @@ public final class Restores {
   private static final Logger LOG = LoggerFactory.getLogger(Restores.class);
 
   private final PostgresHost host;
-  private final ClusterControl cluster;
+  private final OwnAgent cluster;
   private final UpgradeLinks links;
   private final StepFile<RestoreState> file;
   private final ReentrantLock changing = new ReentrantLock();
@@ -40,10 +41,10 @@ public final class Restores {
   private volatile boolean isLoaded;
   private boolean hasBegun;
 
-  public Restores(PostgresHost host, UpgradeLinks links) {
+  public Restores(PostgresHost host, OwnAgent cluster, UpgradeLinks links) {
     this.host = host;
     this.links = links;
-    cluster = links.cluster();
+    this.cluster = cluster;
     file = StepFile.of(host, "restore", RestoreState.class);
   }
 
@@ -60,7 +61,7 @@ public final class Restores {
   }
 
   public void close() {
-    job.ifPresent(RestoreJob::cancel);
+    job.ifPresent(it -> it.runner().close());
   }
 
   /** Returns at once; {@code reply} is called on another thread. */
@@ -120,14 +121,16 @@ public final class Restores {
     if (!isLoaded) {
       var stored = file.read();
       if (stored.isPresent()) {
-        start(stored.get().afterRestart());
+        start(stored.get().afterRestart(), false);
       }
       isLoaded = true;
     }
   }
 
-  private void start(RestoreState state) throws IOException {
-    job = Optional.of(RestoreJob.start(host, links, file, state));
+  private void start(RestoreState state, boolean isRequested) throws IOException {
+    var next = new RestoreJob(host, cluster, new MembersCheck(host, links), file, state);
+    next.runner().start(isRequested);
+    job = Optional.of(next);
   }
 
   private void begin(RestoreRequest.Begin request) throws IOException {
@@ -136,7 +139,7 @@ public final class Restores {
     }
     var plan = new RestorePlanner(host, cluster.view()).plan(request.target());
     var consent = new RestoreState.Consent(request.ignoresUnreachable());
-    start(RestoreState.begun(plan, Optional.of(consent).filter(_ -> request.isConfirmed())));
+    start(RestoreState.begun(plan, Optional.of(consent).filter(_ -> request.isConfirmed())), true);
   }
 
   private void confirm(RestoreRequest.Confirm request) throws IOException {
@@ -149,7 +152,7 @@ public final class Restores {
       throw new StepFailure("the restore is not waiting for a confirmation");
     }
     if (!state.isRunning()) {
-      start(state.confirmed(new RestoreState.Consent(request.ignoresUnreachable())));
+      start(state.confirmed(new RestoreState.Consent(request.ignoresUnreachable())), true);
     }
   }
 
@@ -179,7 +182,7 @@ public final class Restores {
           .put("port", PrivateServer.PORT)
           .put("user", host.settings().superuser().username());
       if (state.isRunning()) {
-        json.put("activity", current.get().activity());
+        json.put("activity", current.get().runner().activity());
       }
       state.lastCommit().ifPresent(it -> json.put("last_commit", it));
       state.error().ifPresent(it -> json.put("error", it));

@@ -115,9 +115,9 @@ class ProbeTest {
       assertThat(look())
           .isInstanceOfSatisfying(Seen.Silent.class, it -> assertThat(it.asPrimary()).isTrue());
       var first = ++epoch;
-      probe.tell(new Probe.Look(first, Optional.empty()));
+      probe.tell(new Probe.Look(first, Optional.empty(), Optional.empty()));
       for (var i = 0; i < 50; i++) {
-        probe.tell(new Probe.Look(++epoch, Optional.empty()));
+        probe.tell(new Probe.Look(++epoch, Optional.empty(), Optional.empty()));
       }
       assertThat(watcher.receiveMessage(TestHost.PATIENCE).epoch()).isEqualTo(first);
       assertThat(watcher.receiveMessage(TestHost.PATIENCE).epoch()).isEqualTo(epoch);
@@ -228,7 +228,7 @@ class ProbeTest {
   }
 
   private Seen look(ClusterRecord record) {
-    probe.tell(new Probe.Look(++epoch, Optional.of(record)));
+    probe.tell(new Probe.Look(++epoch, Optional.of(record), Optional.empty()));
     var observation = watcher.receiveMessage(TestHost.PATIENCE);
     assertThat(observation.epoch()).isEqualTo(epoch);
     return observation.seen();

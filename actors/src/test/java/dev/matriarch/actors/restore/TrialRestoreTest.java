@@ -14,6 +14,7 @@ import dev.matriarch.actors.postgres.os.OsUser;
 import dev.matriarch.actors.postgres.os.PgCommand;
 import dev.matriarch.actors.replacement.DiskReserve;
 import dev.matriarch.actors.replacement.StepFailure;
+import dev.matriarch.actors.replacement.WalSwitch;
 import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.operator.request.RestoreTarget;
 import dev.matriarch.protocol.restore.RestorePlan;

@@ -10,7 +10,6 @@ import dev.matriarch.actors.postgres.Upstream;
 import dev.matriarch.actors.postgres.data.BaseBackup;
 import dev.matriarch.actors.postgres.data.SourceWatch;
 import dev.matriarch.actors.postgres.os.HostClock;
-import dev.matriarch.actors.postgres.os.Latest;
 import dev.matriarch.actors.postgres.sync.SyncSettingRollout;
 import dev.matriarch.actors.postgres.sync.SyncSettingWriter;
 import dev.matriarch.protocol.model.Lsn;
@@ -101,8 +100,6 @@ public final class SyncScene implements AutoCloseable {
             site.members(),
             site.slotFiles(),
             site.generation(),
-            site.proposedGeneration(),
-            new Latest<>(false),
             site.reloadRequested()));
   }
 

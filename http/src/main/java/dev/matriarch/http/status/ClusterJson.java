@@ -235,6 +235,7 @@ final class ClusterJson {
           row.put("progress", progress);
         });
     member.trouble().ifPresent(it -> row.put("trouble", it));
+    member.procedure().ifPresent(it -> row.put("procedure", it));
     member.problems().ifPresent(it -> row.put("problems", it));
     member.backup().ifPresent(it -> row.put("backup", BackupJson.of(it, Instant.now())));
     member

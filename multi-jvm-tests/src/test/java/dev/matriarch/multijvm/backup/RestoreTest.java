@@ -50,12 +50,19 @@ class RestoreTest extends WithPgBackRest {
       OsProcess.require(List.of("umount", mounted));
     }
     assertThat(leader.query("SELECT pg_postmaster_start_time()")).isEqualTo(started);
+    leader.execute("CREATE TABLE last ()");
+    var segment = leader.query("SELECT pg_walfile_name(pg_current_wal_lsn())").getFirst();
 
     assertThat(leader.operate("restore", "--confirm", "--force"))
         .contains("Every later commit will be lost", "Success");
     assertThat(cluster.awaitWhole()).isEqualTo(owner);
     owner.execute("INSERT INTO t VALUES (3)");
     awaitRows("1,2,3");
+    assertThat(owner.log())
+        .noneMatch(it -> it.matches(".*(exited unexpectedly|could not renew|gap in the WAL).*"));
+    try (var archive = Files.walk(shared.resolve("repo/archive"))) {
+      assertThat(archive).anyMatch(it -> it.toString().contains(segment + "-"));
+    }
     assertThat(leader.operate("restore", "--finish", "--force")).contains("deleted 3 directories");
     assertThat(kept()).isEmpty();
     awaitRows("1,2,3");
@@ -177,6 +184,13 @@ class RestoreTest extends WithPgBackRest {
     node.execute("UPDATE t SET n = 0");
     assertThat(look(node.operate("restore", "--to", time))).isEqualTo("1,2");
     assertThat(kept()).hasSize(3);
+
+    // This is noticed only after the primary has stopped.
+    Files.createDirectory(
+        Path.of(step(node, "status").path("directory").asText(), "pg_upgrade_output.d"));
+    assertThatThrownBy(() -> node.operate("restore", "--confirm", "--force"))
+        .hasMessageContaining("The cluster keeps its data.");
+    cluster.awaitWhole();
     node.operate("restore", "--abort");
     assertThat(kept()).isEmpty();
     assertThat(node.query(ROWS)).containsExactly("0,0");

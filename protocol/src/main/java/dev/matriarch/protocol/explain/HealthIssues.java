@@ -11,6 +11,7 @@ import dev.matriarch.protocol.slot.SlotOverview;
 import dev.matriarch.protocol.slot.SlotSummary;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.Procedure;
 import dev.matriarch.protocol.status.Rehearsal;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +37,9 @@ final class HealthIssues {
       concerns.add(
           Weight.WARNING,
           "The cluster is paused: automatic failover is disabled",
-          "To resume, run: matriarch resume");
+          scene.view().members().values().stream().anyMatch(it -> it.procedure().isPresent())
+              ? "Do not resume it while its data is being replaced"
+              : "To resume, run: matriarch resume");
     }
     scene.view().everybody().forEach(concerns::member);
     concerns.slots();
@@ -142,6 +145,7 @@ final class HealthIssues {
       return;
     }
     var status = heard.get();
+    status.procedure().ifPresent(it -> about(Weight.NOTE, status, Procedure.describe(it), ""));
     if (status.postgres().isPresent()) {
       if (!scene.leads(node)) {
         follower(status);

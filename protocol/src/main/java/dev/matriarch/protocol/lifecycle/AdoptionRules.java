@@ -45,11 +45,13 @@ final class AdoptionRules {
     }
   }
 
+  static boolean isAdopting(NodeTurn turn) {
+    return turn.upgrade.pending().filter(it -> it.activity() == Activity.ADOPTING).isPresent();
+  }
+
   static void settled(NodeTurn turn) {
-    if (turn.upgrade.pending().filter(it -> it.activity() == Activity.ADOPTING).isPresent()) {
-      turn.work = turn.work.nextEpoch();
-      turn.postgres = turn.postgres.changed();
-      turn.observe();
+    if (isAdopting(turn)) {
+      ObservationRules.directoryChanged(turn);
     }
     turn.upgrade = turn.upgrade.withPending(Optional.empty());
   }
@@ -62,7 +64,7 @@ final class AdoptionRules {
     }
     var pending = idle.get();
     if (isChosen(node, pending)) {
-      if (turn.work.isIdle() && turn.instance().isDown()) {
+      if (turn.work.isIdle() && turn.instance().isDown() && !ProcedureRules.isSwapping(turn)) {
         set(turn, pending.with(Activity.ADOPTING, turn.now));
         turn.emit(new NodeEffect.AdoptUpgrade());
       }

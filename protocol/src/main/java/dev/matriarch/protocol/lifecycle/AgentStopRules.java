@@ -84,6 +84,7 @@ final class AgentStopRules {
     var node = turn.node();
     if ((instance.isDown() || node.isForeign(instance))
         && node.work().isIdle()
+        && !ProcedureRules.isSwapping(turn)
         && (node.member().witness() || node.postgres().observed().isPresent())
         && !node.holdsLease()
         && node.clients().poolers().stream().noneMatch(PoolerReport::holds)) {

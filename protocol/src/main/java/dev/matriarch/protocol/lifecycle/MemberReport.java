@@ -22,6 +22,7 @@ import dev.matriarch.protocol.status.ArchiveBacklog;
 import dev.matriarch.protocol.status.BackupReport;
 import dev.matriarch.protocol.status.Hindrance;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.Procedure;
 import dev.matriarch.protocol.status.Rebuilding;
 import dev.matriarch.protocol.status.Rehearsal;
 import java.time.Duration;
@@ -110,7 +111,8 @@ public final class MemberReport {
         agent.backup(),
         SlotRules.report(node),
         node.publishedHold(),
-        Optional.of(node.clients().poolers()).filter(it -> !it.isEmpty()));
+        Optional.of(node.clients().poolers()).filter(it -> !it.isEmpty()),
+        node.replacement().procedure().map(Procedure::command));
   }
 
   private static Optional<String> replicationState(NodeState node, InstanceStatus.Standby standby) {

@@ -6,6 +6,7 @@ import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.NodeStep;
 import dev.matriarch.protocol.lifecycle.state.Readings;
+import dev.matriarch.protocol.lifecycle.state.request.Replacement;
 import dev.matriarch.protocol.node.HaPolicy;
 import dev.matriarch.protocol.node.HandsOffRules;
 import dev.matriarch.protocol.node.state.Decision;
@@ -41,6 +42,7 @@ public record NodeMachine(
   /** Whether the agent may restart now without interrupting work on PostgreSQL. */
   public boolean isIdle(NodeState state, Duration now) {
     return state.upgrade().outage().isEmpty()
+        && state.replacement().stage() instanceof Replacement.Stage.Idle
         && HandsOffRules.isIdle(PolicyView.of(new NodeTurn(this, state, now)));
   }
 
@@ -98,6 +100,7 @@ public record NodeMachine(
       case NodeInput.UpgradePrepared(_, var data) -> AdoptionRules.prepared(turn, data);
       case NodeInput.UpgradeDecided(_, var verdict) -> AdoptionRules.decided(turn, verdict);
       case NodeInput.UpgradeSettled _ -> AdoptionRules.settled(turn);
+      case NodeInput.OfProcedure it -> ProcedureRules.take(turn, it);
     }
     return true;
   }
@@ -110,6 +113,7 @@ public record NodeMachine(
     VirtualIpRules.advance(turn);
     OutageRules.advance(turn);
     AdoptionRules.advance(turn);
+    ProcedureRules.advance(turn);
     AgentStopRules.advance(turn);
     SwitchoverRules.advance(turn);
     RestartRules.begin(turn);
@@ -118,11 +122,14 @@ public record NodeMachine(
     SlotRules.advance(turn);
 
     var view = PolicyView.of(turn);
-    if (turn.stop.asked() && HandsOffRules.leavesRunning(view)) {
+    if (turn.stop.asked()
+        && HandsOffRules.leavesRunning(view)
+        && !ProcedureRules.isSwapping(turn)) {
       turn.emit(new NodeEffect.Stopped(true));
       return;
     }
-    var decision = AdoptionRules.restrict(turn, OutageRules.restrict(turn, HaPolicy.decide(view)));
+    var wish = ProcedureRules.restrict(turn, HaPolicy.decide(view));
+    var decision = AdoptionRules.restrict(turn, OutageRules.restrict(turn, wish));
     SyncRules.read(turn);
     turn.report(); // before a change of the synchronous set that relies on it
     turn.emit(new NodeEffect.Decided(decision, turn.node()));

@@ -15,6 +15,7 @@ import dev.matriarch.protocol.lifecycle.state.heard.HeardElection;
 import dev.matriarch.protocol.lifecycle.state.heard.HeardMembers;
 import dev.matriarch.protocol.lifecycle.state.request.AgentStop;
 import dev.matriarch.protocol.lifecycle.state.request.MajorUpgrade;
+import dev.matriarch.protocol.lifecycle.state.request.Replacement;
 import dev.matriarch.protocol.lifecycle.state.request.Restart;
 import dev.matriarch.protocol.lifecycle.state.request.Switchover;
 import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
@@ -64,6 +65,7 @@ final class NodeTurn {
   Optional<SwitchoverOrder> handover;
   Optional<Restart> restart;
   MajorUpgrade upgrade;
+  Replacement replacement;
   SyncProgress sync;
   CommitWatch commits;
   Writes writes;
@@ -98,6 +100,7 @@ final class NodeTurn {
     handover = state.handover();
     restart = state.restart();
     upgrade = state.upgrade();
+    replacement = state.replacement();
     sync = state.sync();
     commits = state.commits();
     writes = state.writes();
@@ -130,6 +133,7 @@ final class NodeTurn {
         handover,
         restart,
         upgrade,
+        replacement,
         sync,
         commits,
         writes,

@@ -73,6 +73,13 @@ final class ObservationRules {
     }
   }
 
+  /** Other data is in the data directory, so all earlier observations are out of date. */
+  static void directoryChanged(NodeTurn turn) {
+    turn.work = turn.work.nextEpoch();
+    turn.postgres = turn.postgres.changed();
+    turn.observe();
+  }
+
   private static Observation.Seen running(NodeState node, Observation.Seen seen) {
     return switch (seen) {
       case Observation.Seen.Down _, Observation.Seen.NoData _, Observation.Seen.Unusable _ ->

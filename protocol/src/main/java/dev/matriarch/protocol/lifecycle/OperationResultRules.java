@@ -70,6 +70,9 @@ final class OperationResultRules {
       NodeTurn turn, Operation operation, String reason, boolean postmasterRuns) {
     turn.failures = turn.failures.failed(operation, reason);
     turn.tasks = turn.tasks.failed(operation);
+    if (operation == Operation.STOP) {
+      ProcedureRules.stopFailed(turn, reason);
+    }
     turn.restart =
         turn.restart.map(it -> operation.state().isPresent() ? it.failed(operation) : it);
     var leads =

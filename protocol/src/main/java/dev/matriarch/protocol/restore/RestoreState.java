@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.restore;
 
+import dev.matriarch.protocol.procedure.Cutover;
 import java.util.Optional;
 
 /**
@@ -14,7 +15,7 @@ public record RestoreState(
     RestorePlan plan,
     Step step,
     Optional<Consent> consent,
-    Optional<Pause> pause,
+    Optional<Cutover.Pause> pause,
     Optional<String> lastCommit,
     Optional<String> error) {
 
@@ -42,14 +43,6 @@ public record RestoreState(
   /** The operator's confirmation. */
   public record Consent(boolean ignoresUnreachable) {}
 
-  /**
-   * The pause in which the data is replaced.
-   *
-   * @param timeline of the cluster when it began
-   * @param isOwn false if the operator had already paused the cluster
-   */
-  public record Pause(int timeline, boolean isOwn) {}
-
   public static RestoreState begun(RestorePlan plan, Optional<Consent> consent) {
     return new RestoreState(
         plan, Step.COPYING, consent, Optional.empty(), Optional.empty(), Optional.empty());
@@ -60,14 +53,14 @@ public record RestoreState(
   }
 
   public RestoreState ready(Optional<String> commit) {
-    return new RestoreState(plan, Step.READY, consent, pause, commit, error);
+    return new RestoreState(plan, Step.READY, consent, pause, commit.or(() -> lastCommit), error);
   }
 
   public RestoreState confirmed(Consent given) {
     return new RestoreState(plan, step, Optional.of(given), pause, lastCommit, Optional.empty());
   }
 
-  public RestoreState stopping(Pause begun) {
+  public RestoreState stopping(Cutover.Pause begun) {
     return new RestoreState(plan, Step.STOPPING, consent, Optional.of(begun), lastCommit, error);
   }
 
@@ -83,7 +76,7 @@ public record RestoreState(
   public RestoreState afterRestart() {
     return switch (step) {
       case COPYING -> begun(plan, Optional.empty());
-      case RECOVERING, READY -> begun(plan, Optional.empty()).at(Step.RECOVERING);
+      case RECOVERING, READY -> begun(plan, Optional.empty()).ready(lastCommit).at(Step.RECOVERING);
       case STOPPING, REPLACING, DONE, FAILED -> this;
     };
   }

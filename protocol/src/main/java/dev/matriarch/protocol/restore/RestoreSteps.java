@@ -1,120 +1,160 @@
 package dev.matriarch.protocol.restore;
 
-import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.operator.AcceptDataPolicy;
-import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.procedure.Action;
+import dev.matriarch.protocol.procedure.Cutover;
+import dev.matriarch.protocol.procedure.Steps;
 import dev.matriarch.protocol.restore.RestoreState.Step;
 import dev.matriarch.protocol.status.NodeView;
+import dev.matriarch.protocol.status.Procedure;
+import java.util.Optional;
+import java.util.function.Function;
 
-/** What a confirmed restore does next to the cluster, and what follows if a step fails. */
-public final class RestoreSteps {
-  private static final String RESUMED =
-      "the cluster was resumed before it accepted the restored data";
-
-  /** The agent and the simulator perform these. */
-  public sealed interface Action {
-    /** See {@link AcceptDataPolicy#switchover}. */
-    record TakePrimary() implements Action {}
-
-    /** Stores {@code next}, and then pauses the cluster. */
-    record Pause(RestoreState next) implements Action {}
-
-    /** See {@link AcceptDataPolicy#pauseObstacle}. */
-    record AwaitPause() implements Action {}
-
-    /** Stops the local server. {@link Step#REPLACING} follows. */
-    record Stop() implements Action {}
-
-    /** Moves the restored data into place, and proposes it. */
-    record Accept() implements Action {}
-
-    /** The restored data has had a leader. */
-    record Finish() implements Action {}
-
-    /** See {@link RestoreSteps#failed}. */
-    record Fail(String reason) implements Action {}
-
-    /** The restore can only be aborted. */
-    record GiveUp(String reason) implements Action {}
+/**
+ * The steps of a restore.
+ *
+ * @param state the part that is stored
+ * @param cutover present in the phase of that name
+ */
+public record RestoreSteps(RestoreState state, Phase phase, Optional<Cutover> cutover)
+    implements Steps<RestoreSteps, RestoreSteps.Work> {
+  public enum Phase {
+    PREPARING,
+    CUTOVER,
+    AWAITING_PRIMARY,
+    BACKING_UP,
+    VERIFYING
   }
 
-  private RestoreSteps() {}
+  /** The work that only a restore has. */
+  public sealed interface Work {
+    record Copy(RestoreSteps next) implements Work {}
 
-  /** The restored data must be complete, and its private server stopped. */
-  public static Action next(RestoreState state, NodeView view) {
-    var record = view.record().orElseThrow();
-    var ignoresUnreachable = state.consent().orElseThrow().ignoresUnreachable();
-    return switch (state.step()) {
-      case READY -> whenReady(state, view, ignoresUnreachable);
-      case STOPPING -> {
-        if (AcceptDataPolicy.pauseObstacle(view, ignoresUnreachable).isPresent()) {
-          yield new Action.AwaitPause();
-        }
-        yield isStillPaused(state, record) ? new Action.Stop() : new Action.Fail(RESUMED);
-      }
-      case REPLACING -> {
-        if (isProposed(state.plan(), view.self().node(), record)) {
-          yield record.awaitsFirstLeader() ? new Action.Accept() : new Action.Finish();
-        }
-        yield isStillPaused(state, record) ? new Action.Accept() : new Action.GiveUp(RESUMED);
-      }
-      case COPYING, RECOVERING, DONE, FAILED ->
-          throw new IllegalArgumentException("the restore is in the step " + state.step());
+    /** Its result is the time of the last commit. */
+    record Recover(Function<Optional<String>, RestoreSteps> next) implements Work {}
+
+    /** Stop the private server, and check all that can fail without an outage. */
+    record Prepare(RestoreSteps next) implements Work {}
+
+    record StartBackup(RestoreSteps next) implements Work {}
+  }
+
+  /** Continues from a stored state. */
+  public static RestoreSteps of(RestoreState state) {
+    if (!state.step().isOutage() || !state.isRunning()) {
+      return new RestoreSteps(state, Phase.PREPARING, Optional.empty());
+    }
+    var stage = state.step() == Step.STOPPING ? Cutover.Stage.STOPPING : Cutover.Stage.INSPECTING;
+    return in(state, Cutover.from(stage, ignoresUnreachable(state), state.pause()));
+  }
+
+  private static boolean ignoresUnreachable(RestoreState state) {
+    return state.consent().orElseThrow().ignoresUnreachable();
+  }
+
+  private static RestoreSteps in(RestoreState state, Cutover cutover) {
+    return new RestoreSteps(state, Phase.CUTOVER, Optional.of(cutover));
+  }
+
+  @Override
+  public Action<RestoreSteps, Work> next(NodeView view) {
+    return switch (phase) {
+      case PREPARING -> new Action.Perform<>(preparation());
+      case CUTOVER -> cutOver(view);
+      case AWAITING_PRIMARY -> Action.awaitPrimary(view, at(Phase.BACKING_UP));
+      case BACKING_UP -> new Action.Perform<>(new Work.StartBackup(at(Phase.VERIFYING)));
+      case VERIFYING -> new Action.CommitAndArchive<>(of(state.at(Step.DONE)));
     };
   }
 
-  private static Action whenReady(RestoreState state, NodeView view, boolean ignoresUnreachable) {
+  private Work preparation() {
+    return switch (state.step()) {
+      case COPYING -> new Work.Copy(of(state.at(Step.RECOVERING)));
+      case RECOVERING -> new Work.Recover(it -> of(state.ready(it)));
+      case READY ->
+          new Work.Prepare(
+              with(
+                  Cutover.from(
+                      Cutover.Stage.TAKING_PRIMARY, ignoresUnreachable(state), Optional.empty())));
+      case STOPPING, REPLACING, DONE, FAILED ->
+          throw new IllegalStateException("the restore is not running");
+    };
+  }
+
+  private Action<RestoreSteps, Work> cutOver(NodeView view) {
     var record = view.record().orElseThrow();
-    var problems = AcceptDataPolicy.beforePause(view, ignoresUnreachable);
-    if (!problems.isEmpty()) {
-      return new Action.Fail(String.join("\n", problems));
-    }
+    var timeline = state.plan().newTimeline();
     // The archive can hold only one timeline with this number.
-    if (record.timeline() >= state.plan().newTimeline()) {
-      return new Action.GiveUp(
+    if (state.step() == Step.READY && record.timeline() >= timeline) {
+      var reason =
           "the cluster has meanwhile used timeline %d, which the restored data has too"
-              .formatted(state.plan().newTimeline()));
+              .formatted(timeline);
+      return new Action.Proceed<>(of(state.halted(Step.FAILED, reason)));
     }
-    return AcceptDataPolicy.switchover(view).isPresent()
-        ? new Action.TakePrimary()
-        : new Action.Pause(
-            state.stopping(new RestoreState.Pause(record.timeline(), !record.isPaused())));
+    var isProposed =
+        record
+            .generation()
+            .filter(
+                it -> it.lastTimeline() >= timeline && it.holders().contains(view.self().node()))
+            .isPresent();
+    return cutover.orElseThrow().next(view, isProposed, this::with);
   }
 
-  /**
-   * Whether the record names the restored data. The data directory cannot tell, because it may have
-   * been cloned since.
-   */
-  private static boolean isProposed(RestorePlan plan, NodeId self, ClusterRecord record) {
-    return record
-        .generation()
-        .filter(it -> it.lastTimeline() >= plan.newTimeline() && it.holders().contains(self))
-        .isPresent();
-  }
-
-  /**
-   * Whether the cluster is still in the pause that the confirmation began. Otherwise it may have
-   * taken commits that the operator has not agreed to lose.
-   */
-  private static boolean isStillPaused(RestoreState state, ClusterRecord record) {
-    return record.isPaused() && record.timeline() == state.pause().orElseThrow().timeline();
-  }
-
-  /** The state after the current step has failed. */
-  public static RestoreState failed(RestoreState state, String reason) {
-    return switch (state.step()) {
-      case COPYING, RECOVERING, DONE, FAILED -> state.halted(Step.FAILED, reason);
+  private RestoreSteps with(Cutover next) {
+    return switch (next.stage()) {
+      case TAKING_PRIMARY, AWAITING_PRIMARY, ARCHIVING, CHECKING, ASSESSING, RESUMING ->
+          in(state, next);
+      case PAUSING, STOPPING -> in(state.stopping(next.pause().orElseThrow()), next);
+      case INSPECTING, SWAPPING, PROPOSING -> in(state.at(Step.REPLACING), next);
+      case ACCEPTED -> at(Phase.AWAITING_PRIMARY);
       // The private server is started again, and the restore is ready once more.
-      case READY, STOPPING -> state.halted(Step.RECOVERING, reason);
-      // The data directories may have been swapped, so the cluster stays paused.
-      case REPLACING -> state.halted(Step.REPLACING, reason);
+      case UNCHANGED -> of(state.halted(Step.RECOVERING, next.failure()));
+      case HALTED -> of(state.halted(Step.REPLACING, next.failure()));
+      case OVERTAKEN -> of(state.halted(Step.FAILED, next.failure()));
     };
   }
 
-  /** Whether a failure of the current step ends the pause. The data directory is untouched then. */
-  public static boolean resumesOnFailure(RestoreState state, ClusterRecord record) {
-    return state.step() == Step.STOPPING
-        && state.pause().orElseThrow().isOwn()
-        && isStillPaused(state, record);
+  private RestoreSteps at(Phase next) {
+    return new RestoreSteps(state, next, Optional.empty());
+  }
+
+  @Override
+  public RestoreSteps failed(String reason, NodeView view) {
+    return switch (phase) {
+      case PREPARING ->
+          of(state.halted(state.step() == Step.READY ? Step.RECOVERING : Step.FAILED, reason));
+      case CUTOVER -> with(cutover.orElseThrow().failed(reason));
+      case AWAITING_PRIMARY, BACKING_UP, VERIFYING -> of(state.halted(Step.DONE, reason));
+    };
+  }
+
+  @Override
+  public boolean isRunning() {
+    return state.isRunning();
+  }
+
+  @Override
+  public boolean isAbortable() {
+    return !state.step().isOutage() && !(state.step() == Step.READY && isRunning());
+  }
+
+  @Override
+  public Optional<Procedure> procedure() {
+    return Optional.of(Procedure.RESTORE).filter(_ -> isRunning());
+  }
+
+  @Override
+  public String activity() {
+    return switch (phase) {
+      case AWAITING_PRIMARY, BACKING_UP -> "waiting for the new primary";
+      case VERIFYING -> "waiting for the new primary to commit and archive";
+      case PREPARING, CUTOVER ->
+          switch (state.step()) {
+            case COPYING -> "copying backup " + state.plan().backup();
+            case RECOVERING -> "starting PostgreSQL on the restored data";
+            case READY -> "preparing to replace the data";
+            case STOPPING -> "stopping the primary";
+            case REPLACING, DONE, FAILED -> "replacing the data directory";
+          };
+    };
   }
 }

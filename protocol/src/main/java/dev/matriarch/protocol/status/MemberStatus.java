@@ -58,6 +58,7 @@ import java.util.Set;
  * @param slots absent: PostgreSQL is not running, or an agent of an earlier version or of Patroni
  * @param hold of a leader that is about to stop its primary on purpose
  * @param poolers absent: the agent controls no PgBouncer
+ * @param procedure the {@link Procedure#command} that the agent is running
  */
 public record MemberStatus(
     NodeId node,
@@ -96,7 +97,8 @@ public record MemberStatus(
     Optional<BackupReport> backup,
     Optional<SlotReport> slots,
     Optional<Hold> hold,
-    Optional<List<PoolerReport>> poolers) {
+    Optional<List<PoolerReport>> poolers,
+    Optional<String> procedure) {
 
   /** The replication state of a delayed replica that replays what it holds before it connects. */
   public static final String WAITING = "waiting";
@@ -126,6 +128,7 @@ public record MemberStatus(
         || !before.upstream().equals(upstream)
         || !before.earlyFollowers().equals(earlyFollowers)
         || !before.hold().equals(hold)
+        || !before.procedure().equals(procedure)
         || !before.poolers().equals(poolers);
   }
 

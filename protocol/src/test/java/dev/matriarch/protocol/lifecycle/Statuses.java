@@ -105,7 +105,8 @@ public final class Statuses {
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),
-        poolers);
+        poolers,
+        Optional.empty());
   }
 
   private static MemberStatus status(
@@ -149,6 +150,7 @@ public final class Statuses {
         Set.of(),
         incarnation,
         incarnation.map(_ -> Ability.FREE),
+        Optional.empty(),
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),

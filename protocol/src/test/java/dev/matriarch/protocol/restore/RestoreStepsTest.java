@@ -7,10 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.explain.Members;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.procedure.Action;
+import dev.matriarch.protocol.procedure.Cutover;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.restore.RestoreState.Step;
-import dev.matriarch.protocol.restore.RestoreSteps.Action;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
@@ -31,43 +32,63 @@ class RestoreStepsTest {
               new RestorePlan("latest", "main", 1, "1F", 2, 12, 17, ".x", Map.of()),
               Optional.of(new RestoreState.Consent(false)))
           .at(Step.READY);
-  private static final RestoreState STOPPING = READY.stopping(new RestoreState.Pause(2, true));
-  private static final RestoreState REPLACING = STOPPING.at(Step.REPLACING);
+  private static final RestoreState STOPPING = READY.stopping(new Cutover.Pause(2, true));
+  private static final RestoreSteps REPLACING = RestoreSteps.of(STOPPING.at(Step.REPLACING));
 
   @Test
   void theClusterMustNotHaveReachedTheTimelineOfTheRestoredData() {
-    assertThat(next(READY, RUNNING.withTimeline(11)))
-        .isEqualTo(new Action.Pause(READY.stopping(new RestoreState.Pause(11, true))));
-    assertThat(next(READY, RUNNING.withTimeline(12))).isInstanceOf(Action.GiveUp.class);
+    var checking =
+        new RestoreSteps(
+            READY,
+            RestoreSteps.Phase.CUTOVER,
+            Optional.of(Cutover.from(Cutover.Stage.CHECKING, false, Optional.empty())));
+    assertThat(proceed(checking, RUNNING.withTimeline(11)).state())
+        .isEqualTo(READY.stopping(new Cutover.Pause(11, true)));
+    assertThat(proceed(checking, RUNNING.withTimeline(12)).state().step()).isEqualTo(Step.FAILED);
   }
 
   @Test
   void aConfirmationHoldsOnlyInItsOwnPause() {
-    assertThat(next(REPLACING, PAUSED)).isEqualTo(new Action.Accept());
-    assertThat(next(REPLACING, RUNNING)).isInstanceOf(Action.GiveUp.class);
-    assertThat(next(REPLACING, PAUSED.withTimeline(3))).isInstanceOf(Action.GiveUp.class);
+    assertThat(REPLACING.next(view(PAUSED))).isInstanceOf(Action.Inspect.class);
+    assertThat(proceed(REPLACING, RUNNING).state().step()).isEqualTo(Step.FAILED);
+    assertThat(proceed(REPLACING, PAUSED.withTimeline(3)).state().step()).isEqualTo(Step.FAILED);
   }
 
   @Test
   void aProposalIsRepeatedUntilItsDataHasHadALeader() {
     var proposed = replaced(12, B);
-    assertThat(next(REPLACING, proposed)).isEqualTo(new Action.Accept());
-    assertThat(next(REPLACING, proposed.ledBy(99, B, 13))).isEqualTo(new Action.Finish());
+    assertThat(REPLACING.next(view(proposed))).isInstanceOf(Action.Inspect.class);
+    assertThat(proceed(REPLACING, proposed.ledBy(99, B, 13)).phase())
+        .isEqualTo(RestoreSteps.Phase.AWAITING_PRIMARY);
   }
 
   @Test
   void anEarlierRestoreOrThatOfAnotherMemberIsNotTakenForThisOne() {
-    assertThat(next(REPLACING, replaced(1, B))).isInstanceOf(Action.GiveUp.class);
-    assertThat(next(REPLACING, replaced(12, C))).isInstanceOf(Action.GiveUp.class);
+    assertThat(proceed(REPLACING, replaced(1, B)).state().step()).isEqualTo(Step.FAILED);
+    assertThat(proceed(REPLACING, replaced(12, C)).state().step()).isEqualTo(Step.FAILED);
   }
 
   @Test
-  void aFailureEndsOnlyItsOwnPauseAndOnlyBeforeTheSwap() {
-    assertThat(RestoreSteps.resumesOnFailure(STOPPING, PAUSED)).isTrue();
-    assertThat(RestoreSteps.resumesOnFailure(REPLACING, PAUSED)).isFalse();
-    assertThat(
-            RestoreSteps.resumesOnFailure(READY.stopping(new RestoreState.Pause(2, false)), PAUSED))
-        .isFalse();
+  void aFailureEndsOnlyItsOwnPause() {
+    assertThat(afterFailure(RestoreSteps.of(STOPPING))).isInstanceOf(Action.SetPause.class);
+    assertThat(afterFailure(RestoreSteps.of(READY.stopping(new Cutover.Pause(2, false)))))
+        .isInstanceOf(Action.Proceed.class);
+  }
+
+  @Test
+  void aFailedSwapEndsThePauseOnlyIfItHasMovedNothing() {
+    var check = (Action.CheckUnmoved<RestoreSteps, RestoreSteps.Work>) afterFailure(REPLACING);
+    assertThat(check.unmoved().next(view(PAUSED))).isInstanceOf(Action.SetPause.class);
+    assertThat(check.moved().isRunning()).isFalse();
+    assertThat(check.moved().isAbortable()).isFalse();
+  }
+
+  private static Action<RestoreSteps, RestoreSteps.Work> afterFailure(RestoreSteps steps) {
+    return steps.failed("an error", view(PAUSED)).next(view(PAUSED));
+  }
+
+  private static RestoreSteps proceed(RestoreSteps steps, ClusterRecord record) {
+    return ((Action.Proceed<RestoreSteps, RestoreSteps.Work>) steps.next(view(record))).next();
   }
 
   private static ClusterRecord replaced(int timeline, NodeId holder) {
@@ -75,28 +96,26 @@ class RestoreStepsTest {
   }
 
   /** No member runs as primary. */
-  private static Action next(RestoreState state, ClusterRecord record) {
+  private static NodeView view(ClusterRecord record) {
     var members = new TreeMap<NodeId, MemberStatus>();
     List.of(A, B, C).forEach(it -> members.put(it, new Members.One(it).version("0.3.0").status()));
-    var view =
-        new NodeView(
-            "main",
-            Objects.requireNonNull(members.get(B)),
-            HEALTHY.detail(),
-            false,
-            Duration.ZERO,
-            Optional.of(A),
-            Optional.empty(),
-            members,
-            new TreeMap<>(),
-            HEALTHY.configured(),
-            Optional.of(record),
-            Optional.empty(),
-            HEALTHY.settings(),
-            Duration.ZERO,
-            "",
-            HEALTHY.writePath(),
-            HEALTHY.failovers());
-    return RestoreSteps.next(state, view);
+    return new NodeView(
+        "main",
+        Objects.requireNonNull(members.get(B)),
+        HEALTHY.detail(),
+        false,
+        Duration.ZERO,
+        Optional.of(A),
+        Optional.empty(),
+        members,
+        new TreeMap<>(),
+        HEALTHY.configured(),
+        Optional.of(record),
+        Optional.empty(),
+        HEALTHY.settings(),
+        Duration.ZERO,
+        "",
+        HEALTHY.writePath(),
+        HEALTHY.failovers());
   }
 }

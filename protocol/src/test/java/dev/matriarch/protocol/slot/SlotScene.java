@@ -236,6 +236,7 @@ public final class SlotScene {
         Optional.empty(),
         slots,
         Optional.empty(),
+        Optional.empty(),
         Optional.empty());
   }
 }

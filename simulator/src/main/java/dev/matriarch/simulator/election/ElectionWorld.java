@@ -252,4 +252,9 @@ public final class ElectionWorld extends World<ElectionHost> {
     ambushes.observed(host, before, step);
     narration.ifPresent(it -> it.stepped(host, before, input, step));
   }
+
+  @Override
+  protected void commitsGivenUp() {
+    commits.forget();
+  }
 }

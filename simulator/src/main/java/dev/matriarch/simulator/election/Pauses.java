@@ -40,7 +40,7 @@ final class Pauses {
   }
 
   private void turn(ElectionHost host) {
-    if (host.agent.isUp() && !world.replacements.isProviding()) {
+    if (host.agent.isUp()) {
       var pause = !isKnownTo(host);
       host.agent.ask(world.change(pause, world.setup.ttlMs()));
       world.marks.reached(pause ? Mark.PAUSED : Mark.RESUMED);

@@ -1,6 +1,8 @@
 package dev.matriarch.simulator.election;
 
+import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.Generation;
 import dev.matriarch.protocol.record.RecordChange;
@@ -27,7 +29,7 @@ import java.util.stream.Stream;
 public final class Replacements {
   private static final long EVERY_US = 200_000;
   private static final long CARELESS_US = 4_000_000;
-  private static final long OBSERVED_WITHIN_US = 600_000;
+
   private static final long WITHIN_US = 40_000_000;
 
   /** A restore that was promoted manually is on a timeline that the cluster has not reached. */
@@ -41,7 +43,7 @@ public final class Replacements {
   private boolean isUsed;
   private boolean isWanted;
   private long carelessUntilUs;
-  private long providedAtUs;
+
   private Optional<Attempt> attempt = Optional.empty();
 
   Replacements(ElectionWorld world) {
@@ -101,11 +103,6 @@ public final class Replacements {
     return attempt.filter(it -> it.change().holders().contains(host.id)).isPresent()
         || world.upgrades.protects(host)
         || world.restores.protects(host);
-  }
-
-  /** Whether the agents may not have observed the new data yet, and would start it if resumed. */
-  boolean isProviding() {
-    return attempt.isPresent() && world.time.nowUs() < providedAtUs + OBSERVED_WITHIN_US;
   }
 
   private void step() {
@@ -203,7 +200,7 @@ public final class Replacements {
     }
     var change = new RecordChange.Replace(id, data.systemIdentifier(), 0, data.timeline(), holders);
     attempt = Optional.of(new Attempt(change, data, isUpgrade));
-    providedAtUs = world.time.nowUs();
+
     world.commits.forget(); // the operator has given them up
   }
 
@@ -218,7 +215,14 @@ public final class Replacements {
         && node.isPaused()
         && node.work().isIdle()
         && node.instance(host.now()).isDown()
-        && !node.startsDespitePause(host.now());
+        && !isAboutToStart(node, node.instance(host.now()));
+  }
+
+  /** The operator does not move files by hand while the agent is restarting PostgreSQL. */
+  private static boolean isAboutToStart(NodeState node, Instance instance) {
+    return instance instanceof Instance.Stopped
+        && !node.isForeign(instance)
+        && (node.work().stoppedByAgent() || node.restart().isPresent());
   }
 
   private void accept(Attempt current) {

@@ -4,6 +4,7 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.restore.RestorePlan;
 import dev.matriarch.protocol.restore.RestoreState;
 import dev.matriarch.protocol.restore.RestoreState.Step;
+import dev.matriarch.protocol.restore.RestoreSteps;
 import dev.matriarch.simulator.basis.Dice;
 import dev.matriarch.simulator.basis.NotWell;
 import dev.matriarch.simulator.basis.Violation;
@@ -12,7 +13,6 @@ import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.world.Host;
 import dev.matriarch.simulator.world.Postgres;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -51,15 +51,15 @@ final class Restores {
   /** Whether the operator takes care that this host keeps its data. */
   boolean protects(Host host) {
     var generation = host.postgres.generation;
-    return current.filter(it -> it.host == host && it.state.step().isOutage()).isPresent()
-        || (all.stream().anyMatch(it -> it.ids.contains(generation))
+    return current.filter(it -> it.host == host && it.state().step().isOutage()).isPresent()
+        || (all.stream().anyMatch(it -> it.hasInstalled(generation))
             && world.referee.newestChosen().filter(ClusterRecord::awaitsFirstLeader).isPresent());
   }
 
   /** After the faults have ended. */
   void awaited(Recovery recovery) {
     recovery
-        .awaited(WITHIN_US, () -> current.map(it -> "the restore does not end: " + it.state))
+        .awaited(WITHIN_US, () -> current.map(it -> "the restore does not end: " + it.state()))
         .ifPresent(it -> {
           throw new NotWell(it);
         });
@@ -92,54 +92,50 @@ final class Restores {
         world.mutation == Mutation.RESTORED_ON_A_USED_TIMELINE ? Integer.MAX_VALUE : timeline;
     var plan = new RestorePlan("", "", 1, "", target.timeline(), planned, 0, "", Map.of());
     var state = RestoreState.begun(plan, Optional.of(CONSENT).filter(_ -> dice.hits(0.5)));
-    var work = new RestoreWork(host, target.promoted(timeline, world.nextId()), state);
+    var work = new RestoreWork(host, dice, target.promoted(timeline, world.nextId()), state);
     host.note(() -> "*** an operator restores onto timeline " + timeline);
     all.add(work);
     current = Optional.of(work);
-    watch(work);
+    work.run();
+    watch(work, false);
   }
 
-  private void watch(RestoreWork work) {
-    var wasOutage = work.state.step().isOutage();
-    if (!world.hostile && !wasOutage && work.ids.isEmpty()) {
-      current = Optional.empty(); // the operator aborts it
-      return;
-    }
-    if (work.advance() && !work.state.isRunning() && dice.hits(0.1) && !goesOn(work)) {
+  private void watch(RestoreWork work, boolean wasOutage) {
+    var isOutage = work.state().step().isOutage();
+    var isAborted = !world.hostile && !isOutage && !hasMoved(work);
+    if (isAborted
+        || (work.isReachable() && !work.steps.isRunning() && dice.hits(0.1) && !goesOn(work))) {
+      work.close();
       current = Optional.empty();
       return;
     }
-    if (!wasOutage && work.state.step().isOutage() && dice.hits(0.5)) {
-      world.time.after(dice.between(0, 2_000_000), () -> strike(work.host));
+    if (!wasOutage && isOutage && dice.hits(0.5)) {
+      world.time.after(dice.between(0, 2_000_000), work::strike);
     }
-    world.time.after(EVERY_US, () -> watch(work));
+    world.time.after(EVERY_US, () -> watch(work, isOutage));
   }
 
-  private void strike(ElectionHost host) {
-    if (!world.hostile || !host.on) {
-      return;
-    }
-    host.note(() -> "*** a crash during the restore");
-    if (dice.hits(0.5)) {
-      host.crash(dice.between(100_000, 5_000_000));
-    } else {
-      host.restartAgent(dice.between(100_000, 5_000_000));
-    }
+  private static boolean hasMoved(RestoreWork work) {
+    return work.hasSwapped()
+        || (work.state().step() == Step.FAILED && work.host.postgres.wal.isEmpty());
   }
 
   /** The restore waits for the operator. Returns false if it has ended. */
   private boolean goesOn(RestoreWork work) {
-    var step = work.state.step();
+    var step = work.state().step();
     if (step.isOutage() || step == Step.READY) {
-      removeObstacles(work);
-      work.state = work.state.confirmed(CONSENT);
+      work.host.tag("nofailover", false);
+      if (step.isOutage()) {
+        work.removeObstacles();
+      }
+      work.advance(RestoreSteps.of(work.state().confirmed(CONSENT)));
       return true;
     }
     world.marks.reached(
         step == Step.DONE
             ? ReplacementMark.RESTORED_BY_THE_AGENT
             : ReplacementMark.RESTORE_GIVEN_UP);
-    if (step == Step.FAILED && !work.ids.isEmpty()) {
+    if (step == Step.FAILED && hasMoved(work)) {
       world.replacements.repair();
     } else {
       world.time.after(dice.between(0, 10_000_000), this::attempt);
@@ -147,35 +143,10 @@ final class Restores {
     return false;
   }
 
-  private void removeObstacles(RestoreWork work) {
-    work.host.tag("nofailover", false);
-    if (work.node().startsDespitePause(work.host.now())) {
-      work.host.restartAgent(EVERY_US);
-    }
-    var record = work.node().record().orElseThrow();
-    if (!work.state.step().isOutage() || !record.isPaused()) {
-      return;
-    }
-    var newest =
-        world.hosts().stream().max(Comparator.comparing(it -> it.disk.version())).orElseThrow();
-    if (!world.pauses.isKnownTo(newest)) {
-      // An operator has resumed the cluster, and the member has not heard of it.
-      newest.agent.ask(world.change(true, world.setup.ttlMs()));
-      return;
-    }
-    // An operator has resumed the cluster, and paused it again.
-    if (!work.ids.isEmpty() && !work.ids.contains(work.host.postgres.generation)) {
-      work.setPause(false);
-    }
-    world.hosts().stream()
-        .filter(it -> it == work.host || it.postgres.primaryOn().isPresent())
-        .forEach(it -> it.postgres.stop(true));
-  }
-
   /** Restored data has nothing from after its target, and a timeline number of its own. */
   void written(Postgres primary) {
     for (var work : all) {
-      if (work.ids.contains(primary.generation)) {
+      if (work.hasInstalled(primary.generation)) {
         Violation.require(
             work.data.isPrefixOf(primary.wal.orElseThrow()),
             () -> "the primary does not continue the restored data");

@@ -62,6 +62,7 @@ final class PatroniStatus {
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),
+        Optional.empty(),
         Optional.empty());
   }
 }

@@ -21,6 +21,7 @@ public abstract class Host {
   public final Guardian guardian;
   public final Postgres postgres;
   public final ConvertedData converted = new ConvertedData(this);
+  public final SiblingDirectories siblings = new SiblingDirectories(this);
   public HostClock clock;
   public boolean on;
   public Tags fileTags = Tags.NONE;

@@ -115,7 +115,10 @@ final class Probe {
     var record = supervisor.node().record();
     postgres.disowned &=
         !TimelineOwnership.isAccepted(
-            postgres.generation, postgres.timeline(), supervisor.proposedGeneration, record);
+            postgres.generation,
+            postgres.timeline(),
+            supervisor.node().replacement().generation(),
+            record);
     postgres.disowned |=
         world.mutation != Mutation.HAND_PROMOTED_DATA_COUNT
             && postgres

@@ -13,6 +13,7 @@ import dev.matriarch.protocol.node.GuardianRules;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
+import dev.matriarch.protocol.procedure.Action;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.Version;
 import dev.matriarch.protocol.status.ArchiveBacklog;
@@ -40,8 +41,6 @@ import java.util.function.UnaryOperator;
 
 /** Runs the agent's {@link NodeMachine} on a simulated host, and decides nothing itself. */
 public final class Supervisor {
-  /** The ID with which this agent is having its data accepted. */
-  public Optional<Long> proposedGeneration = Optional.empty();
 
   private final Host host;
   private final World<?> world;
@@ -69,6 +68,7 @@ public final class Supervisor {
   private long pollAtUs = Long.MAX_VALUE;
   private long syncChange;
   private long upgradeChange;
+  private final Map<Long, RecordChange.Replace> replacements = new HashMap<>();
   private Runnable afterStop = () -> {};
   private UnaryOperator<NodeEffect.ReleaseLease> release = UnaryOperator.identity();
 
@@ -139,6 +139,11 @@ public final class Supervisor {
     } else if (change == upgradeChange) {
       // By another way than the leadership, as in the agent.
       later(world.delayUs(3_000, 0.03, 200_000), now -> new NodeInput.UpgradeDecided(now, verdict));
+    } else if (replacements.containsKey(change)) {
+      var decided = Objects.requireNonNull(replacements.remove(change));
+      later(
+          world.delayUs(3_000, 0.03, 200_000),
+          now -> new NodeInput.ProposalDecided(now, decided, verdict));
     }
   }
 
@@ -157,6 +162,11 @@ public final class Supervisor {
   public void beginOutage(Duration limit, Consumer<OperatorAnswer> reply) {
     var id = expect(reply);
     later(0, now -> new NodeInput.OutageAsked(now, id, limit));
+  }
+
+  public void ask(Action.NodeRequest request, Consumer<OperatorAnswer> reply) {
+    var id = expect(reply);
+    later(0, now -> request.at(now, id));
   }
 
   private long expect(Consumer<OperatorAnswer> reply) {
@@ -229,6 +239,8 @@ public final class Supervisor {
       }
       case NodeEffect.OnAddress order -> address.ifPresent(it -> it.perform(order, this));
       case NodeEffect.OnWrites check -> probe.perform(check);
+      case NodeEffect.SwapData swap ->
+          host.siblings.swap(swap, it -> later(0, now -> new NodeInput.SwapEnded(now, it)));
       case NodeEffect.AdoptUpgrade() -> settle(host.converted::adopt);
       case NodeEffect.DiscardUpgrade() -> settle(host.converted::discard);
     }
@@ -327,6 +339,8 @@ public final class Supervisor {
         var sent = release.apply(made);
         toElection.send(() -> leadership.release(sent));
       }
+      case NodeEffect.ProposeReplacement(var change) ->
+          toElection.send(() -> replacements.put(leadership.propose(change), change));
       case NodeEffect.Resign() -> toElection.send(leadership::resign);
       case NodeEffect.ForceElection(var reason) -> toElection.send(() -> leadership.force(reason));
     }

@@ -137,4 +137,7 @@ public abstract class World<H extends Host> {
   protected boolean wasChosen(RecordChange.Replace change) {
     return false;
   }
+
+  /** An operator has agreed to lose the commits so far. */
+  protected void commitsGivenUp() {}
 }

@@ -59,6 +59,7 @@ public final class ReplicaStatus {
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),
+        Optional.empty(),
         Optional.empty());
   }
 }

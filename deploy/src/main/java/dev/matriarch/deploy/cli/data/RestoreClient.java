@@ -107,7 +107,11 @@ record RestoreClient(StepClient steps, PrintWriter out) {
       case "" -> throw new CliFailure("the restore was aborted");
       case "done" -> {
         out.println(describe(owner, status));
-        error.ifPresent(it -> out.printf("Warning: %s. Check `matriarch list`.%n", it));
+        if (error.isPresent()) {
+          throw new CliFailure(
+              "the cluster has accepted the restored data, but the last step has failed: %s\nCheck `matriarch list`, and then run `matriarch backup`."
+                  .formatted(error.get()));
+        }
         out.println(
             """
             Success: the cluster runs on the restored data. `matriarch list` shows the progress of \

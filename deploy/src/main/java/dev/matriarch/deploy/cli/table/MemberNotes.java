@@ -2,6 +2,7 @@ package dev.matriarch.deploy.cli.table;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.matriarch.deploy.cli.client.ClusterReport.Member;
+import dev.matriarch.protocol.status.Procedure;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
@@ -27,6 +28,9 @@ final class MemberNotes {
                 Optional.of(member.json().path("progress"))
                     .filter(JsonNode::isObject)
                     .map(it -> "%s from %s".formatted(member.state(), progress(it))),
+                Optional.of(member.text("procedure"))
+                    .filter(it -> !it.isEmpty())
+                    .map(Procedure::describe),
                 Optional.of(member.text("trouble")).filter(it -> !it.isEmpty()),
                 Optional.of(member.text("rehearsal_failure")).filter(it -> !it.isEmpty()))
             .flatMap(Optional::stream);

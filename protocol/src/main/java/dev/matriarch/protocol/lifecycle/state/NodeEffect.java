@@ -60,6 +60,9 @@ public sealed interface NodeEffect {
   /** Answered by {@link NodeInput.UpgradeDecided}. */
   record ProposeUpgrade(RecordChange change) implements OnElection {}
 
+  /** Answered by {@link NodeInput.ProposalDecided}. */
+  record ProposeReplacement(RecordChange.Replace change) implements OnElection {}
+
   /** Record where {@code timeline} began: by its history file, or else at {@code planned}. */
   record RecordFork(int timeline, Optional<Lsn> planned) implements OnElection {}
 
@@ -109,6 +112,12 @@ public sealed interface NodeEffect {
   record AdoptUpgrade() implements NodeEffect {}
 
   record DiscardUpgrade() implements NodeEffect {}
+
+  /**
+   * Put {@code directory}, if there is one, in place of the data directory, and write the
+   * generation ID into the data; answered by {@link NodeInput.SwapEnded}.
+   */
+  record SwapData(Optional<String> directory, long generation) implements NodeEffect {}
 
   /** An effect on the virtual IP addresses. */
   sealed interface OnAddress extends NodeEffect {}

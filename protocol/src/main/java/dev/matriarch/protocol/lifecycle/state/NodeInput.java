@@ -9,10 +9,13 @@ import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.postgres.CommitAnswer;
 import dev.matriarch.protocol.postgres.Observation;
+import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.postgres.WalSpace;
 import dev.matriarch.protocol.record.PreparedUpgrade;
+import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.PoolerReport;
+import dev.matriarch.protocol.status.Procedure;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -119,4 +122,27 @@ public sealed interface NodeInput {
   record SwitchoverAsked(
       Duration now, long id, SwitchoverRequest request, boolean elsewhere, Duration stopTimeout)
       implements NodeInput {}
+
+  /** An input for a {@link Procedure}. A {@link NodeEffect.Answer} follows each with an ID. */
+  sealed interface OfProcedure extends NodeInput {}
+
+  /** It is refused while another procedure runs. */
+  record ProcedureAsked(Duration now, long id, Procedure procedure) implements OfProcedure {}
+
+  record ProcedureEnded(Duration now, Procedure procedure) implements OfProcedure {}
+
+  /** PostgreSQL is to stop although the cluster is paused, and to stay down. */
+  record ServerStopAsked(Duration now, long id) implements OfProcedure {}
+
+  /** See {@link NodeEffect.SwapData}. The cluster must be paused, and PostgreSQL stopped. */
+  record SwapAsked(Duration now, long id, Optional<String> directory, long generation)
+      implements OfProcedure {}
+
+  record SwapEnded(Duration now, Outcome outcome) implements OfProcedure {}
+
+  /** The change is proposed until it is chosen, for somewhat longer than {@code ttl}. */
+  record ProposalAsked(Duration now, long id, RecordChange.Replace change) implements OfProcedure {}
+
+  record ProposalDecided(Duration now, RecordChange.Replace change, ElectionEffect.Verdict verdict)
+      implements OfProcedure {}
 }

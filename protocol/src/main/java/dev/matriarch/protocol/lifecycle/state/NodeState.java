@@ -10,6 +10,7 @@ import dev.matriarch.protocol.lifecycle.state.heard.HeardElection;
 import dev.matriarch.protocol.lifecycle.state.heard.HeardMembers;
 import dev.matriarch.protocol.lifecycle.state.request.AgentStop;
 import dev.matriarch.protocol.lifecycle.state.request.MajorUpgrade;
+import dev.matriarch.protocol.lifecycle.state.request.Replacement;
 import dev.matriarch.protocol.lifecycle.state.request.Restart;
 import dev.matriarch.protocol.lifecycle.state.request.Switchover;
 import dev.matriarch.protocol.lifecycle.state.request.SwitchoverOrder;
@@ -70,6 +71,7 @@ public record NodeState(
     Optional<SwitchoverOrder> handover,
     Optional<Restart> restart,
     MajorUpgrade upgrade,
+    Replacement replacement,
     SyncProgress sync,
     CommitWatch commits,
     Writes writes,
@@ -101,6 +103,7 @@ public record NodeState(
         Optional.empty(),
         Optional.empty(),
         MajorUpgrade.NONE,
+        Replacement.NONE,
         SyncProgress.NONE,
         CommitWatch.NONE,
         Writes.UNKNOWN,
@@ -264,14 +267,6 @@ public record NodeState(
             look.systemIdentifier()
                 .filter(it -> record().orElseThrow().supersedes(it, look.generation())))
         .isPresent();
-  }
-
-  /** Whether the agent is going to start the stopped PostgreSQL, even if the cluster is paused. */
-  public boolean startsDespitePause(Duration now) {
-    var instance = instance(now);
-    return instance instanceof Instance.Stopped
-        && !isForeign(instance)
-        && (work.stoppedByAgent() || restart.isPresent());
   }
 
   /** What the members are told about the pause of PgBouncer. */

@@ -56,6 +56,11 @@ public record Work(
     return new Work(epoch, busy, true, becoming, stoppedByAgent, stopBegan, rebuilding);
   }
 
+  /** In a pause, PostgreSQL then stays down as if an operator had stopped it. */
+  public Work withoutRestart() {
+    return new Work(epoch, busy, canceled, becoming, false, stopBegan, rebuilding);
+  }
+
   public Work ended() {
     return new Work(
         epoch + 1, Optional.empty(), false, becoming, stoppedByAgent, stopBegan, Optional.empty());

@@ -1,4 +1,4 @@
-package dev.matriarch.actors.restore;
+package dev.matriarch.actors.replacement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -1,21 +1,27 @@
-package dev.matriarch.actors.restore;
+package dev.matriarch.actors.replacement;
 
 import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.connection.PgConnection;
 import dev.matriarch.actors.postgres.connection.Sql;
 import dev.matriarch.actors.postgres.file.ArchiveQueue;
 import dev.matriarch.actors.postgres.os.Standstill;
-import dev.matriarch.actors.replacement.StepFailure;
+import dev.matriarch.actors.postgres.process.ArchiveCommands;
+import dev.matriarch.actors.postgres.process.RunningPostmaster;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Brings the archive up to date. A recovery stops at the first commit after its target, so it needs
- * one, also in an idle cluster.
+ * Commits on the local primary, and brings the archive up to date. A recovery stops at the first
+ * commit after its target, so it needs one, also in an idle cluster.
  */
-record WalSwitch(PostgresHost host) {
+public record WalSwitch(PostgresHost host) {
+  private static final String ARCHIVES =
+      """
+      SELECT name FROM pg_settings WHERE name IN ('archive_command', 'archive_library')
+      AND setting <> '' AND current_setting('archive_mode') <> 'off'
+      """;
 
   private static final Duration POLL_EVERY = Duration.ofMillis(100);
 
@@ -23,12 +29,15 @@ record WalSwitch(PostgresHost host) {
    * Blocks until the primary has archived the segment, or has archived nothing for {@code
    * pg_ctl_timeout}.
    */
-  void run() throws IOException, SQLException, InterruptedException {
+  public void run() throws IOException, SQLException, InterruptedException {
     var patience = host.settings().pgCtlTimeout();
     String segment;
     try (var connection = host.local().open(PgConnection.SHORT_JOB, patience)) {
       Sql.execute(connection, "SET synchronous_commit = local");
       Sql.execute(connection, "SELECT txid_current()");
+      if (Sql.value(connection, ARCHIVES).isEmpty()) {
+        return;
+      }
       segment = Sql.value(connection, "SELECT pg_walfile_name(pg_switch_wal())").orElseThrow();
     }
     var archiver = new Standstill<Optional<String>>(patience);
@@ -41,6 +50,9 @@ record WalSwitch(PostgresHost host) {
             "WAL segment %s was not archived: the archiver has made no progress for %d s"
                 .formatted(segment, patience.toSeconds()));
       }
+      // After three failures the archiver would sleep for a minute.
+      RunningPostmaster.find(host.dataDir())
+          .ifPresent(it -> ArchiveCommands.wakeArchiver(it.process()));
       Thread.sleep(POLL_EVERY);
     }
   }

@@ -247,7 +247,7 @@ public final class Operations {
   public Supplier<OperationResult> stop(StopMode mode, NodeState node) {
     var slots = node.postgres().status().map(InstanceStatus::slots).orElse(List.of());
     return () ->
-        new Shutdown(host, inbox, slots, node.upgrade().outage().isPresent())
+        new Shutdown(host, inbox, slots)
             .run(
                 mode,
                 node.dynamic(),

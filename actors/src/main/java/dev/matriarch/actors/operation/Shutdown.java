@@ -25,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The blocking work of each {@link StopMode}. */
-record Shutdown(PostgresHost host, NodeInbox inbox, List<ReplicationSlot> slots, boolean upgrades) {
+record Shutdown(PostgresHost host, NodeInbox inbox, List<ReplicationSlot> slots) {
   private static final Duration SICK_STOP_TIMEOUT = Duration.ofSeconds(1);
   private static final Logger LOG = LoggerFactory.getLogger(Shutdown.class);
 
@@ -47,9 +47,7 @@ record Shutdown(PostgresHost host, NodeInbox inbox, List<ReplicationSlot> slots,
     var outcome =
         switch (mode) {
           case IMMEDIATE -> host.stop(true);
-          // pg_upgrade refuses a slot with pending changes, so a slow consumer may finish.
-          case FAST ->
-              host.stopFast(slots, upgrades ? host.settings().pgCtlTimeout() : PgStop.DRAIN);
+          case FAST -> host.stopFast(slots, PgStop.DRAIN);
           case FAILING -> stopSick();
           case DRAINING -> stopDraining(drain, dispensableSenders, true, _ -> {});
           case HAND_OVER_ONCE_WRITTEN ->

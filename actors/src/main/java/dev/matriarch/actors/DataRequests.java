@@ -1,14 +1,12 @@
 package dev.matriarch.actors;
 
 import dev.matriarch.actors.postgres.os.HostClock;
-import dev.matriarch.actors.replacement.ClusterControl;
 import dev.matriarch.actors.replacement.DataAcceptance;
 import dev.matriarch.actors.replacement.OwnAgent;
 import dev.matriarch.actors.restore.Restores;
 import dev.matriarch.actors.upgrade.PeerCall;
 import dev.matriarch.actors.upgrade.UpgradeLinks;
 import dev.matriarch.actors.upgrade.Upgrades;
-import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.AcceptDataRequest;
@@ -59,12 +57,7 @@ final class DataRequests {
             this::askNode,
             made -> with.supervisor().tell(new Supervisor.Input(made)),
             with.view()::get);
-    var links =
-        new UpgradeLinks(
-            new ClusterControl(agent.operator(), agent.views()),
-            (member, call) -> send(self, member, call),
-            limit -> askNode((now, id) -> new NodeInput.OutageAsked(now, id, limit)),
-            agent.inbox());
+    var links = new UpgradeLinks(agent, (member, call) -> send(self, member, call));
     acceptance = new DataAcceptance(with.host(), agent);
     restores = with.host().map(it -> new Restores(it, agent, links));
     upgrades = with.host().map(it -> new Upgrades(it, links));

@@ -129,8 +129,8 @@ class WireMessageTest {
         new PreparedUpgrade(new RecordChange.Replace(7, "8002", 17, 1, List.of(A)), POSITION);
     var calls =
         List.of(
-            new PeerCall.Status(Optional.of(true)),
             new PeerCall.Check(plan, Optional.of(List.of("wal2json"))),
+            new PeerCall.Status(Optional.of(true), Optional.of(true)),
             new PeerCall.Prepare(plan),
             new PeerCall.Replay(POSITION),
             new PeerCall.Receive(plan.suffix(), 3, "AAAA"),

@@ -180,6 +180,30 @@ class ArchitectureTest {
         .check(OURS);
   }
 
+  /** A procedure asks the node machine, which knows what else is being done to the server. */
+  @Test
+  void onlyTheNodeMachinesEffectsStartStopOrSwap() {
+    onlyCalledBy(
+        "PostgresHost\\.(stop|start|standby)\\w*", "LocalServer|operation\\..*|postgres\\..*");
+    // The server of a restore runs beside the data directory.
+    onlyCalledBy(
+        "(PgStop|DrainingStop|PgStart)\\.<init>",
+        "operation\\..*|postgres\\..*|restore\\.PrivateServer");
+    onlyCalledBy("DirectorySwap\\.run", "replacement\\.NewData|upgrade\\.PreparedData");
+    onlyCalledBy("NewData\\.beginSwap|PreparedData\\.adopt", "LocalServer|Supervisor");
+  }
+
+  private static void onlyCalledBy(String methods, String callers) {
+    assertThat(
+            OURS.stream()
+                .flatMap(it -> it.getAccessesFromSelf().stream())
+                .filter(it ->
+                    (it.getTargetOwner().getSimpleName() + "." + it.getName()).matches(methods))
+                .map(it -> it.getOriginOwner().getName()))
+        .isNotEmpty()
+        .allMatch(it -> it.matches("dev\\.matriarch\\.actors\\.(%s)".formatted(callers)));
+  }
+
   @Test
   void loggingGoesThroughSlf4j() {
     noClasses().should().dependOnClassesThat().resideInAPackage("java.util.logging").check(OURS);

@@ -64,6 +64,11 @@ public record PgBackRest(PostgresHost host, String stanza) {
     }
   }
 
+  /** Makes the stanza accept the version and the system identifier of the running primary. */
+  public void upgradeStanza(List<String> options) throws IOException {
+    write("stanza-upgrade", options, _ -> {});
+  }
+
   /** The names of the WAL files in one directory of the archive. */
   public Set<String> archived(Stanza.Database database, String directory) {
     var path = "archive/%s/%s/%s".formatted(stanza, database.archiveId(), directory);

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.data.MoveAside;
 import dev.matriarch.actors.postgres.process.RunningPostmaster;
-import dev.matriarch.protocol.postgres.PgState;
+import dev.matriarch.protocol.operator.AcceptDataPolicy;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.NodeView;
 import java.io.IOException;
@@ -44,10 +44,9 @@ public record ReplacedData(PostgresHost host, NodeView view, Choice isReplaced) 
    * Fails unless this member runs on the cluster's data, so that it never deletes its only copy.
    */
   private List<Deletion> deletable() throws IOException {
-    if (view.self().state() != PgState.RUNNING
-        || !view.record().orElseThrow().isOfGeneration(host.generationFile().read())) {
-      throw new StepFailure(
-          "PostgreSQL is not running on the new data yet. Wait until `matriarch list` shows it.");
+    var obstacle = AcceptDataPolicy.deletionObstacle(view, host.generationFile().read());
+    if (obstacle.isPresent()) {
+      throw new StepFailure(obstacle.get());
     }
     var begun =
         new MoveAside(host.dataDir())

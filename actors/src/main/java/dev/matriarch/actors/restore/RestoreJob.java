@@ -27,7 +27,12 @@ final class RestoreJob implements StepRunner.Job<RestoreSteps, Work, RestoreStat
   private final MembersCheck members;
   private final StepRunner<RestoreSteps, Work, RestoreState> runner;
 
-  RestoreJob(PostgresHost host, OwnAgent cluster, MembersCheck members, StepFile<RestoreState> file, RestoreState state)
+  RestoreJob(
+      PostgresHost host,
+      OwnAgent cluster,
+      MembersCheck members,
+      StepFile<RestoreState> file,
+      RestoreState state)
       throws IOException {
     this.cluster = cluster;
     this.members = members;

@@ -3,15 +3,12 @@ package dev.matriarch.actors.upgrade;
 import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.actors.postgres.process.ControlData;
-import dev.matriarch.actors.postgres.process.RunningPostmaster;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.postgres.PgState;
-import dev.matriarch.protocol.record.PreparedUpgrade;
-import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.upgrade.UpgradePlan;
 import dev.matriarch.protocol.upgrade.UpgradePolicy;
+import dev.matriarch.protocol.upgrade.UpgradeWork;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.SQLException;
@@ -19,7 +16,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
-import java.util.Map;
 import java.util.SortedMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -31,16 +27,12 @@ import org.slf4j.LoggerFactory;
  */
 final class Conversion {
   private static final Logger LOG = LoggerFactory.getLogger(Conversion.class);
-  private static final Duration POLL_EVERY = Duration.ofMillis(20);
 
   /** A standby that needs longer for a step is cloned instead. */
   static final Duration STANDBY_TIMEOUT = Duration.ofSeconds(30);
 
   /** In Base64 this is half of the largest message between agents. */
   static final int PART_BYTES = 96 * 1024;
-
-  /** The converted data, and what the operator should know afterwards. */
-  record Result(PreparedUpgrade upgrade, List<String> notes) {}
 
   private final PostgresHost host;
   private final UpgradeLinks links;
@@ -58,7 +50,7 @@ final class Conversion {
     this.links = links;
     this.plan = plan;
     this.activity = activity;
-    activity.accept("creating the new data directory");
+
     var view = links.cluster().view();
     var problems = new ArrayList<>(UpgradePolicy.problems(view, plan));
     var members =
@@ -85,56 +77,28 @@ final class Conversion {
             Programs.of(host, plan.from()), facts, snapshot.path(), directories.work());
   }
 
-  /** The outage must have been requested. An interrupt ends the work. */
-  Result run() throws IOException, InterruptedException {
-    activity.accept("stopping the primary");
-    while (RunningPostmaster.in(host.dataDir()).isPresent()
-        || links.cluster().view().self().state() != PgState.STOPPED) {
-      Thread.sleep(POLL_EVERY);
-    }
+  /** The primary must have stopped. An interrupt ends the work. */
+  UpgradeWork.Converted run(List<NodeId> standbys) throws IOException, InterruptedException {
     var control = old.programs().control(host.dataDir());
     if (control.state() != ControlData.State.SHUT_DOWN) {
       throw new StepFailure("PostgreSQL did not shut down cleanly");
     }
-    var standbys = Stream.concat(plan.linked().stream(), plan.kept().stream()).toList();
     var replay = new PeerCall.Replay(control.checkpoint());
     try (var replayed =
         UpgradeLinks.Parallel.start(standbys, it -> links.call(it, replay, STANDBY_TIMEOUT))) {
-      var notes = new ArrayList<>(convert(control));
+      var notes = List.copyOf(convert(control));
       activity.accept("waiting for the standbys to replay the last checkpoint");
-      Map<NodeId, String> failures = replayed.failures();
-      if (plan.kept().filter(failures::containsKey).isPresent()) {
-        throw new StepFailure(
-            "%s cannot keep the old data: %s"
-                .formatted(plan.kept().get(), failures.get(plan.kept().get())));
-      }
-      var ready = plan.linked().stream().filter(it -> !failures.containsKey(it)).toList();
       var converted = next.programs().control(next.directory());
-      var holders = Stream.concat(Stream.of(plan.owner()), ready.stream()).toList();
-      var change =
-          new RecordChange.Replace(
-              plan.id(),
-              converted.systemIdentifier(),
-              plan.to(),
-              converted.newest().timeline(),
-              holders);
-      var upgrade = new PreparedUpgrade(change, control.checkpoint());
-      failures.putAll(distribute(ready, new PeerCall.Link(plan, upgrade, List.copyOf(notes))));
-      var reasons =
-          failures.entrySet().stream()
-              .map(it -> "%s could not link its data: %s".formatted(it.getKey(), it.getValue()))
-              .toList();
-      if (plan.linked().size() - failures.size()
-          < UpgradePolicy.linksNeeded(links.cluster().view(), plan)) {
-        throw new StepFailure("too few standbys have the new data. " + String.join("\n", reasons));
-      }
-      reasons.forEach(it -> notes.add(it + " It is cloned instead."));
-      return new Result(upgrade, notes);
+      return new UpgradeWork.Converted(
+          converted.systemIdentifier(),
+          converted.newest().timeline(),
+          control.checkpoint(),
+          notes,
+          replayed.failures());
     }
   }
 
   private List<String> convert(ControlData control) throws IOException {
-    activity.accept("running pg_upgrade");
     snapshot.create(control);
     old.configure();
     var began = HostClock.now();
@@ -147,9 +111,9 @@ final class Conversion {
     return notes;
   }
 
-  private SortedMap<NodeId, String> distribute(List<NodeId> standbys, PeerCall.Link link)
+  /** Returns why standbys could not link their data. */
+  SortedMap<NodeId, String> distribute(List<NodeId> standbys, PeerCall.Link link)
       throws IOException, InterruptedException {
-    activity.accept("linking the data on the standbys");
     var parcel = new Parcel(directories);
     parcel.pack(snapshot);
     try (var linked =

@@ -57,7 +57,12 @@ public record MemberFacts(Optional<Boolean> hasChecksums, Optional<CloneSite> si
             members,
             it ->
                 facts.put(
-                    it, parse(links.call(it, new PeerCall.Status(Optional.of(true)), TIMEOUT))))) {
+                    it,
+                    parse(
+                        links.call(
+                            it,
+                            new PeerCall.Status(Optional.of(true), Optional.empty()),
+                            TIMEOUT))))) {
       StepFailure.ifAny(
           calls.failures().entrySet().stream()
               .filter(it -> links.cluster().view().heard(it.getKey()).isPresent())

@@ -24,10 +24,11 @@ public sealed interface PeerCall {
    * Answered with the name of the member's step, or with no text.
    *
    * @param wantsFacts answered with {@link MemberFacts} instead, except by an earlier agent
+   * @param readsTables the call fails unless the member can read its tables
    */
-  record Status(Optional<Boolean> wantsFacts) implements PeerCall {
+  record Status(Optional<Boolean> wantsFacts, Optional<Boolean> readsTables) implements PeerCall {
     public Status() {
-      this(Optional.empty());
+      this(Optional.empty(), Optional.empty());
     }
   }
 

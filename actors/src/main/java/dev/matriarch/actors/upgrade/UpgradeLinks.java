@@ -1,10 +1,8 @@
 package dev.matriarch.actors.upgrade;
 
 import dev.matriarch.actors.postgres.os.HostClock;
-import dev.matriarch.actors.postgres.os.NodeInbox;
-import dev.matriarch.actors.replacement.ClusterControl;
+import dev.matriarch.actors.replacement.OwnAgent;
 import dev.matriarch.actors.replacement.StepFailure;
-import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import java.io.IOException;
@@ -19,19 +17,14 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 
 /**
  * The ways from an upgrade to the rest of the cluster.
  *
  * @param calls sends to the agent of a member, which may be this one
- * @param outage see {@link NodeInput.OutageAsked}
  */
 public record UpgradeLinks(
-    ClusterControl cluster,
-    BiFunction<NodeId, PeerCall, CompletableFuture<OperatorAnswer>> calls,
-    Function<Duration, CompletableFuture<OperatorAnswer>> outage,
-    NodeInbox inbox) {
+    OwnAgent cluster, BiFunction<NodeId, PeerCall, CompletableFuture<OperatorAnswer>> calls) {
 
   private static final Duration POLL_EVERY = Duration.ofMillis(200);
 

@@ -4,19 +4,23 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.postgres.data.MoveAside;
 import dev.matriarch.actors.postgres.os.BlockingWork;
+import dev.matriarch.actors.replacement.NewData;
 import dev.matriarch.actors.replacement.ReplacedData;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.actors.replacement.StepFile;
+import dev.matriarch.actors.replacement.StepRunner;
+import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
 import dev.matriarch.protocol.operator.request.UpgradeRequest;
+import dev.matriarch.protocol.upgrade.RevertSteps;
 import dev.matriarch.protocol.upgrade.UpgradePlan;
 import dev.matriarch.protocol.upgrade.UpgradePolicy;
 import dev.matriarch.protocol.upgrade.UpgradeState;
 import dev.matriarch.protocol.upgrade.UpgradeState.Step;
+import dev.matriarch.protocol.upgrade.UpgradeSteps;
 import java.io.IOException;
-import java.security.SecureRandom;
 import java.sql.SQLException;
 import java.time.LocalDateTime;
 import java.time.ZoneOffset;
@@ -33,6 +37,7 @@ import org.slf4j.LoggerFactory;
 /** Answers the steps of {@code matriarch upgrade}, and the calls of the leader that runs one. */
 public final class Upgrades {
   private static final Logger LOG = LoggerFactory.getLogger(Upgrades.class);
+  private static final String ABORTED = "an operator has aborted it";
 
   private final PostgresHost host;
   private final UpgradeLinks links;
@@ -43,13 +48,13 @@ public final class Upgrades {
   private final ReentrantLock changing = new ReentrantLock();
 
   private final CompletableFuture<Boolean> loaded = new CompletableFuture<>();
-  private volatile Optional<UpgradeJob> job = Optional.empty();
+  private volatile Optional<StepRunner<?, ?, UpgradeState>> job = Optional.empty();
   private boolean hasBegun;
 
   public Upgrades(PostgresHost host, UpgradeLinks links) {
     this.host = host;
     this.links = links;
-    prepared = new PreparedData(host, links.inbox());
+    prepared = new PreparedData(host, links.cluster().inbox());
     file = StepFile.of(host, "upgrade", UpgradeState.class);
   }
 
@@ -78,7 +83,7 @@ public final class Upgrades {
   }
 
   public void close() {
-    job.ifPresent(UpgradeJob::close);
+    job.ifPresent(StepRunner::close);
   }
 
   /** Returns at once; {@code reply} is called on another thread. */
@@ -140,7 +145,7 @@ public final class Upgrades {
               throw new StepFailure(it);
             });
         var suffix = MoveAside.suffix(UpgradeDirectories.REASON, LocalDateTime.now(ZoneOffset.UTC));
-        var id = new SecureRandom().nextLong(1, Long.MAX_VALUE);
+        var id = NewData.newId();
         var unlinkable = MemberFacts.unlinkable(host, links).keySet();
         start(
             UpgradeState.of(
@@ -157,11 +162,13 @@ public final class Upgrades {
         start(checked.at(Step.CONVERTING, List.of()), true);
       }
       case UpgradeRequest.Abort() -> {
-        if (job.filter(it -> it.abort("an operator has aborted it")).isEmpty()) {
+        if (job.filter(it -> it.abort(ABORTED)).isEmpty()) {
           throw new StepFailure(
               "no upgrade that can still be aborted is in progress. A complete one is undone by"
                   + " --revert.");
         }
+        // The primary need not wait until the interrupted work has ended.
+        links.cluster().inbox().send(now -> new NodeInput.OutageCanceled(now, ABORTED));
       }
       case UpgradeRequest.Revert(var id) -> {
         requireIdle();
@@ -170,7 +177,7 @@ public final class Upgrades {
                 .map(UpgradeState::plan)
                 .filter(it -> it.kept().equals(Optional.of(view.self().node())))
                 .orElseThrow(() -> new StepFailure("this member has not kept the old data"));
-        new Revert(host, links.cluster(), plan).check();
+        new RevertJob(host, links.cluster(), plan).check();
         start(UpgradeState.of(plan, Step.REVERTING), true);
       }
       case UpgradeRequest.Replaced() -> {
@@ -190,7 +197,10 @@ public final class Upgrades {
   private String answer(PeerCall call) throws IOException, SQLException, InterruptedException {
     var standby = new StandbyWork(host);
     switch (call) {
-      case PeerCall.Status(var wantsFacts) -> {
+      case PeerCall.Status(var wantsFacts, var readsTables) -> {
+        if (readsTables.orElse(false)) {
+          new UpgradedDatabases(host).readTables();
+        }
         if (wantsFacts.orElse(false)) {
           return MemberFacts.of(host).json();
         }
@@ -249,13 +259,32 @@ public final class Upgrades {
   }
 
   private Optional<UpgradeState> state(String id) {
-    return job.map(UpgradeJob::state).filter(it -> it.plan().name().equals(id));
+    return job.map(StepRunner::state).filter(it -> it.plan().name().equals(id));
   }
 
   private void start(UpgradeState state, boolean isConfirmed) throws IOException {
-    job.ifPresent(UpgradeJob::close);
-    var next = new UpgradeJob(host, links, file, state);
-    next.start(isConfirmed);
+    job.ifPresent(StepRunner::close);
+    var cluster = links.cluster();
+    var plan = state.plan();
+    StepRunner<?, ?, UpgradeState> next;
+    if (state.step() == Step.REVERTING) {
+      next =
+          new StepRunner<>(
+              host,
+              cluster,
+              file,
+              new RevertJob(host, cluster, plan),
+              RevertSteps.of(plan, isConfirmed));
+    } else {
+      next =
+          new StepRunner<>(
+              host,
+              cluster,
+              file,
+              new UpgradeJob(host, links, plan),
+              UpgradeSteps.of(state, isConfirmed));
+    }
+    next.start(isConfirmed || state.step() == Step.CHECKING);
     job = Optional.of(next);
   }
 
@@ -271,9 +300,7 @@ public final class Upgrades {
           .put("to", plan.to())
           .put("leader", plan.owner().value())
           .put("leads", links.cluster().view().holdsLease())
-          .put(
-              "accepted",
-              links.cluster().record().generation().filter(it -> it.id() == plan.id()).isPresent());
+          .put("accepted", plan.isAccepted(links.cluster().view()));
       plan.kept().ifPresent(it -> json.put("kept", it.value()));
       plan.linked().stream().map(NodeId::value).forEach(json.putArray("linked")::add);
       state.notes().forEach(json.putArray("notes")::add);

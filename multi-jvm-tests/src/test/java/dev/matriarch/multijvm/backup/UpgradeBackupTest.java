@@ -3,6 +3,7 @@ package dev.matriarch.multijvm.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.multijvm.cluster.PostgresPrograms;
+import dev.matriarch.multijvm.cluster.TestCluster;
 import java.io.IOException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -35,5 +36,33 @@ class UpgradeBackupTest extends WithPgBackRest {
     upgraded.execute("INSERT INTO t VALUES (2)");
     assertThat(upgraded.operate("restore", "--to", "latest", "--force")).contains("Success");
     assertThat(cluster.awaitWhole().query("SELECT sum(n) FROM t")).containsExactly("3");
+  }
+
+  @Test
+  void aStanzaThatOnlyArchiveCommandNamesFollowsTheUpgradeAndTheRevert() throws IOException {
+    configure("upgrade-archive", 3);
+    PostgresPrograms.of(15);
+    cluster.nodes().forEach(it -> it.setPrograms(PostgresPrograms.of(13)));
+    cluster.startAll();
+    var leader = cluster.awaitWhole();
+    createStanza(leader, leader.dataDir());
+    leader.operate("edit-config", "-s", "backup=null", "--force");
+    leader.execute("CREATE TABLE t AS SELECT 1 AS n");
+    assertThat(leader.rest().post("/restore", "{\"step\": \"archive\"}", TestCluster.PATIENCE).ok())
+        .isTrue();
+
+    var begin = "{\"step\": \"check\", \"confirm\": true, \"to\": 15}";
+    assertThat(leader.rest().post("/upgrade", begin, TestCluster.PATIENCE).ok()).isTrue();
+    var standby = cluster.others(leader).getFirst();
+    await(
+        "the upgrade to be listed",
+        () -> standby.operate("list").contains(leader + ": is running `matriarch upgrade`"));
+    assertThat(leader.operate("upgrade")).contains("Success", "Take a full backup");
+    assertThat(shared.resolve("repo/archive/main/15-2")).isNotEmptyDirectory();
+    assertThat(cluster.awaitWhole().operate("list")).doesNotContain("gap", "is running `");
+
+    assertThat(leader.operate("upgrade", "--revert", "--force")).contains("Success");
+    assertThat(shared.resolve("repo/archive/main/13-3")).isNotEmptyDirectory();
+    assertThat(cluster.awaitWhole().operate("list")).doesNotContain("gap");
   }
 }

@@ -2,6 +2,8 @@ package dev.matriarch.protocol.upgrade;
 
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.request.UpgradeRequest;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
@@ -41,5 +43,10 @@ public record UpgradePlan(
   /** The ID as the REST API shows it. */
   public String name() {
     return HexFormat.of().toHexDigits(id);
+  }
+
+  /** Whether the record names the upgraded data. */
+  public boolean isAccepted(NodeView view) {
+    return view.record().flatMap(ClusterRecord::generation).filter(it -> it.id() == id).isPresent();
   }
 }

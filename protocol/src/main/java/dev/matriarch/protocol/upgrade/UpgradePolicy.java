@@ -142,4 +142,10 @@ public final class UpgradePolicy {
     var copies = view.record().flatMap(ClusterRecord::sync).map(SyncSet::copies).orElse(1);
     return plan.linked().isEmpty() && plan.kept().isEmpty() ? 0 : Math.max(1, copies - 1);
   }
+
+  /** The problem of a primary that could not commit or archive after a change of the version. */
+  static String unverified(String reason) {
+    return "the new primary could not commit and archive: %s. See PostgreSQL's log. The archive must accept this version; with pgBackRest, run stanza-upgrade."
+        .formatted(reason);
+  }
 }

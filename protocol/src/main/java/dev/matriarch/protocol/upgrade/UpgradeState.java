@@ -20,7 +20,7 @@ public record UpgradeState(UpgradePlan plan, Step step, List<String> notes, List
     ASSISTING,
     /** The converted data waits for the election. */
     SWITCHING,
-    /** The leader starts a backup and collects statistics. */
+    /** The leader starts a backup, checks the result and collects statistics. */
     FINISHING,
     DONE,
     /** The cluster keeps its data. */
@@ -48,6 +48,24 @@ public record UpgradeState(UpgradePlan plan, Step step, List<String> notes, List
   public UpgradeState at(Step next, List<String> moreNotes) {
     return new UpgradeState(
         plan, next, Stream.concat(notes.stream(), moreNotes.stream()).toList(), List.of());
+  }
+
+  UpgradeState withNotes(List<String> more) {
+    return new UpgradeState(
+        plan,
+        step,
+        Stream.concat(notes.stream(), more.stream().filter(it -> !notes.contains(it))).toList(),
+        problems);
+  }
+
+  UpgradeState withProblem(String problem) {
+    return new UpgradeState(
+        plan, step, notes, Stream.concat(problems.stream(), Stream.of(problem)).toList());
+  }
+
+  /** Unlike {@link #at}, it keeps the problems. */
+  UpgradeState ended(Step last) {
+    return new UpgradeState(plan, last, notes, problems);
   }
 
   public UpgradeState failed(List<String> reasons) {

@@ -39,7 +39,7 @@ final class Pauses {
         });
   }
 
-  private void turn(ElectionHost host) {
+  void turn(ElectionHost host) {
     if (host.agent.isUp()) {
       var pause = !isKnownTo(host);
       host.agent.ask(world.change(pause, world.setup.ttlMs()));

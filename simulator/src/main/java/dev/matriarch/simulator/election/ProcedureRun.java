@@ -40,14 +40,18 @@ abstract class ProcedureRun<S extends Steps<S, W>, W> {
 
   /** An action in progress. Its result is ignored after a restart of the agent, or an abort. */
   final class Call {
+    boolean isOpen() {
+      return call.equals(Optional.of(this)) && host.agent.isUp() && !isRestarted() && !isClosed;
+    }
+
     void done(S next) {
-      if (call.equals(Optional.of(this)) && host.agent.isUp() && !isRestarted() && !isClosed) {
+      if (isOpen()) {
         advance(next);
       }
     }
 
     void fail(String reason) {
-      if (call.equals(Optional.of(this)) && !isRestarted()) {
+      if (isOpen()) {
         host.note(() -> "a step fails: " + reason);
         done(steps.failed(reason, view()));
       }
@@ -73,7 +77,7 @@ abstract class ProcedureRun<S extends Steps<S, W>, W> {
     this.steps = steps;
     world = host.cluster;
     supervisor = host.agent.supervisor();
-    crashChance = dice.hits(0.5) ? 0.08 : 0;
+    crashChance = dice.hits(0.5) ? 0.05 : 0;
     stepBeganUs = world.time.nowUs();
   }
 

@@ -89,6 +89,7 @@ public final class Replacements {
 
   /** After the faults have ended. */
   void awaited(Recovery recovery) {
+    world.upgrades.reverts.awaited(recovery);
     if (isWanted) {
       recovery
           .awaited(WITHIN_US, () -> Optional.of("the data is not replaced").filter(_ -> isWanted))
@@ -202,6 +203,11 @@ public final class Replacements {
     attempt = Optional.of(new Attempt(change, data, isUpgrade));
 
     world.commits.forget(); // the operator has given them up
+    if (world.hostile && dice.hits(0.2)) {
+      // Somebody resumes the cluster before the agents have observed the new data.
+      first.agent.later(
+          dice.between(0, EVERY_US), () -> world.pauses.turn(world.faults.leaderOrAnybody()));
+    }
   }
 
   private boolean isReady(ElectionHost host) {

@@ -30,8 +30,8 @@ final class Restores {
   private static final int TIMELINE_GAP_MAX = 5;
 
   private final ElectionWorld world;
-  private final List<RestoreWork> all = new ArrayList<>();
-  private Optional<RestoreWork> current = Optional.empty();
+  private final List<RestoreRun> all = new ArrayList<>();
+  private Optional<RestoreRun> current = Optional.empty();
   private Dice dice = new Dice(0);
 
   Restores(ElectionWorld world) {
@@ -92,7 +92,7 @@ final class Restores {
         world.mutation == Mutation.RESTORED_ON_A_USED_TIMELINE ? Integer.MAX_VALUE : timeline;
     var plan = new RestorePlan("", "", 1, "", target.timeline(), planned, 0, "", Map.of());
     var state = RestoreState.begun(plan, Optional.of(CONSENT).filter(_ -> dice.hits(0.5)));
-    var work = new RestoreWork(host, dice, target.promoted(timeline, world.nextId()), state);
+    var work = new RestoreRun(host, dice, target.promoted(timeline, world.nextId()), state);
     host.note(() -> "*** an operator restores onto timeline " + timeline);
     all.add(work);
     current = Optional.of(work);
@@ -100,7 +100,7 @@ final class Restores {
     watch(work, false);
   }
 
-  private void watch(RestoreWork work, boolean wasOutage) {
+  private void watch(RestoreRun work, boolean wasOutage) {
     var isOutage = work.state().step().isOutage();
     var isAborted = !world.hostile && !isOutage && !hasMoved(work);
     if (isAborted
@@ -115,13 +115,13 @@ final class Restores {
     world.time.after(EVERY_US, () -> watch(work, isOutage));
   }
 
-  private static boolean hasMoved(RestoreWork work) {
+  private static boolean hasMoved(RestoreRun work) {
     return work.hasSwapped()
         || (work.state().step() == Step.FAILED && work.host.postgres.wal.isEmpty());
   }
 
   /** The restore waits for the operator. Returns false if it has ended. */
-  private boolean goesOn(RestoreWork work) {
+  private boolean goesOn(RestoreRun work) {
     var step = work.state().step();
     if (step.isOutage() || step == Step.READY) {
       work.host.tag("nofailover", false);

@@ -1,9 +1,7 @@
 package dev.matriarch.simulator.election;
 
-import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
-import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.UpgradeRequest;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.PreparedUpgrade;
@@ -12,30 +10,29 @@ import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.upgrade.UpgradePlan;
 import dev.matriarch.protocol.upgrade.UpgradePolicy;
+import dev.matriarch.protocol.upgrade.UpgradeState;
 import dev.matriarch.simulator.basis.Dice;
 import dev.matriarch.simulator.basis.NotWell;
 import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.mark.ReplacementMark;
-import dev.matriarch.simulator.mutation.Mutation;
 import dev.matriarch.simulator.world.Host;
 import dev.matriarch.simulator.world.Postgres;
-import dev.matriarch.simulator.world.Supervisor;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * Runs {@code matriarch upgrade} again and again in the middle of the faults, with a crash of its
- * own around the proposal. The node machine and the election make all decisions; nobody repairs
- * anything by hand.
+ * own around the proposal. The steps, the node machine and the election make all decisions; nobody
+ * repairs an upgrade by hand.
  */
 final class Upgrades {
-  private static final long EVERY_US = 20_000;
   private static final long SETTLED_WITHIN_US = 5_000_000;
   private static final Duration LIMIT = Duration.ofSeconds(3);
 
@@ -52,10 +49,19 @@ final class Upgrades {
   /** The newest WAL that a primary has written, by system identifier. */
   private final Map<String, Position> written = new HashMap<>();
 
+  final Reverts reverts;
+
+  /** The newest upgrade of each member. */
+  private final SortedMap<NodeId, UpgradeRun> runs = new TreeMap<>();
+
+  /** The upgrade that the operator wants to revert. */
+  private Optional<RecordChange.Replace> regretted = Optional.empty();
+
   private Dice dice = new Dice(0);
 
   Upgrades(ElectionWorld world) {
     this.world = world;
+    reverts = new Reverts(world);
   }
 
   /** Whether the run of this seed has them, in place of the other {@link Replacements}. */
@@ -71,6 +77,7 @@ final class Upgrades {
   /** Whether the operator takes care that this host keeps its data. */
   boolean protects(Host host) {
     return host.converted.upgrade().isPresent()
+        || reverts.protects(host)
         || world
             .referee
             .newestChosen()
@@ -81,13 +88,23 @@ final class Upgrades {
 
   /** After the cluster has recovered from the faults. */
   void awaited(Recovery recovery) {
-    if (unsettled().isPresent()) {
+    if (unfinished().isPresent()) {
       recovery
-          .awaited(SETTLED_WITHIN_US, this::unsettled)
+          .awaited(SETTLED_WITHIN_US, this::unfinished)
           .ifPresent(it -> {
             throw new NotWell(it);
           });
     }
+  }
+
+  private Optional<String> unfinished() {
+    return unsettled()
+        .or(() ->
+            runs.values().stream()
+                .filter(it -> it.steps.isRunning())
+                .findFirst()
+                .map(it ->
+                    "the upgrade does not end on %s: %s".formatted(it.host.id, it.steps.phase())));
   }
 
   private Optional<String> unsettled() {
@@ -101,32 +118,35 @@ final class Upgrades {
     if (!world.hostile) {
       return;
     }
-    world.time.after(dice.between(1_000_000, 12_000_000), this::attempt);
+    world.time.after(dice.between(500_000, 5_000_000), this::attempt);
+    if (reverts.isBusy()
+        || world
+            .referee
+            .newestChosen()
+            .filter(it -> regretted.filter(change -> change.isIn(it)).isPresent())
+            .isPresent()) {
+      return;
+    }
+    if (!proposals.isEmpty() && dice.hits(0.3)) {
+      reverts.finish(dice);
+    }
     world.hosts().stream()
         .filter(it -> it.lease().isPresent() && unsettled().isEmpty())
+        .filter(it -> run(it).filter(run -> run.steps.isRunning()).isEmpty())
         .findFirst()
         .ifPresent(leader -> {
-          var supervisor = leader.agent.supervisor();
-          var view = supervisor.view();
+          var view = leader.agent.supervisor().view();
           if (UpgradePolicy.obstacle(view, VERSION).isPresent()) {
             return;
           }
-          // Members that do not replicate are no reason to refuse here, which makes harder cases.
           var plan = drawPlan(view);
           leader.note(() ->
               "*** an operator upgrades the cluster, keeping "
                   + plan.kept().map(NodeId::value).orElse("none"));
-          supervisor.beginOutage(
-              LIMIT,
-              answer -> {
-                if (answer.result() == OperatorAnswer.Result.FAILED) {
-                  world.marks.reached(ReplacementMark.UPGRADE_ABORTED);
-                }
-              });
-          leader.agent.later(EVERY_US, () -> awaitStop(leader, supervisor, plan));
+          start(leader, UpgradeState.of(plan, UpgradeState.Step.CHECKING));
           if (dice.hits(0.15)) {
-            supervisor.later(
-                dice.between(0, 1_500_000), now -> new NodeInput.OutageCanceled(now, "--abort"));
+            leader.agent.later(
+                dice.between(0, 1_500_000), () -> run(leader).ifPresent(it -> it.abort("--abort")));
           }
         });
   }
@@ -143,58 +163,43 @@ final class Upgrades {
     return UpgradePolicy.plan(view, options, world.nextId(), "");
   }
 
-  private void awaitStop(ElectionHost leader, Supervisor supervisor, UpgradePlan plan) {
-    if (supervisor.node().upgrade().outage().isEmpty()) {
-      return;
-    }
-    if (supervisor.node().postgres().shutDownAt().isEmpty()
-        || leader.postgres.runs()
-        || leader.postgres.wal.isEmpty()) {
-      leader.agent.later(EVERY_US, () -> awaitStop(leader, supervisor, plan));
-      return;
-    }
-    var converted = leader.postgres.wal.get();
-    var checkpoint = leader.postgres.checkpoint();
-    // The conversion does not notice at once if the outage ends.
-    leader.agent.later(
-        dice.between(10_000, 1_000_000), () -> link(leader, plan, converted, checkpoint));
+  void start(ElectionHost host, UpgradeState state) {
+    run(host).ifPresent(UpgradeRun::close);
+    var run = new UpgradeRun(host, dice, state);
+    runs.put(host.id, run);
+    world.time.after(0, run::run);
   }
 
-  private void link(ElectionHost leader, UpgradePlan plan, Wal converted, Position checkpoint) {
-    if (unsettled().isPresent() || !leader.postgres.wal.equals(Optional.of(converted))) {
-      return;
+  private Optional<UpgradeRun> run(ElectionHost host) {
+    return Optional.ofNullable(runs.get(host.id));
+  }
+
+  /** What the member answers when it is asked for its step. */
+  Optional<String> stepOf(ElectionHost host) {
+    return Optional.of(run(host).map(it -> it.steps.state().step().name()).orElse(""))
+        .filter(_ -> host.agent.isUp());
+  }
+
+  /** The operator keeps trying for as long as the faults last. */
+  private void revert(Proposal proposal) {
+    if (world.hostile) {
+      if (!reverts.isBusy()) {
+        reverts.begin(proposal.plan(), proposal.converted().systemIdentifier(), dice);
+      }
+      world.time.after(dice.between(500_000, 3_000_000), () -> revert(proposal));
     }
-    var members = Stream.concat(Stream.of(leader.id), plan.linked().stream()).toList();
-    var change = new RecordChange.Replace(plan.id(), "upgraded@" + plan.id(), 0, 1, members);
-    var upgrade = new PreparedUpgrade(change, checkpoint);
-    var supervisor = leader.agent.supervisor();
-    if (plan.kept().map(world::host).filter(it -> !hasReplayed(it, upgrade)).isPresent()) {
-      supervisor.later(0, now -> new NodeInput.OutageCanceled(now, "the old data cannot be kept"));
-      return;
-    }
-    var linked =
-        plan.linked().stream()
-            .map(world::host)
-            .filter(it -> hasReplayed(it, upgrade) && dice.hits(0.8))
-            .toList();
-    var hasEnough =
-        world.mutation == Mutation.UPGRADED_WITHOUT_STANDBYS
-            || linked.size() >= UpgradePolicy.linksNeeded(supervisor.view(), plan);
-    if (!hasEnough) {
-      supervisor.later(0, now -> new NodeInput.OutageCanceled(now, "too few standbys"));
-    }
-    var holders = Stream.concat(Stream.of(leader).filter(_ -> hasEnough), linked.stream()).toList();
-    if (holders.isEmpty()) {
-      return;
-    }
-    proposals.add(new Proposal(plan, change, converted, holders.size()));
-    for (var host : holders) {
-      host.tag("nofailover", false); // the command requires holders that can lead
-      host.converted.prepare(upgrade, converted);
-      host.agent.supervisor().later(0, now -> new NodeInput.UpgradePrepared(now, upgrade));
+  }
+
+  /** The leader is about to propose the upgrade. */
+  void announced(
+      UpgradeRun leader, PreparedUpgrade upgrade, Wal converted, List<ElectionHost> linked) {
+    proposals.add(new Proposal(leader.plan, upgrade.change(), converted, linked.size() + 1));
+    if (leader.plan.kept().isPresent() && dice.hits(0.7)) {
+      regretted = Optional.of(upgrade.change());
+      revert(proposals.getLast());
     }
     if (dice.hits(0.4)) {
-      var victim = dice.hits(0.7) ? leader : dice.of(holders);
+      var victim = linked.isEmpty() || dice.hits(0.8) ? leader.host : dice.of(linked);
       var forUs = dice.between(100_000, 8_000_000);
       world.time.after(
           dice.between(0, dice.hits(0.5) ? 20_000 : 400_000),
@@ -205,10 +210,6 @@ final class Upgrades {
             }
           });
     }
-  }
-
-  private static boolean hasReplayed(ElectionHost standby, PreparedUpgrade upgrade) {
-    return standby.agent.isUp() && standby.converted.fits(upgrade);
   }
 
   private void requireCopies(Proposal proposal) {
@@ -225,6 +226,7 @@ final class Upgrades {
     if (proposals.isEmpty()) {
       return;
     }
+    reverts.written(primary);
     written.merge(wal.systemIdentifier(), wal.position(), (a, b) -> a.compareTo(b) > 0 ? a : b);
     for (var proposal : proposals) {
       if (proposal.change().id() == primary.generation) {

@@ -24,6 +24,8 @@ public enum Feature {
   RESTORE("restore", Scope.ELECTION, ReplacementMark.RESTORED_BY_THE_AGENT),
   UPGRADE("upgrade", Scope.ELECTION, ReplacementMark.UPGRADED_KEEPING_A_MEMBER),
   UPGRADE_KEEP_NONE("upgrade --keep none", Scope.ELECTION, ReplacementMark.UPGRADED_KEEPING_NONE),
+  REVERT("upgrade --revert", Scope.ELECTION, ReplacementMark.REVERTED),
+  FINISH("upgrade --finish", Scope.ELECTION, ReplacementMark.UPGRADE_FINISHED),
   REPAIR(
       "repair by an operator",
       Scope.ELECTION,

@@ -108,6 +108,12 @@ final class Operations {
           current.after(20_000, () -> rejoining.judge(world.server(leader), node));
       case Decision.Rewind(var leader, _) -> rejoining.copy(world.server(leader), node);
       case Decision.Clone(var leader, _, _) -> {
+        postgres
+            .wal
+            .filter(_ -> node.hasSupersededData())
+            .ifPresent(it ->
+                host.siblings.put(
+                    SiblingDirectories.REPLACED, new SiblingDirectories.Directory(it, false)));
         postgres.wiped();
         rejoining.copy(world.server(leader), node);
       }

@@ -159,11 +159,6 @@ public final class Supervisor {
     }
   }
 
-  public void beginOutage(Duration limit, Consumer<OperatorAnswer> reply) {
-    var id = expect(reply);
-    later(0, now -> new NodeInput.OutageAsked(now, id, limit));
-  }
-
   public void ask(Action.NodeRequest request, Consumer<OperatorAnswer> reply) {
     var id = expect(reply);
     later(0, now -> request.at(now, id));

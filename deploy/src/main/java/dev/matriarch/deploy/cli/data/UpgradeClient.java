@@ -46,6 +46,8 @@ record UpgradeClient(StepClient steps, ClusterReport cluster, PrintWriter out) {
         .max(
             Comparator.comparing((JsonNode it) -> it.path("began").asText())
                 .thenComparingInt(it -> -BY_KNOWLEDGE.indexOf(it.path("step").asText()))
+                .thenComparing(
+                    it -> it.path("step").asText().equals("done") && !it.path("problems").isEmpty())
                 .thenComparing(it -> it.path("leads").asBoolean())
                 .thenComparingInt(it -> it.path("problems").size() + it.path("notes").size()));
   }
@@ -122,13 +124,13 @@ record UpgradeClient(StepClient steps, ClusterReport cluster, PrintWriter out) {
         out.println("Nothing was changed.");
       }
       case "done" -> {
+        texts(status, "notes").forEach(out::println);
         if (!problems.isEmpty()) {
           throw new CliFailure(
               "the cluster was upgraded, but the last step has failed. Check `matriarch list`;"
                   + " after a failed --revert, run it again:"
                   + problems);
         }
-        texts(status, "notes").forEach(out::println);
         out.printf(
             "Success: the cluster runs PostgreSQL %s. `matriarch list` shows the progress of any"
                 + " clones.%n",
@@ -137,6 +139,13 @@ record UpgradeClient(StepClient steps, ClusterReport cluster, PrintWriter out) {
       }
       case "reverted" -> {
         texts(status, "notes").forEach(out::println);
+        if (!problems.isEmpty()) {
+          throw new CliFailure(
+              "the cluster has returned to the old data, but the last step has failed. Check"
+                  + " `matriarch list`, and run `matriarch backup --stanza-upgrade` if you use"
+                  + " pgBackRest:"
+                  + problems);
+        }
         out.printf(
             "Success: the cluster runs PostgreSQL %s again. `matriarch list` shows the progress of"
                 + " the clones.%n",

@@ -10,10 +10,10 @@ import dev.matriarch.simulator.world.SiblingDirectories;
 import java.util.Optional;
 
 /** Models the work of {@link RestoreSteps}. */
-final class RestoreWork extends ProcedureRun<RestoreSteps, Work> {
+final class RestoreRun extends ProcedureRun<RestoreSteps, Work> {
   final Wal data;
 
-  RestoreWork(ElectionHost host, Dice dice, Wal data, RestoreState state) {
+  RestoreRun(ElectionHost host, Dice dice, Wal data, RestoreState state) {
     super(host, dice, RestoreSteps.of(state));
     this.data = data;
   }

@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class PeerCallsTest {
@@ -106,6 +107,7 @@ class PeerCallsTest {
   }
 
   @Test
+  @Tag("timing")
   void whoAcceptsLetsALeaderGoOn() throws IOException {
     var seen = new CopyOnWriteArrayList<String>();
     var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -148,6 +150,7 @@ class PeerCallsTest {
   }
 
   @Test
+  @Tag("timing")
   void onlyThoseThatAnswerAreTold() throws IOException {
     var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext(

@@ -6,6 +6,7 @@ import dev.matriarch.actors.postgres.NonEmpty;
 import dev.matriarch.actors.postgres.data.MoveAside;
 import dev.matriarch.config.settings.AgentSettings;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -141,7 +142,7 @@ record DirectoryChecks(AgentSettings settings, Account account) {
 
   private static Optional<Finding> durable(String key, Path directory) {
     try {
-      return Optional.of(Files.getFileStore(nearestExisting(directory)).type())
+      return fileSystemType(nearestExisting(directory).toRealPath())
           .filter(IN_MEMORY::contains)
           .map(type ->
               DIRECTORIES.warning(
@@ -153,6 +154,17 @@ record DirectoryChecks(AgentSettings settings, Account account) {
               "could not determine the file system of %s: %s".formatted(key, e.getMessage()),
               "Make sure that %s survives a reboot.".formatted(directory)));
     }
+  }
+
+  /** Of several mounts on one directory the last is visible, but Java's FileStore has the first. */
+  private static Optional<String> fileSystemType(Path real) throws IOException {
+    return new String(Files.readAllBytes(Path.of("/proc/self/mounts")), StandardCharsets.UTF_8)
+        .lines()
+        .map(it -> it.split(" ", -1))
+        .filter(
+            it -> it[1].equals("/") || (real + "/").startsWith(it[1].replace("\\040", " ") + "/"))
+        .reduce((one, later) -> later[1].length() >= one[1].length() ? later : one)
+        .map(it -> it[2]);
   }
 
   private static Path parent(Path path) {

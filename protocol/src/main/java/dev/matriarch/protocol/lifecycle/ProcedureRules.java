@@ -168,7 +168,7 @@ final class ProcedureRules {
   }
 
   private static void repeat(NodeTurn turn, Stage.Proposing proposing, String reason) {
-    if (turn.hasCome(proposing.until())) {
+    if (turn.hasCome(proposing.until()) || reason.equals(RecordChange.Replace.OVERTAKEN)) {
       fail(turn, proposing.request(), reason);
     } else {
       enter(turn, proposing.at(Optional.of(turn.now.plus(REPEAT_AFTER))));

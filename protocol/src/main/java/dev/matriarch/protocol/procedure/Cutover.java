@@ -3,6 +3,7 @@ package dev.matriarch.protocol.procedure;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.operator.AcceptDataPolicy;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.NodeView;
 import java.util.List;
 import java.util.Optional;
@@ -110,7 +111,8 @@ public record Cutover(
             offer
                 .orElseThrow()
                 .data()
-                .replacement(offer.get().newId(), List.of(view.self().node()));
+                .replacement(offer.get().newId(), List.of(view.self().node()))
+                .upTo(isProposed ? record.timeline() : pause.orElseThrow().timeline());
         yield new Action.AskNode<>(
             (now, id) -> new NodeInput.ProposalAsked(now, id, change), at.apply(Stage.ACCEPTED));
       }
@@ -181,7 +183,10 @@ public record Cutover(
       case ARCHIVING -> at(Stage.CHECKING);
       case PAUSING, STOPPING -> at(Stage.RESUMING, reason);
       case INSPECTING, SWAPPING -> at(Stage.ASSESSING, reason);
-      case PROPOSING -> at(Stage.HALTED, "could not accept the data: " + reason);
+      case PROPOSING ->
+          at(
+              reason.equals(RecordChange.Replace.OVERTAKEN) ? Stage.OVERTAKEN : Stage.HALTED,
+              "could not accept the data: " + reason);
       case ASSESSING -> at(Stage.HALTED);
       case RESUMING -> at(Stage.UNCHANGED, failure + KEPT_PAUSED);
       case ACCEPTED, UNCHANGED, HALTED, OVERTAKEN -> this;

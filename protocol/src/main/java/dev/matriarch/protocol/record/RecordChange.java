@@ -1,5 +1,6 @@
 package dev.matriarch.protocol.record;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.OrderedCopy;
@@ -146,14 +147,35 @@ public sealed interface RecordChange {
    *
    * @param id of the new {@link Generation}; the holders' directories contain it already
    * @param timeline that the data is on
+   * @param replacesUpTo the last timeline of the cluster that the proposer has checked. Its copy of
+   *     the record may be out of date
    */
-  record Replace(long id, String systemIdentifier, int major, int timeline, List<NodeId> holders)
+  record Replace(
+      long id,
+      String systemIdentifier,
+      int major,
+      int timeline,
+      List<NodeId> holders,
+      @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Integer> replacesUpTo)
       implements RecordChange {
+    /** A refusal that is final. */
+    public static final String OVERTAKEN =
+        "the cluster has meanwhile continued on a later timeline";
+
     public static final String NOT_WITH_ETCD =
         "the data cannot be replaced while the cluster uses etcd";
 
     public Replace {
       holders = List.copyOf(holders);
+    }
+
+    public Replace(
+        long id, String systemIdentifier, int major, int timeline, List<NodeId> holders) {
+      this(id, systemIdentifier, major, timeline, holders, Optional.empty());
+    }
+
+    public Replace upTo(int last) {
+      return new Replace(id, systemIdentifier, major, timeline, holders, Optional.of(last));
     }
 
     public boolean isIn(ClusterRecord record) {
@@ -170,6 +192,9 @@ public sealed interface RecordChange {
       }
       if (StandbyCluster.isIn(record.config())) {
         return Optional.of("the data of a standby cluster cannot be replaced");
+      }
+      if (replacesUpTo.filter(it -> record.timeline() > it).isPresent()) {
+        return Optional.of(OVERTAKEN);
       }
       return record.isPaused()
           ? Optional.empty()

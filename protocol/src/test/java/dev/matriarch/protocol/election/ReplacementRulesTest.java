@@ -99,6 +99,12 @@ class ReplacementRulesTest {
   }
 
   @Test
+  void aProposerThatMissedATimelineCannotReplaceIt() {
+    assertThat(RESTORE.upTo(3).obstacle(paused(B))).isEmpty();
+    assertThat(RESTORE.upTo(2).obstacle(paused(B))).contains(RecordChange.Replace.OVERTAKEN);
+  }
+
+  @Test
   void itNeedsAPauseAndTheData() {
     assertThat(refusal(proposes(knowing(record(5, B, 3), data("8002", ID, 1)), UPGRADE)))
         .contains("not paused");

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 /** Runs seeds on all CPUs. The result does not depend on their number. */
 public final class Runs {
   /** The default build runs the seeds below this one with the built-in election. */
-  static final int FIRST_SEEDS = 200;
+  static final int FIRST_SEEDS = 250;
 
   private static Optional<Marks> first = Optional.empty();
 

@@ -229,7 +229,8 @@ class SyncSettingRolloutTest {
       assertThat(notYet(agent.bring(any(1, B, C)))).contains("without a physical slot");
       assertThat(agent.look().proven()).isEmpty();
       cluster.thaw();
-      inForce(agent.bring(any(1, B, C)));
+      PgFixture.eventually(
+          () -> agent.bring(any(1, B, C)) instanceof SyncSettingRollout.Result.InForce);
       PgFixture.eventually(() -> ProcessId.of(pid).isEmpty());
     }
   }

@@ -21,6 +21,7 @@
     <module>simulator</module>
     <module>config</module>
     <module>persistence</module>
+    <module>postgres</module>
     <module>actors</module>
     <module>http</module>
     <module>testkit</module>
@@ -58,6 +59,9 @@
     <nullaway.version>0.14.3</nullaway.version>
     <google-java-format.version>2.0.0</google-java-format.version>
     <format.option>--dry-run</format.option>
+    <maven.test.skip>false</maven.test.skip>
+    <!-- Runs the tests without compiling them again. -->
+    <tests.compiled>${maven.test.skip}</tests.compiled>
   </properties>
 
   <dependencyManagement>
@@ -223,6 +227,7 @@
         <configuration>
           <!-- Forked, so that Error Prone gets into the compiler without JVM options for Maven itself. -->
           <fork>true</fork>
+          <skip>${tests.compiled}</skip>
           <showWarnings>true</showWarnings>
           <parameters>true</parameters>
           <compilerArgs>

@@ -9,7 +9,7 @@
     <version>${revision}</version>
   </parent>
   <artifactId>matriarch-actors</artifactId>
-  <name>Matriarch: Node, Election, Supervisor and PostgreSQL</name>
+  <name>Matriarch: Node, Election and Supervisor</name>
 
   <properties>
     <!-- So the longest ones come early, and none of them is waited for in the end. -->
@@ -31,6 +31,18 @@
       <groupId>dev.matriarch</groupId>
       <artifactId>matriarch-persistence</artifactId>
       <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.matriarch</groupId>
+      <artifactId>matriarch-postgres</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.matriarch</groupId>
+      <artifactId>matriarch-postgres</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.apache.pekko</groupId>

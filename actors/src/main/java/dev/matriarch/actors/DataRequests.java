@@ -1,12 +1,12 @@
 package dev.matriarch.actors;
 
-import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.actors.replacement.DataAcceptance;
 import dev.matriarch.actors.replacement.OwnAgent;
 import dev.matriarch.actors.restore.Restores;
 import dev.matriarch.actors.upgrade.PeerCall;
 import dev.matriarch.actors.upgrade.UpgradeLinks;
 import dev.matriarch.actors.upgrade.Upgrades;
+import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.AcceptDataRequest;

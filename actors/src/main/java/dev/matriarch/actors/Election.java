@@ -1,6 +1,6 @@
 package dev.matriarch.actors;
 
-import static dev.matriarch.actors.postgres.os.HostClock.now;
+import static dev.matriarch.postgres.os.HostClock.now;
 
 import dev.matriarch.actors.link.LeaderProbe;
 import dev.matriarch.actors.link.Peers;

@@ -1,7 +1,7 @@
 package dev.matriarch.actors;
 
-import dev.matriarch.actors.postgres.os.BlockingWork;
 import dev.matriarch.persistence.store.Store;
+import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;

@@ -1,8 +1,8 @@
 package dev.matriarch.actors;
 
 import dev.matriarch.actors.link.Peers;
-import dev.matriarch.actors.postgres.os.HostClock;
-import dev.matriarch.actors.postgres.os.Latest;
+import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.NodeView;

@@ -1,11 +1,11 @@
 package dev.matriarch.actors;
 
 import dev.matriarch.actors.link.Peers;
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.os.BlockingWork;
-import dev.matriarch.actors.postgres.os.HostClock;
-import dev.matriarch.actors.postgres.os.Latest;
 import dev.matriarch.actors.upgrade.PeerCall;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.os.BlockingWork;
+import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.election.state.ElectionEffect.Verdict;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;

@@ -1,9 +1,9 @@
 package dev.matriarch.actors;
 
-import dev.matriarch.actors.postgres.file.AgentDirectory;
-import dev.matriarch.actors.postgres.file.ScheduledRestartFile;
 import dev.matriarch.actors.schedule.RestartClock;
 import dev.matriarch.actors.schedule.SwitchoverClock;
+import dev.matriarch.postgres.file.AgentDirectory;
+import dev.matriarch.postgres.file.ScheduledRestartFile;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.RestartRequest;

@@ -1,9 +1,9 @@
 package dev.matriarch.actors;
 
-import dev.matriarch.actors.postgres.CopySpace;
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.StartCheck;
-import dev.matriarch.actors.postgres.os.BlockingWork;
+import dev.matriarch.postgres.CopySpace;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.StartCheck;
+import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.RestartPolicy;

@@ -1,14 +1,14 @@
 package dev.matriarch.actors;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.StartCheck;
-import dev.matriarch.actors.postgres.os.BlockingWork;
-import dev.matriarch.actors.postgres.process.ParameterTrial;
-import dev.matriarch.actors.postgres.process.PostgresInstallation;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.config.dynamic.SettingsReview;
 import dev.matriarch.config.dynamic.SynchronousKeys;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.StartCheck;
+import dev.matriarch.postgres.os.BlockingWork;
+import dev.matriarch.postgres.process.ParameterTrial;
+import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.election.state.ElectionEffect.Verdict;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;

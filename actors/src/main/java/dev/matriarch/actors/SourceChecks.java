@@ -1,9 +1,9 @@
 package dev.matriarch.actors;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.connection.PgConnection;
-import dev.matriarch.actors.postgres.sql.ReplicationProtocol;
-import dev.matriarch.actors.postgres.sql.SourceServer;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.sql.ReplicationProtocol;
+import dev.matriarch.postgres.sql.SourceServer;
 import dev.matriarch.protocol.model.StandbyCluster;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.record.ClusterRecord;

@@ -1,8 +1,8 @@
 package dev.matriarch.actors;
 
-import dev.matriarch.actors.postgres.os.Latest;
 import dev.matriarch.config.dynamic.EffectiveTags;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.formation.FormationView;

@@ -1,8 +1,7 @@
 package dev.matriarch.actors;
 
-import static dev.matriarch.actors.postgres.os.HostClock.now;
+import static dev.matriarch.postgres.os.HostClock.now;
 
-import dev.matriarch.actors.postgres.os.BlockingWork;
 import dev.matriarch.actors.store.FailoverWatch;
 import dev.matriarch.actors.store.FailsafeEndpoint;
 import dev.matriarch.actors.store.LeaderNote;
@@ -13,6 +12,7 @@ import dev.matriarch.actors.store.StoreFailures;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.persistence.store.Store;
 import dev.matriarch.persistence.store.StoreException;
+import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;

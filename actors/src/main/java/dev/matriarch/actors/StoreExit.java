@@ -1,10 +1,10 @@
 package dev.matriarch.actors;
 
-import static dev.matriarch.actors.postgres.os.HostClock.now;
+import static dev.matriarch.postgres.os.HostClock.now;
 
-import dev.matriarch.actors.postgres.os.BlockingWork;
-import dev.matriarch.actors.postgres.os.Latest;
 import dev.matriarch.actors.store.LeavingFile;
+import dev.matriarch.postgres.os.BlockingWork;
+import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;

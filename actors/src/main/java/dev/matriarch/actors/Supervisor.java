@@ -2,10 +2,10 @@ package dev.matriarch.actors;
 
 import dev.matriarch.actors.journal.FailoverTracker;
 import dev.matriarch.actors.journal.Journal;
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.os.HostClock;
-import dev.matriarch.actors.postgres.os.NodeInbox;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.lifecycle.NodeMachine;

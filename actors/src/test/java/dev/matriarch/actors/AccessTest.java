@@ -1,19 +1,20 @@
 package dev.matriarch.actors;
 
-import static dev.matriarch.actors.TestHost.eventually;
-import static dev.matriarch.actors.postgres.PgFixture.assertDone;
+import static dev.matriarch.postgres.PgFixture.assertDone;
+import static dev.matriarch.postgres.TestHost.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.matriarch.actors.postgres.PgFixture;
-import dev.matriarch.actors.postgres.StartCheck;
-import dev.matriarch.actors.postgres.TestInstance;
-import dev.matriarch.actors.postgres.connection.PgConnection;
-import dev.matriarch.actors.postgres.connection.ServedCertificates;
-import dev.matriarch.actors.postgres.os.HostClock;
-import dev.matriarch.actors.postgres.process.PgReload;
-import dev.matriarch.actors.postgres.sql.ReplicationProtocol;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.postgres.PgFixture;
+import dev.matriarch.postgres.StartCheck;
+import dev.matriarch.postgres.TestHost;
+import dev.matriarch.postgres.TestInstance;
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.connection.ServedCertificates;
+import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.postgres.process.PgReload;
+import dev.matriarch.postgres.sql.ReplicationProtocol;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.postgres.Outcome;

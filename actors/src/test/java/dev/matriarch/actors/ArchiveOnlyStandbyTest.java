@@ -3,8 +3,9 @@ package dev.matriarch.actors;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.matriarch.actors.postgres.TestInstance;
-import dev.matriarch.actors.postgres.TestPlace;
+import dev.matriarch.postgres.TestHost;
+import dev.matriarch.postgres.TestInstance;
+import dev.matriarch.postgres.TestPlace;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;

@@ -1,6 +1,6 @@
 package dev.matriarch.actors;
 
-import dev.matriarch.actors.postgres.os.PgCommand;
+import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -2,8 +2,9 @@ package dev.matriarch.actors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.postgres.PgFixture;
-import dev.matriarch.actors.postgres.TestVolume;
+import dev.matriarch.postgres.PgFixture;
+import dev.matriarch.postgres.TestHost;
+import dev.matriarch.postgres.TestVolume;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
 import java.nio.file.Files;

@@ -3,10 +3,11 @@ package dev.matriarch.actors;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.operation.Rebuild;
-import dev.matriarch.actors.postgres.TestPlace;
-import dev.matriarch.actors.postgres.Upstream;
-import dev.matriarch.actors.postgres.data.Rewind;
-import dev.matriarch.actors.postgres.process.RunningPostmaster;
+import dev.matriarch.postgres.TestHost;
+import dev.matriarch.postgres.TestPlace;
+import dev.matriarch.postgres.Upstream;
+import dev.matriarch.postgres.data.Rewind;
+import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;

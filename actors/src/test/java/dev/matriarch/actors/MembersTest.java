@@ -3,7 +3,7 @@ package dev.matriarch.actors;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.link.Peers;
-import dev.matriarch.actors.postgres.os.Latest;
+import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.Silence;

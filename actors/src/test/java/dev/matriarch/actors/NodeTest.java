@@ -3,11 +3,12 @@ package dev.matriarch.actors;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import dev.matriarch.actors.postgres.os.Latest;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.persistence.VoterStoreConfig;
+import dev.matriarch.postgres.TestHost;
+import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.status.NodeView;
 import java.io.IOException;
 import java.nio.file.Files;

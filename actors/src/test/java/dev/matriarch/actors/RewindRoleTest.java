@@ -1,15 +1,16 @@
 package dev.matriarch.actors;
 
-import static dev.matriarch.actors.postgres.PgFixture.assertDone;
+import static dev.matriarch.postgres.PgFixture.assertDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.operation.RefusedRewinds;
-import dev.matriarch.actors.postgres.TestPlace;
-import dev.matriarch.actors.postgres.data.Rewind;
-import dev.matriarch.actors.postgres.data.RewindLogin;
-import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.actors.upkeep.Problems;
 import dev.matriarch.actors.upkeep.RewindLoginWatch;
+import dev.matriarch.postgres.TestHost;
+import dev.matriarch.postgres.TestPlace;
+import dev.matriarch.postgres.data.Rewind;
+import dev.matriarch.postgres.data.RewindLogin;
+import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.server.Failures;
 import dev.matriarch.protocol.node.SourceRules;

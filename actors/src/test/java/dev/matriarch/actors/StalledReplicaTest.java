@@ -1,8 +1,9 @@
 package dev.matriarch.actors;
 
-import dev.matriarch.actors.postgres.PgFixture;
-import dev.matriarch.actors.postgres.TestPlace;
-import dev.matriarch.actors.postgres.file.RebuildMark;
+import dev.matriarch.postgres.PgFixture;
+import dev.matriarch.postgres.TestHost;
+import dev.matriarch.postgres.TestPlace;
+import dev.matriarch.postgres.file.RebuildMark;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.PgRole;

@@ -2,8 +2,9 @@ package dev.matriarch.actors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.postgres.TestPlace;
-import dev.matriarch.actors.postgres.file.MemberSlotsFile;
+import dev.matriarch.postgres.TestHost;
+import dev.matriarch.postgres.TestPlace;
+import dev.matriarch.postgres.file.MemberSlotsFile;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.PgRole;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.link.Peers;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.postgres.TestHost;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;

@@ -2,9 +2,10 @@ package dev.matriarch.actors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.postgres.file.IncarnationFile;
-import dev.matriarch.actors.postgres.os.HostClock;
-import dev.matriarch.actors.postgres.os.Latest;
+import dev.matriarch.postgres.TestHost;
+import dev.matriarch.postgres.file.IncarnationFile;
+import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;

@@ -3,7 +3,8 @@ package dev.matriarch.actors;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.matriarch.actors.postgres.os.PgCommand;
+import dev.matriarch.postgres.TestHost;
+import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.io.IOException;
 import java.nio.file.Files;

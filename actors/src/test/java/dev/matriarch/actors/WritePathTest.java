@@ -2,8 +2,9 @@ package dev.matriarch.actors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.postgres.FrozenDisk;
-import dev.matriarch.actors.postgres.process.RunningPostmaster;
+import dev.matriarch.postgres.FrozenDisk;
+import dev.matriarch.postgres.TestHost;
+import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;

@@ -1,6 +1,6 @@
 package dev.matriarch.deploy;
 
-import static dev.matriarch.actors.postgres.os.HostClock.now;
+import static dev.matriarch.postgres.os.HostClock.now;
 
 import dev.matriarch.protocol.operator.AgentRestartRules;
 import dev.matriarch.protocol.operator.OperatorAnswer;

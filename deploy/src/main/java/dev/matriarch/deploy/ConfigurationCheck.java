@@ -1,10 +1,5 @@
 package dev.matriarch.deploy;
 
-import dev.matriarch.actors.postgres.conf.HbaCheck;
-import dev.matriarch.actors.postgres.process.ParameterTrial;
-import dev.matriarch.actors.postgres.process.PgBinaries;
-import dev.matriarch.actors.postgres.process.PgVersion;
-import dev.matriarch.actors.postgres.sync.SyncVersions;
 import dev.matriarch.config.SettingsWarnings;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.EffectiveParameters;
@@ -12,6 +7,11 @@ import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.source.ConfigurationSource;
 import dev.matriarch.config.source.PrintedConfiguration;
 import dev.matriarch.config.takeover.Takeover;
+import dev.matriarch.postgres.conf.HbaCheck;
+import dev.matriarch.postgres.process.ParameterTrial;
+import dev.matriarch.postgres.process.PgBinaries;
+import dev.matriarch.postgres.process.PgVersion;
+import dev.matriarch.postgres.sync.SyncVersions;
 import java.util.List;
 import java.util.stream.Stream;
 import picocli.CommandLine;

@@ -1,6 +1,5 @@
 package dev.matriarch.deploy;
 
-import dev.matriarch.actors.postgres.os.PosixCalls;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.source.ConfigurationSource;
 import dev.matriarch.config.yaml.Findings;
@@ -19,6 +18,7 @@ import dev.matriarch.deploy.doctor.HostChecks;
 import dev.matriarch.deploy.doctor.MemberAgents;
 import dev.matriarch.deploy.doctor.MemberReport;
 import dev.matriarch.deploy.tls.AgentTls;
+import dev.matriarch.postgres.os.PosixCalls;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;

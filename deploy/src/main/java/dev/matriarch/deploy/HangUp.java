@@ -3,7 +3,7 @@ package dev.matriarch.deploy;
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
-import dev.matriarch.actors.postgres.os.PosixCalls;
+import dev.matriarch.postgres.os.PosixCalls;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;

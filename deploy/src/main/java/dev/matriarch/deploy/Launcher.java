@@ -1,12 +1,12 @@
 package dev.matriarch.deploy;
 
-import static dev.matriarch.actors.postgres.os.PosixCalls.call;
-import static dev.matriarch.actors.postgres.os.PosixCalls.function;
+import static dev.matriarch.postgres.os.PosixCalls.call;
+import static dev.matriarch.postgres.os.PosixCalls.function;
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
-import dev.matriarch.actors.postgres.os.PgCommand;
-import dev.matriarch.actors.postgres.os.Priority;
+import dev.matriarch.postgres.os.PgCommand;
+import dev.matriarch.postgres.os.Priority;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;

@@ -1,7 +1,5 @@
 package dev.matriarch.deploy;
 
-import dev.matriarch.actors.postgres.connection.PgConnection;
-import dev.matriarch.actors.postgres.os.Latest;
 import dev.matriarch.actors.store.LeavingFile;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
@@ -10,6 +8,8 @@ import dev.matriarch.config.source.ConfigurationSource;
 import dev.matriarch.config.yaml.Problem;
 import dev.matriarch.deploy.tls.Expiry;
 import dev.matriarch.http.RestPort;
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.store.leaving.Attempt;
 import dev.matriarch.protocol.store.leaving.LeavingNote;
 import java.io.IOException;

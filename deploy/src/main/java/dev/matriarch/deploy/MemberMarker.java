@@ -1,8 +1,8 @@
 package dev.matriarch.deploy;
 
-import dev.matriarch.actors.postgres.file.AgentDirectory;
-import dev.matriarch.actors.postgres.file.DurableFiles;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.postgres.file.AgentDirectory;
+import dev.matriarch.postgres.file.DurableFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

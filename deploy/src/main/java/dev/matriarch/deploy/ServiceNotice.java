@@ -1,14 +1,14 @@
 package dev.matriarch.deploy;
 
-import static dev.matriarch.actors.postgres.os.PosixCalls.call;
-import static dev.matriarch.actors.postgres.os.PosixCalls.function;
+import static dev.matriarch.postgres.os.PosixCalls.call;
+import static dev.matriarch.postgres.os.PosixCalls.function;
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 
-import dev.matriarch.actors.postgres.os.PosixCalls;
+import dev.matriarch.postgres.os.PosixCalls;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;

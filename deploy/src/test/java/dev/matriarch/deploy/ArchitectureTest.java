@@ -22,7 +22,7 @@ class ArchitectureTest {
   /** Each module may use those before it. */
   private static final List<String> MODULES =
       List.of(
-          "protocol", "simulator", "config", "persistence", "actors", "http", "testkit", "deploy");
+          "protocol", "simulator", "config", "persistence", "postgres", "actors", "http", "testkit", "deploy");
 
   /** The words that say nothing about what a class is. */
   static final List<String> EMPTY_WORDS =
@@ -159,10 +159,10 @@ class ArchitectureTest {
   }
 
   @Test
-  void pekkoIsKnownFromThePersistenceOn() {
+  void protocolConfigurationAndPostgresDoNotUsePekko() {
     noClasses()
         .that()
-        .resideInAnyPackage(PROTOCOL, packageOf("config"))
+        .resideInAnyPackage(PROTOCOL, packageOf("config"), packageOf("postgres"))
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage(PEKKO, "scala..")
@@ -201,7 +201,7 @@ class ArchitectureTest {
                     (it.getTargetOwner().getSimpleName() + "." + it.getName()).matches(methods))
                 .map(it -> it.getOriginOwner().getName()))
         .isNotEmpty()
-        .allMatch(it -> it.matches("dev\\.matriarch\\.actors\\.(%s)".formatted(callers)));
+        .allMatch(it -> it.matches("dev\\.matriarch\\.(actors\\.)?(%s)".formatted(callers)));
   }
 
   @Test

@@ -1,6 +1,6 @@
 package dev.matriarch.actors.address;
 
-import dev.matriarch.actors.postgres.os.PosixCalls;
+import dev.matriarch.postgres.os.PosixCalls;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;

@@ -1,9 +1,9 @@
 package dev.matriarch.actors.address;
 
-import dev.matriarch.actors.postgres.guardian.GuardianClock;
-import dev.matriarch.actors.postgres.os.HostClock;
-import dev.matriarch.actors.postgres.os.NodeInbox;
 import dev.matriarch.actors.upkeep.Problems;
+import dev.matriarch.postgres.guardian.GuardianClock;
+import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import java.net.InetAddress;

@@ -1,7 +1,7 @@
 package dev.matriarch.actors.backup;
 
-import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.upkeep.Problems;
+import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.protocol.backup.BackupText;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.operator.OperatorAnswer;

@@ -1,10 +1,10 @@
 package dev.matriarch.actors.backup;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.file.OwnedFile;
-import dev.matriarch.actors.postgres.file.SecretFile;
-import dev.matriarch.actors.postgres.os.OsUser;
-import dev.matriarch.actors.postgres.os.PgCommand;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.file.OwnedFile;
+import dev.matriarch.postgres.file.SecretFile;
+import dev.matriarch.postgres.os.OsUser;
+import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.protocol.backup.Stanza;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.timeline.TimelineHistory;

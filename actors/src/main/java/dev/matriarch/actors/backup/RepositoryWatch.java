@@ -1,9 +1,9 @@
 package dev.matriarch.actors.backup;
 
-import dev.matriarch.actors.postgres.connection.PgConnection;
-import dev.matriarch.actors.postgres.file.ArchiveQueue;
-import dev.matriarch.actors.postgres.file.TimelineFiles;
-import dev.matriarch.actors.postgres.sql.Archiver;
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.file.ArchiveQueue;
+import dev.matriarch.postgres.file.TimelineFiles;
+import dev.matriarch.postgres.sql.Archiver;
 import dev.matriarch.protocol.backup.BackupRules;
 import dev.matriarch.protocol.backup.Lineage;
 import dev.matriarch.protocol.backup.Stanza;

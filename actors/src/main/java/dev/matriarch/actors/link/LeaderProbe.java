@@ -1,6 +1,6 @@
 package dev.matriarch.actors.link;
 
-import static dev.matriarch.actors.postgres.os.HostClock.now;
+import static dev.matriarch.postgres.os.HostClock.now;
 
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.Evidence;

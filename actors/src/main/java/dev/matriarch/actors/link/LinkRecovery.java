@@ -1,6 +1,6 @@
 package dev.matriarch.actors.link;
 
-import dev.matriarch.actors.postgres.os.PeerConnections;
+import dev.matriarch.postgres.os.PeerConnections;
 import dev.matriarch.protocol.model.Endpoint;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,10 +1,10 @@
 package dev.matriarch.actors.operation;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.connection.PgConnection;
-import dev.matriarch.actors.postgres.os.BlockingWork;
-import dev.matriarch.actors.postgres.os.NodeInbox;
-import dev.matriarch.actors.postgres.sql.Checkpoint;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.os.BlockingWork;
+import dev.matriarch.postgres.os.NodeInbox;
+import dev.matriarch.postgres.sql.Checkpoint;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.sql.SQLException;

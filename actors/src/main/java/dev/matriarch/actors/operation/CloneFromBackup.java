@@ -1,13 +1,13 @@
 package dev.matriarch.actors.operation;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.Remains;
-import dev.matriarch.actors.postgres.connection.PgConnection;
-import dev.matriarch.actors.postgres.data.ReplicaScript;
-import dev.matriarch.actors.postgres.guardian.Guardian;
-import dev.matriarch.actors.postgres.process.PostgresInstallation.Tools;
-import dev.matriarch.actors.postgres.process.RunningPostmaster;
 import dev.matriarch.config.settings.ReplicaMethod;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.Remains;
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.data.ReplicaScript;
+import dev.matriarch.postgres.guardian.Guardian;
+import dev.matriarch.postgres.process.PostgresInstallation.Tools;
+import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.timeline.RestoreLimit;

@@ -1,6 +1,6 @@
 package dev.matriarch.actors.operation;
 
-import dev.matriarch.actors.postgres.os.NodeInbox;
+import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.node.state.Operation;

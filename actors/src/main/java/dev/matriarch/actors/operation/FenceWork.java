@@ -1,16 +1,16 @@
 package dev.matriarch.actors.operation;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.Upstream;
-import dev.matriarch.actors.postgres.UpstreamConnection;
-import dev.matriarch.actors.postgres.fence.FetchWal;
-import dev.matriarch.actors.postgres.fence.StandbyFence;
-import dev.matriarch.actors.postgres.file.PgPass;
-import dev.matriarch.actors.postgres.guardian.Guardian;
-import dev.matriarch.actors.postgres.process.PgBinaries;
-import dev.matriarch.actors.postgres.process.PgStart;
-import dev.matriarch.actors.postgres.process.PostgresInstallation;
-import dev.matriarch.actors.postgres.process.PostgresInstallation.Tools;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.Upstream;
+import dev.matriarch.postgres.UpstreamConnection;
+import dev.matriarch.postgres.fence.FetchWal;
+import dev.matriarch.postgres.fence.StandbyFence;
+import dev.matriarch.postgres.file.PgPass;
+import dev.matriarch.postgres.guardian.Guardian;
+import dev.matriarch.postgres.process.PgBinaries;
+import dev.matriarch.postgres.process.PgStart;
+import dev.matriarch.postgres.process.PostgresInstallation;
+import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
 import dev.matriarch.protocol.model.Position;

@@ -1,12 +1,12 @@
 package dev.matriarch.actors.operation;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.ServerFiles;
-import dev.matriarch.actors.postgres.conf.ConfPlace;
-import dev.matriarch.actors.postgres.conf.PgConf;
-import dev.matriarch.actors.postgres.os.HostClock;
-import dev.matriarch.actors.postgres.process.PgReload;
 import dev.matriarch.config.dynamic.EffectiveParameters;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.ServerFiles;
+import dev.matriarch.postgres.conf.ConfPlace;
+import dev.matriarch.postgres.conf.PgConf;
+import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.postgres.process.PgReload;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.HaView.Seal;

@@ -1,6 +1,6 @@
 package dev.matriarch.actors.operation;
 
-import dev.matriarch.actors.postgres.os.BlockingWork;
+import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.protocol.node.state.Operation;
 import java.time.Duration;
 import java.util.function.Consumer;

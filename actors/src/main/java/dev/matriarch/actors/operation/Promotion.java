@@ -1,13 +1,13 @@
 package dev.matriarch.actors.operation;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.Script;
-import dev.matriarch.actors.postgres.connection.PgConnection;
-import dev.matriarch.actors.postgres.data.Promote;
-import dev.matriarch.actors.postgres.file.ArchiveQueue;
-import dev.matriarch.actors.postgres.sql.Archiver;
-import dev.matriarch.actors.postgres.sync.SyncSettingRollout;
 import dev.matriarch.config.settings.ScriptSettings;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.Script;
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.data.Promote;
+import dev.matriarch.postgres.file.ArchiveQueue;
+import dev.matriarch.postgres.sql.Archiver;
+import dev.matriarch.postgres.sync.SyncSettingRollout;
 import dev.matriarch.protocol.node.state.Decision;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;

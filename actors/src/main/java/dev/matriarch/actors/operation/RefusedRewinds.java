@@ -1,8 +1,8 @@
 package dev.matriarch.actors.operation;
 
-import dev.matriarch.actors.postgres.data.Rewind;
-import dev.matriarch.actors.postgres.data.RewindLogin;
-import dev.matriarch.actors.postgres.os.Latest;
+import dev.matriarch.postgres.data.Rewind;
+import dev.matriarch.postgres.data.RewindLogin;
+import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.node.SourceRules;
 import java.time.Duration;
 import java.util.Optional;

@@ -1,10 +1,10 @@
 package dev.matriarch.actors.operation;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.os.ProcessId;
-import dev.matriarch.actors.postgres.process.ArchiveCommands;
-import dev.matriarch.actors.postgres.process.RunningPostmaster;
-import dev.matriarch.actors.postgres.process.ServerProcesses;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.os.ProcessId;
+import dev.matriarch.postgres.process.ArchiveCommands;
+import dev.matriarch.postgres.process.RunningPostmaster;
+import dev.matriarch.postgres.process.ServerProcesses;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.PgState;

@@ -1,13 +1,13 @@
 package dev.matriarch.actors.operation;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.Script;
-import dev.matriarch.actors.postgres.os.NodeInbox;
-import dev.matriarch.actors.postgres.process.ControlData;
-import dev.matriarch.actors.postgres.process.DrainingStop;
-import dev.matriarch.actors.postgres.process.PgStop;
-import dev.matriarch.actors.postgres.process.RunningPostmaster;
 import dev.matriarch.config.settings.ScriptSettings;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.Script;
+import dev.matriarch.postgres.os.NodeInbox;
+import dev.matriarch.postgres.process.ControlData;
+import dev.matriarch.postgres.process.DrainingStop;
+import dev.matriarch.postgres.process.PgStop;
+import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.lifecycle.state.server.StopMode;

@@ -1,16 +1,16 @@
 package dev.matriarch.actors.operation;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.Upstream;
-import dev.matriarch.actors.postgres.conf.PgConf;
-import dev.matriarch.actors.postgres.data.LastSegment;
-import dev.matriarch.actors.postgres.data.RewindLogin;
-import dev.matriarch.actors.postgres.file.TimelineFiles;
-import dev.matriarch.actors.postgres.guardian.Guardian;
-import dev.matriarch.actors.postgres.os.HostClock;
-import dev.matriarch.actors.postgres.process.ControlData;
-import dev.matriarch.actors.postgres.sql.SourceServer;
 import dev.matriarch.config.settings.ReplicaMethod;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.Upstream;
+import dev.matriarch.postgres.conf.PgConf;
+import dev.matriarch.postgres.data.LastSegment;
+import dev.matriarch.postgres.data.RewindLogin;
+import dev.matriarch.postgres.file.TimelineFiles;
+import dev.matriarch.postgres.guardian.Guardian;
+import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.postgres.process.ControlData;
+import dev.matriarch.postgres.sql.SourceServer;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.model.NodeId;

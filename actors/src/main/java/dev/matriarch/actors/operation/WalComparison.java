@@ -1,11 +1,11 @@
 package dev.matriarch.actors.operation;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.Upstream;
-import dev.matriarch.actors.postgres.connection.PgConnection;
-import dev.matriarch.actors.postgres.process.ControlData;
-import dev.matriarch.actors.postgres.sql.RemovedWal;
-import dev.matriarch.actors.postgres.sql.ReplicationProtocol;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.Upstream;
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.process.ControlData;
+import dev.matriarch.postgres.sql.RemovedWal;
+import dev.matriarch.postgres.sql.ReplicationProtocol;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;

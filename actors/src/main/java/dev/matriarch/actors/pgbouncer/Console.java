@@ -1,8 +1,8 @@
 package dev.matriarch.actors.pgbouncer;
 
-import dev.matriarch.actors.postgres.os.PgCommand;
-import dev.matriarch.actors.postgres.os.Priority;
-import dev.matriarch.actors.postgres.process.PostgresInstallation.Tools;
+import dev.matriarch.postgres.os.PgCommand;
+import dev.matriarch.postgres.os.Priority;
+import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import java.io.File;
 import java.io.IOException;
 import java.io.InterruptedIOException;

@@ -1,9 +1,9 @@
 package dev.matriarch.actors.pgbouncer;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.os.HostClock;
-import dev.matriarch.actors.postgres.process.PostgresInstallation;
-import dev.matriarch.actors.postgres.process.PostgresInstallation.Tools;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.postgres.process.PostgresInstallation;
+import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.pooler.PoolerAction;
 import dev.matriarch.protocol.pooler.PoolerResult;

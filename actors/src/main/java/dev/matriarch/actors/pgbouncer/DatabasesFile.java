@@ -1,9 +1,9 @@
 package dev.matriarch.actors.pgbouncer;
 
-import dev.matriarch.actors.postgres.file.DurableFiles;
-import dev.matriarch.actors.postgres.file.FileOwner;
-import dev.matriarch.actors.postgres.os.OsUser;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.postgres.file.DurableFiles;
+import dev.matriarch.postgres.file.FileOwner;
+import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.protocol.model.Endpoint;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

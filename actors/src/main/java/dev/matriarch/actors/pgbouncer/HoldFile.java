@@ -1,7 +1,7 @@
 package dev.matriarch.actors.pgbouncer;
 
-import dev.matriarch.actors.postgres.os.HostClock;
-import dev.matriarch.actors.postgres.os.Priority;
+import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.postgres.os.Priority;
 import java.io.File;
 import java.io.IOException;
 import java.math.BigDecimal;

@@ -1,9 +1,9 @@
 package dev.matriarch.actors.pgbouncer;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.os.HostClock;
-import dev.matriarch.actors.postgres.os.NodeInbox;
 import dev.matriarch.actors.upkeep.Problems;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.protocol.lifecycle.PoolerView;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;

@@ -1,8 +1,8 @@
 package dev.matriarch.actors.replacement;
 
-import dev.matriarch.actors.postgres.data.DirectorySwap;
-import dev.matriarch.actors.postgres.data.MoveAside;
-import dev.matriarch.actors.postgres.process.PgVersion;
+import dev.matriarch.postgres.data.DirectorySwap;
+import dev.matriarch.postgres.data.MoveAside;
+import dev.matriarch.postgres.process.PgVersion;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;

@@ -1,9 +1,9 @@
 package dev.matriarch.actors.replacement;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.os.BlockingWork;
-import dev.matriarch.actors.postgres.os.Latest;
-import dev.matriarch.actors.postgres.process.PostgresInstallation;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.os.BlockingWork;
+import dev.matriarch.postgres.os.Latest;
+import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.AcceptDataPolicy;

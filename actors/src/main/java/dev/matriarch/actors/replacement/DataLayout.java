@@ -1,9 +1,9 @@
 package dev.matriarch.actors.replacement;
 
-import dev.matriarch.actors.postgres.data.DirectorySwap;
-import dev.matriarch.actors.postgres.data.LinkedDirectory;
-import dev.matriarch.actors.postgres.file.DurableFiles;
-import dev.matriarch.actors.postgres.os.ShortLines;
+import dev.matriarch.postgres.data.DirectorySwap;
+import dev.matriarch.postgres.data.LinkedDirectory;
+import dev.matriarch.postgres.file.DurableFiles;
+import dev.matriarch.postgres.os.ShortLines;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package dev.matriarch.actors.replacement;
 
-import dev.matriarch.actors.postgres.data.LinkedDirectory;
-import dev.matriarch.actors.postgres.data.MoveAside;
+import dev.matriarch.postgres.data.LinkedDirectory;
+import dev.matriarch.postgres.data.MoveAside;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

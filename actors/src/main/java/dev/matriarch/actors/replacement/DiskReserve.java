@@ -1,6 +1,6 @@
 package dev.matriarch.actors.replacement;
 
-import dev.matriarch.actors.postgres.file.DurableFiles;
+import dev.matriarch.postgres.file.DurableFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package dev.matriarch.actors.replacement;
 
-import dev.matriarch.actors.postgres.os.NodeInbox;
+import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.OperatorRequest;

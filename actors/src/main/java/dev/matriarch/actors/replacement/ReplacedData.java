@@ -1,9 +1,9 @@
 package dev.matriarch.actors.replacement;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.data.MoveAside;
-import dev.matriarch.actors.postgres.process.RunningPostmaster;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.data.MoveAside;
+import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.protocol.operator.AcceptDataPolicy;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.NodeView;

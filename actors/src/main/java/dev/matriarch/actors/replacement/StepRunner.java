@@ -1,7 +1,7 @@
 package dev.matriarch.actors.replacement;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.os.HostClock;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.operator.request.SettingsRequest;
 import dev.matriarch.protocol.procedure.Action;
 import dev.matriarch.protocol.procedure.Steps;

@@ -1,12 +1,12 @@
 package dev.matriarch.actors.replacement;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.connection.PgConnection;
-import dev.matriarch.actors.postgres.connection.Sql;
-import dev.matriarch.actors.postgres.file.ArchiveQueue;
-import dev.matriarch.actors.postgres.os.Standstill;
-import dev.matriarch.actors.postgres.process.ArchiveCommands;
-import dev.matriarch.actors.postgres.process.RunningPostmaster;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.connection.Sql;
+import dev.matriarch.postgres.file.ArchiveQueue;
+import dev.matriarch.postgres.os.Standstill;
+import dev.matriarch.postgres.process.ArchiveCommands;
+import dev.matriarch.postgres.process.RunningPostmaster;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -1,11 +1,11 @@
 package dev.matriarch.actors.restore;
 
-import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.replacement.CloneSite;
 import dev.matriarch.actors.replacement.DataLayout;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.actors.upgrade.MemberFacts;
 import dev.matriarch.actors.upgrade.UpgradeLinks;
+import dev.matriarch.postgres.PostgresHost;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

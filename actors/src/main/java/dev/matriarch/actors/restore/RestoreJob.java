@@ -1,10 +1,10 @@
 package dev.matriarch.actors.restore;
 
-import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.replacement.OwnAgent;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.actors.replacement.StepFile;
 import dev.matriarch.actors.replacement.StepRunner;
+import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.protocol.operator.request.BackupRequest;
 import dev.matriarch.protocol.restore.RestoreState;
 import dev.matriarch.protocol.restore.RestoreSteps;

@@ -1,12 +1,12 @@
 package dev.matriarch.actors.restore;
 
 import dev.matriarch.actors.backup.PgBackRest;
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.data.MoveAside;
-import dev.matriarch.actors.postgres.process.ControlData;
-import dev.matriarch.actors.postgres.process.ControlFile;
-import dev.matriarch.actors.postgres.process.PostgresInstallation;
 import dev.matriarch.actors.replacement.StepFailure;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.data.MoveAside;
+import dev.matriarch.postgres.process.ControlData;
+import dev.matriarch.postgres.process.ControlFile;
+import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.backup.BackupRules;
 import dev.matriarch.protocol.backup.Lineage;
 import dev.matriarch.protocol.backup.Stanza;

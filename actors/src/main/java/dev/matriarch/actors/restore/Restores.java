@@ -1,16 +1,16 @@
 package dev.matriarch.actors.restore;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.file.GenerationFile;
-import dev.matriarch.actors.postgres.os.BlockingWork;
-import dev.matriarch.actors.postgres.process.ControlFile;
 import dev.matriarch.actors.replacement.OwnAgent;
 import dev.matriarch.actors.replacement.ReplacedData;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.actors.replacement.StepFile;
 import dev.matriarch.actors.replacement.WalSwitch;
 import dev.matriarch.actors.upgrade.UpgradeLinks;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.file.GenerationFile;
+import dev.matriarch.postgres.os.BlockingWork;
+import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
 import dev.matriarch.protocol.operator.request.RestoreRequest;

@@ -1,8 +1,8 @@
 package dev.matriarch.actors.schedule;
 
-import dev.matriarch.actors.postgres.file.ScheduledRestartFile;
-import dev.matriarch.actors.postgres.os.BlockingWork;
-import dev.matriarch.actors.postgres.os.Latest;
+import dev.matriarch.postgres.file.ScheduledRestartFile;
+import dev.matriarch.postgres.os.BlockingWork;
+import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
 import dev.matriarch.protocol.operator.ScheduleRules;

@@ -1,6 +1,6 @@
 package dev.matriarch.actors.store;
 
-import dev.matriarch.actors.postgres.os.Latest;
+import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.Silence;

@@ -1,7 +1,7 @@
 package dev.matriarch.actors.upgrade;
 
-import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.replacement.DiskReserve;
+import dev.matriarch.postgres.PostgresHost;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.matriarch.actors.upgrade;
 
-import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.replacement.StepFailure;
+import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.upgrade.UpgradePlan;

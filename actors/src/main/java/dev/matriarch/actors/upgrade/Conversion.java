@@ -1,9 +1,9 @@
 package dev.matriarch.actors.upgrade;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.os.HostClock;
-import dev.matriarch.actors.postgres.process.ControlData;
 import dev.matriarch.actors.replacement.StepFailure;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.postgres.process.ControlData;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.upgrade.UpgradePlan;

@@ -1,8 +1,8 @@
 package dev.matriarch.actors.upgrade;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.os.HostClock;
-import dev.matriarch.actors.postgres.process.PgStop;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.postgres.process.PgStop;
 import dev.matriarch.protocol.upgrade.UpgradePlan;
 import java.sql.SQLException;
 import java.time.Duration;

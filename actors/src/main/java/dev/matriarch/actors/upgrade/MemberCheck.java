@@ -1,14 +1,14 @@
 package dev.matriarch.actors.upgrade;
 
-import dev.matriarch.actors.postgres.CopySpace;
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.conf.ConfPlace;
-import dev.matriarch.actors.postgres.conf.PgConf;
-import dev.matriarch.actors.postgres.file.ParameterText;
-import dev.matriarch.actors.postgres.os.PgCommand;
-import dev.matriarch.actors.postgres.process.ParameterTrial;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.config.dynamic.EffectiveParameters;
+import dev.matriarch.postgres.CopySpace;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.conf.ConfPlace;
+import dev.matriarch.postgres.conf.PgConf;
+import dev.matriarch.postgres.file.ParameterText;
+import dev.matriarch.postgres.os.PgCommand;
+import dev.matriarch.postgres.process.ParameterTrial;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.status.NodeView;
 import dev.matriarch.protocol.upgrade.UpgradePlan;

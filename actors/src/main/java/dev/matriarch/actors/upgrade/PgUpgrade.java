@@ -1,9 +1,9 @@
 package dev.matriarch.actors.upgrade;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.os.PgCommand;
-import dev.matriarch.actors.postgres.os.ShortLines;
 import dev.matriarch.actors.replacement.StepFailure;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.os.PgCommand;
+import dev.matriarch.postgres.os.ShortLines;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,15 +1,15 @@
 package dev.matriarch.actors.upgrade;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.data.DataIdentity;
-import dev.matriarch.actors.postgres.data.DirectorySwap;
-import dev.matriarch.actors.postgres.data.MoveAside;
-import dev.matriarch.actors.postgres.file.DurableFiles;
-import dev.matriarch.actors.postgres.os.NodeInbox;
-import dev.matriarch.actors.postgres.process.ControlFile;
-import dev.matriarch.actors.postgres.process.PgVersion;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.actors.replacement.StepFile;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.data.DataIdentity;
+import dev.matriarch.postgres.data.DirectorySwap;
+import dev.matriarch.postgres.data.MoveAside;
+import dev.matriarch.postgres.file.DurableFiles;
+import dev.matriarch.postgres.os.NodeInbox;
+import dev.matriarch.postgres.process.ControlFile;
+import dev.matriarch.postgres.process.PgVersion;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.PreparedUpgrade;

@@ -1,11 +1,11 @@
 package dev.matriarch.actors.upgrade;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.file.SecretFile;
-import dev.matriarch.actors.postgres.os.PgCommand;
-import dev.matriarch.actors.postgres.process.ControlData;
-import dev.matriarch.actors.postgres.process.PostgresInstallation;
 import dev.matriarch.actors.replacement.StepFailure;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.file.SecretFile;
+import dev.matriarch.postgres.os.PgCommand;
+import dev.matriarch.postgres.process.ControlData;
+import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package dev.matriarch.actors.upgrade;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.file.OwnedFile;
-import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.actors.replacement.DiskReserve;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.file.OwnedFile;
+import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.upgrade.UpgradePlan;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

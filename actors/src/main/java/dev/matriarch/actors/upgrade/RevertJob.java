@@ -1,9 +1,9 @@
 package dev.matriarch.actors.upgrade;
 
-import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.replacement.OwnAgent;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.actors.replacement.StepRunner;
+import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.protocol.upgrade.RevertSteps;
 import dev.matriarch.protocol.upgrade.RevertSteps.Work;
 import dev.matriarch.protocol.upgrade.UpgradePlan;

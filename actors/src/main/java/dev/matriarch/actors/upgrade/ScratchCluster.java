@@ -1,13 +1,13 @@
 package dev.matriarch.actors.upgrade;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.file.OwnedFile;
-import dev.matriarch.actors.postgres.file.ParameterText;
-import dev.matriarch.actors.postgres.os.PosixCalls;
-import dev.matriarch.actors.postgres.os.ProcessId;
-import dev.matriarch.actors.postgres.os.ShortLines;
-import dev.matriarch.actors.postgres.process.ServerProcesses;
 import dev.matriarch.actors.replacement.StepFailure;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.file.OwnedFile;
+import dev.matriarch.postgres.file.ParameterText;
+import dev.matriarch.postgres.os.PosixCalls;
+import dev.matriarch.postgres.os.ProcessId;
+import dev.matriarch.postgres.os.ShortLines;
+import dev.matriarch.postgres.process.ServerProcesses;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -1,8 +1,8 @@
 package dev.matriarch.actors.upgrade;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.process.ControlData;
 import dev.matriarch.actors.replacement.StepFailure;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.process.ControlData;
 import java.io.IOException;
 import java.nio.file.FileVisitOption;
 import java.nio.file.Files;

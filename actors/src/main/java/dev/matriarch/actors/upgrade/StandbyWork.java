@@ -1,12 +1,12 @@
 package dev.matriarch.actors.upgrade;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.conf.ConfPlace;
-import dev.matriarch.actors.postgres.connection.PgConnection;
-import dev.matriarch.actors.postgres.connection.Sql;
-import dev.matriarch.actors.postgres.os.HostClock;
-import dev.matriarch.actors.postgres.process.ControlFile;
 import dev.matriarch.actors.replacement.StepFailure;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.conf.ConfPlace;
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.connection.Sql;
+import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.postgres.process.ControlFile;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.upgrade.UpgradePlan;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package dev.matriarch.actors.upgrade;
 
 import dev.matriarch.actors.backup.PgBackRest;
-import dev.matriarch.actors.postgres.PostgresHost;
 import dev.matriarch.actors.replacement.OwnAgent;
 import dev.matriarch.actors.replacement.StepFailure;
+import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.protocol.operator.request.BackupRequest;
 import java.io.IOException;
 import java.sql.SQLException;

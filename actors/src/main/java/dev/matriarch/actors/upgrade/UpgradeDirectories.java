@@ -1,14 +1,14 @@
 package dev.matriarch.actors.upgrade;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.data.DirectorySwap;
-import dev.matriarch.actors.postgres.data.MoveAside;
-import dev.matriarch.actors.postgres.file.DurableFiles;
-import dev.matriarch.actors.postgres.file.FileOwner;
-import dev.matriarch.actors.postgres.file.GenerationFile;
-import dev.matriarch.actors.postgres.os.PgCommand;
 import dev.matriarch.actors.replacement.DataLayout;
 import dev.matriarch.actors.replacement.StepFailure;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.data.DirectorySwap;
+import dev.matriarch.postgres.data.MoveAside;
+import dev.matriarch.postgres.file.DurableFiles;
+import dev.matriarch.postgres.file.FileOwner;
+import dev.matriarch.postgres.file.GenerationFile;
+import dev.matriarch.postgres.os.PgCommand;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

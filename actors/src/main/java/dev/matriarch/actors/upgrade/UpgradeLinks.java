@@ -1,8 +1,8 @@
 package dev.matriarch.actors.upgrade;
 
-import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.actors.replacement.OwnAgent;
 import dev.matriarch.actors.replacement.StepFailure;
+import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package dev.matriarch.actors.upgrade;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.connection.PgConnection;
-import dev.matriarch.actors.postgres.connection.Sql;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.connection.Sql;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.ArrayList;

@@ -1,14 +1,14 @@
 package dev.matriarch.actors.upgrade;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.data.MoveAside;
-import dev.matriarch.actors.postgres.os.BlockingWork;
 import dev.matriarch.actors.replacement.NewData;
 import dev.matriarch.actors.replacement.ReplacedData;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.actors.replacement.StepFile;
 import dev.matriarch.actors.replacement.StepRunner;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.data.MoveAside;
+import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;

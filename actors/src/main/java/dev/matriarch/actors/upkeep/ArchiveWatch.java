@@ -1,13 +1,13 @@
 package dev.matriarch.actors.upkeep;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.connection.PgConnection;
-import dev.matriarch.actors.postgres.data.LastSegment;
-import dev.matriarch.actors.postgres.file.ArchiveQueue;
-import dev.matriarch.actors.postgres.os.Latest;
-import dev.matriarch.actors.postgres.process.ArchiveCommands;
-import dev.matriarch.actors.postgres.process.RunningPostmaster;
-import dev.matriarch.actors.postgres.sql.Archiver;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.data.LastSegment;
+import dev.matriarch.postgres.file.ArchiveQueue;
+import dev.matriarch.postgres.os.Latest;
+import dev.matriarch.postgres.process.ArchiveCommands;
+import dev.matriarch.postgres.process.RunningPostmaster;
+import dev.matriarch.postgres.sql.Archiver;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.ClusterRecord;

@@ -1,10 +1,10 @@
 package dev.matriarch.actors.upkeep;
 
-import dev.matriarch.actors.postgres.ConfigurationReview;
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.conf.ConfPlace;
-import dev.matriarch.actors.postgres.os.Latest;
 import dev.matriarch.config.settings.PostgresSettings;
+import dev.matriarch.postgres.ConfigurationReview;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.conf.ConfPlace;
+import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.postgres.Observation;
 import dev.matriarch.protocol.settings.DynamicSettings;

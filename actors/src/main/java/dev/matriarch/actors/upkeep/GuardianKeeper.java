@@ -1,13 +1,13 @@
 package dev.matriarch.actors.upkeep;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.guardian.Guardian;
-import dev.matriarch.actors.postgres.guardian.GuardianClock;
-import dev.matriarch.actors.postgres.guardian.GuardianLink;
-import dev.matriarch.actors.postgres.guardian.Watchdog;
-import dev.matriarch.actors.postgres.os.BlockingWork;
-import dev.matriarch.actors.postgres.os.NodeInbox;
-import dev.matriarch.actors.postgres.os.ProcessId;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.guardian.Guardian;
+import dev.matriarch.postgres.guardian.GuardianClock;
+import dev.matriarch.postgres.guardian.GuardianLink;
+import dev.matriarch.postgres.guardian.Watchdog;
+import dev.matriarch.postgres.os.BlockingWork;
+import dev.matriarch.postgres.os.NodeInbox;
+import dev.matriarch.postgres.os.ProcessId;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;

@@ -1,14 +1,14 @@
 package dev.matriarch.actors.upkeep;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.connection.PgConnection;
-import dev.matriarch.actors.postgres.file.SlotFiles;
-import dev.matriarch.actors.postgres.os.BlockingWork;
-import dev.matriarch.actors.postgres.os.Latest;
-import dev.matriarch.actors.postgres.os.NodeInbox;
-import dev.matriarch.actors.postgres.sql.LogicalSlots;
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.config.yaml.Quantity;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.file.SlotFiles;
+import dev.matriarch.postgres.os.BlockingWork;
+import dev.matriarch.postgres.os.Latest;
+import dev.matriarch.postgres.os.NodeInbox;
+import dev.matriarch.postgres.sql.LogicalSlots;
 import dev.matriarch.protocol.lifecycle.StandbyProvisions;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;

@@ -1,14 +1,14 @@
 package dev.matriarch.actors.upkeep;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.connection.PgConnection;
-import dev.matriarch.actors.postgres.file.RebuildMark;
-import dev.matriarch.actors.postgres.file.TimelineFiles;
-import dev.matriarch.actors.postgres.os.BlockingWork;
-import dev.matriarch.actors.postgres.os.NodeInbox;
-import dev.matriarch.actors.postgres.sql.Checkpoint;
-import dev.matriarch.actors.postgres.sql.MemberSlots;
-import dev.matriarch.actors.postgres.sql.Roles;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.file.RebuildMark;
+import dev.matriarch.postgres.file.TimelineFiles;
+import dev.matriarch.postgres.os.BlockingWork;
+import dev.matriarch.postgres.os.NodeInbox;
+import dev.matriarch.postgres.sql.Checkpoint;
+import dev.matriarch.postgres.sql.MemberSlots;
+import dev.matriarch.postgres.sql.Roles;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Lsn;

@@ -1,10 +1,10 @@
 package dev.matriarch.actors.upkeep;
 
-import dev.matriarch.actors.postgres.FailoverRehearsal;
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.fence.StandbyFence;
-import dev.matriarch.actors.postgres.os.NodeInbox;
-import dev.matriarch.actors.postgres.process.PostgresInstallation.Tools;
+import dev.matriarch.postgres.FailoverRehearsal;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.fence.StandbyFence;
+import dev.matriarch.postgres.os.NodeInbox;
+import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;

@@ -1,7 +1,7 @@
 package dev.matriarch.actors.upkeep;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.data.RewindLogin;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.data.RewindLogin;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.status.MemberStatus;

@@ -1,7 +1,7 @@
 package dev.matriarch.actors.upkeep;
 
-import dev.matriarch.actors.postgres.file.MemberSlotsFile;
-import dev.matriarch.actors.postgres.os.BlockingWork;
+import dev.matriarch.postgres.file.MemberSlotsFile;
+import dev.matriarch.postgres.os.BlockingWork;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;

@@ -1,8 +1,8 @@
 package dev.matriarch.actors.upkeep;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.file.ServerLogTail;
-import dev.matriarch.actors.postgres.os.NodeInbox;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.file.ServerLogTail;
+import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.Stall;

@@ -1,11 +1,11 @@
 package dev.matriarch.actors.upkeep;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.os.BlockingWork;
-import dev.matriarch.actors.postgres.os.HostClock;
-import dev.matriarch.actors.postgres.os.NodeInbox;
-import dev.matriarch.actors.postgres.sync.SyncSettingRollout;
-import dev.matriarch.actors.postgres.sync.SyncSettingWriter;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.os.BlockingWork;
+import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.postgres.os.NodeInbox;
+import dev.matriarch.postgres.sync.SyncSettingRollout;
+import dev.matriarch.postgres.sync.SyncSettingWriter;
 import dev.matriarch.protocol.lifecycle.SyncRules;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;

@@ -1,8 +1,8 @@
 package dev.matriarch.actors.upkeep;
 
 import dev.matriarch.actors.link.LeaderProbe;
-import dev.matriarch.actors.postgres.os.ProcessId;
-import dev.matriarch.actors.postgres.process.WalReceiverWakeUp;
+import dev.matriarch.postgres.os.ProcessId;
+import dev.matriarch.postgres.process.WalReceiverWakeUp;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.node.state.HaView.Seal;
 import dev.matriarch.protocol.postgres.PgState;

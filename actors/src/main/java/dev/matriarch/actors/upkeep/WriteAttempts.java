@@ -1,12 +1,12 @@
 package dev.matriarch.actors.upkeep;
 
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.file.WalDirectory;
-import dev.matriarch.actors.postgres.os.BlockingWork;
-import dev.matriarch.actors.postgres.os.Latest;
-import dev.matriarch.actors.postgres.os.NodeInbox;
-import dev.matriarch.actors.postgres.os.ProcessId;
-import dev.matriarch.actors.postgres.sql.WriteProbe;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.file.WalDirectory;
+import dev.matriarch.postgres.os.BlockingWork;
+import dev.matriarch.postgres.os.Latest;
+import dev.matriarch.postgres.os.NodeInbox;
+import dev.matriarch.postgres.os.ProcessId;
+import dev.matriarch.postgres.sql.WriteProbe;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.postgres.CommitAnswer;

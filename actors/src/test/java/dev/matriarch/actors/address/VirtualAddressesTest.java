@@ -2,9 +2,9 @@ package dev.matriarch.actors.address;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.postgres.os.HostClock;
-import dev.matriarch.actors.postgres.os.NodeInbox;
 import dev.matriarch.actors.upkeep.Problems;
+import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.server.Failures;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.matriarch.actors.ChildJvm;
-import dev.matriarch.actors.TestHost;
-import dev.matriarch.actors.postgres.os.PgCommand;
+import dev.matriarch.postgres.TestHost;
+import dev.matriarch.postgres.os.PgCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

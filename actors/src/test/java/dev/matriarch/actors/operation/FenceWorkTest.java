@@ -1,15 +1,15 @@
 package dev.matriarch.actors.operation;
 
-import static dev.matriarch.actors.postgres.PgFixture.assertDone;
+import static dev.matriarch.postgres.PgFixture.assertDone;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.TestHost;
-import dev.matriarch.actors.postgres.FailoverRehearsal;
-import dev.matriarch.actors.postgres.PostgresHost;
-import dev.matriarch.actors.postgres.os.HostClock;
-import dev.matriarch.actors.postgres.os.Latest;
 import dev.matriarch.config.SettingsLoader;
 import dev.matriarch.config.SettingsResult;
+import dev.matriarch.postgres.FailoverRehearsal;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.TestHost;
+import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.status.Rehearsal;
 import java.nio.file.Files;
 import java.util.Map;

@@ -2,13 +2,13 @@ package dev.matriarch.actors.operation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.TestHost;
-import dev.matriarch.actors.postgres.PgFixture;
-import dev.matriarch.actors.postgres.TestPlace;
-import dev.matriarch.actors.postgres.data.Rewind;
-import dev.matriarch.actors.postgres.data.RewindLogin;
-import dev.matriarch.actors.postgres.os.HostClock;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.postgres.PgFixture;
+import dev.matriarch.postgres.TestHost;
+import dev.matriarch.postgres.TestPlace;
+import dev.matriarch.postgres.data.Rewind;
+import dev.matriarch.postgres.data.RewindLogin;
+import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.lifecycle.NodeMachine;
 import dev.matriarch.protocol.lifecycle.state.LocalMember;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;

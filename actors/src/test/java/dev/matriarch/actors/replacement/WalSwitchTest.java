@@ -3,10 +3,10 @@ package dev.matriarch.actors.replacement;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.matriarch.actors.TestHost;
-import dev.matriarch.actors.postgres.TestPlace;
-import dev.matriarch.actors.postgres.file.ArchiveQueue;
-import dev.matriarch.actors.postgres.os.HostClock;
+import dev.matriarch.postgres.TestHost;
+import dev.matriarch.postgres.TestPlace;
+import dev.matriarch.postgres.file.ArchiveQueue;
+import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.nio.file.Files;
 import org.junit.jupiter.api.Tag;

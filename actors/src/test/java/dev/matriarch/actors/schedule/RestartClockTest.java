@@ -3,8 +3,8 @@ package dev.matriarch.actors.schedule;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.postgres.file.ScheduledRestartFile;
-import dev.matriarch.actors.postgres.os.Latest;
+import dev.matriarch.postgres.file.ScheduledRestartFile;
+import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.RestartRequest;
 import dev.matriarch.protocol.operator.request.RestartRequest.Conditions;

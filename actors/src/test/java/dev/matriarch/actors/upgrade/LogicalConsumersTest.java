@@ -3,7 +3,7 @@ package dev.matriarch.actors.upgrade;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.matriarch.actors.TestHost;
+import dev.matriarch.postgres.TestHost;
 import java.util.ArrayList;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

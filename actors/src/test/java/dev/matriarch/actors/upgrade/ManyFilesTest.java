@@ -3,7 +3,7 @@ package dev.matriarch.actors.upgrade;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.ChildJvm;
-import dev.matriarch.actors.postgres.TestPlace;
+import dev.matriarch.postgres.TestPlace;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,12 +1,12 @@
 package dev.matriarch.actors.upgrade;
 
-import dev.matriarch.actors.TestHost;
-import dev.matriarch.actors.postgres.TestPlace;
-import dev.matriarch.actors.postgres.TestPrograms;
-import dev.matriarch.actors.postgres.os.HostClock;
-import dev.matriarch.actors.postgres.process.PgStop;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.postgres.TestHost;
+import dev.matriarch.postgres.TestPlace;
+import dev.matriarch.postgres.TestPrograms;
+import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.postgres.process.PgStop;
 import dev.matriarch.protocol.operator.request.UpgradeRequest;
 import dev.matriarch.protocol.upgrade.UpgradePlan;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package dev.matriarch.actors.upgrade;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.matriarch.actors.postgres.process.ControlData;
+import dev.matriarch.postgres.process.ControlData;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.Position;
 import java.io.IOException;

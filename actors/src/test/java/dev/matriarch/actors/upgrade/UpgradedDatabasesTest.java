@@ -1,12 +1,12 @@
 package dev.matriarch.actors.upgrade;
 
-import static dev.matriarch.actors.postgres.PgFixture.assertDone;
+import static dev.matriarch.postgres.PgFixture.assertDone;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.matriarch.actors.TestHost;
-import dev.matriarch.actors.postgres.os.HostClock;
-import dev.matriarch.actors.postgres.process.PgVersion;
+import dev.matriarch.postgres.TestHost;
+import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.postgres.process.PgVersion;
 import java.nio.file.Files;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;

@@ -1,13 +1,14 @@
 package dev.matriarch.actors.upkeep;
 
-import static dev.matriarch.actors.upkeep.SyncScene.A;
-import static dev.matriarch.actors.upkeep.SyncScene.B;
-import static dev.matriarch.actors.upkeep.SyncScene.BOTH;
-import static dev.matriarch.actors.upkeep.SyncScene.FOR_B;
+import static dev.matriarch.postgres.sync.SyncScene.A;
+import static dev.matriarch.postgres.sync.SyncScene.B;
+import static dev.matriarch.postgres.sync.SyncScene.BOTH;
+import static dev.matriarch.postgres.sync.SyncScene.FOR_B;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.TestHost;
-import dev.matriarch.actors.postgres.sync.SyncSettingRollout;
+import dev.matriarch.postgres.TestHost;
+import dev.matriarch.postgres.sync.SyncScene;
+import dev.matriarch.postgres.sync.SyncSettingRollout;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.lifecycle.StandbyProvisions;
 import dev.matriarch.protocol.model.Lsn;

@@ -1,8 +1,8 @@
 package dev.matriarch.deploy.callback;
 
-import dev.matriarch.actors.postgres.os.OsUser;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.ScriptSettings;
+import dev.matriarch.postgres.os.OsUser;
 import dev.matriarch.protocol.callback.Hook;
 import dev.matriarch.protocol.callback.ServerLife;
 import dev.matriarch.protocol.postgres.PgRole;

@@ -1,6 +1,6 @@
 package dev.matriarch.deploy.callback;
 
-import dev.matriarch.actors.postgres.os.PgCommand;
+import dev.matriarch.postgres.os.PgCommand;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package dev.matriarch.deploy.doctor;
 
-import dev.matriarch.actors.postgres.os.PgCommand;
+import dev.matriarch.postgres.os.PgCommand;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

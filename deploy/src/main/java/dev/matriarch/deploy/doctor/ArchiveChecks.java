@@ -2,11 +2,11 @@ package dev.matriarch.deploy.doctor;
 
 import static dev.matriarch.deploy.doctor.Check.ARCHIVE;
 
-import dev.matriarch.actors.postgres.connection.PgConnection;
-import dev.matriarch.actors.postgres.connection.Sql;
-import dev.matriarch.actors.postgres.process.RunningPostmaster;
 import dev.matriarch.config.dynamic.EffectiveParameters;
 import dev.matriarch.config.settings.PostgresSettings;
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.connection.Sql;
+import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.sql.ResultSet;
 import java.sql.SQLException;

@@ -2,9 +2,9 @@ package dev.matriarch.deploy.doctor;
 
 import static dev.matriarch.deploy.doctor.Check.DIRECTORIES;
 
-import dev.matriarch.actors.postgres.NonEmpty;
-import dev.matriarch.actors.postgres.data.MoveAside;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.postgres.NonEmpty;
+import dev.matriarch.postgres.data.MoveAside;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -1,13 +1,13 @@
 package dev.matriarch.deploy.doctor;
 
-import dev.matriarch.actors.postgres.guardian.Watchdog;
-import dev.matriarch.actors.postgres.os.Priority;
-import dev.matriarch.actors.postgres.process.PostgresInstallation;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;
 import dev.matriarch.config.settings.WatchdogSettings;
 import dev.matriarch.deploy.cli.client.ClusterReport.Member;
 import dev.matriarch.deploy.tls.Credentials;
+import dev.matriarch.postgres.guardian.Watchdog;
+import dev.matriarch.postgres.os.Priority;
+import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.nio.file.Path;
 import java.time.Duration;

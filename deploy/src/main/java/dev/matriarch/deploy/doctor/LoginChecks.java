@@ -2,10 +2,10 @@ package dev.matriarch.deploy.doctor;
 
 import static dev.matriarch.deploy.doctor.Check.LOGINS;
 
-import dev.matriarch.actors.postgres.connection.PgConnection;
-import dev.matriarch.actors.postgres.process.RunningPostmaster;
-import dev.matriarch.actors.postgres.sql.ReplicationProtocol;
 import dev.matriarch.config.settings.PostgresSettings;
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.process.RunningPostmaster;
+import dev.matriarch.postgres.sql.ReplicationProtocol;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import java.sql.SQLException;
 import java.util.ArrayList;

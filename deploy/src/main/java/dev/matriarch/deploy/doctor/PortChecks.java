@@ -2,9 +2,9 @@ package dev.matriarch.deploy.doctor;
 
 import static dev.matriarch.deploy.doctor.Check.PORTS;
 
-import dev.matriarch.actors.postgres.process.RunningPostmaster;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.deploy.doctor.Finding.Status;
+import dev.matriarch.postgres.process.RunningPostmaster;
 import dev.matriarch.protocol.model.Endpoint;
 import java.io.IOException;
 import java.io.UncheckedIOException;

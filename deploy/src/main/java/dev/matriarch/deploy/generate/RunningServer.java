@@ -1,9 +1,9 @@
 package dev.matriarch.deploy.generate;
 
-import dev.matriarch.actors.postgres.connection.Sql;
-import dev.matriarch.actors.postgres.connection.UnixSocketFactory;
 import dev.matriarch.config.dynamic.ManagedParameters;
 import dev.matriarch.deploy.cli.client.CliFailure;
+import dev.matriarch.postgres.connection.Sql;
+import dev.matriarch.postgres.connection.UnixSocketFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;

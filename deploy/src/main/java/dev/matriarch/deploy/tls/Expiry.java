@@ -1,12 +1,12 @@
 package dev.matriarch.deploy.tls;
 
-import dev.matriarch.actors.postgres.connection.PgConnection;
-import dev.matriarch.actors.postgres.connection.ServedCertificates;
-import dev.matriarch.actors.postgres.process.RunningPostmaster;
 import dev.matriarch.config.pem.PemContext;
 import dev.matriarch.config.pem.PemFile;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.RestApiSettings;
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.connection.ServedCertificates;
+import dev.matriarch.postgres.process.RunningPostmaster;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 package dev.matriarch.deploy.tls;
 
-import dev.matriarch.actors.postgres.os.HostClock;
-import dev.matriarch.actors.postgres.os.Latest;
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.postgres.os.Latest;
 import java.time.Duration;
 import java.util.Optional;
 

@@ -2,7 +2,7 @@ package dev.matriarch.deploy.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.postgres.data.LastSegment;
+import dev.matriarch.postgres.data.LastSegment;
 import java.io.IOException;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -2,7 +2,6 @@ package dev.matriarch.http.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.postgres.os.Latest;
 import dev.matriarch.config.pem.ClientTls;
 import dev.matriarch.config.settings.AllowedHost;
 import dev.matriarch.config.settings.RestApiSettings;
@@ -14,6 +13,7 @@ import dev.matriarch.http.RestPort;
 import dev.matriarch.http.RestServer;
 import dev.matriarch.http.Views;
 import dev.matriarch.http.exchange.Answer;
+import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;

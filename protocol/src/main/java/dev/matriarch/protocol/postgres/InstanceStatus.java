@@ -49,7 +49,7 @@ public record InstanceStatus(
    * In recovery.
    *
    * @param timeline the newest that is known to be received or replayed. It may lag: exact is only
-   *     {@link dev.matriarch.actors.postgres.sql.ReplicationProtocol#identifySystem}
+   *     {@link dev.matriarch.postgres.sql.ReplicationProtocol#identifySystem}
    * @param received by streaming since the start, on disk; empty: nothing was streamed
    * @param replayed empty: nothing yet
    * @param replayedAt commit time of the last replayed transaction

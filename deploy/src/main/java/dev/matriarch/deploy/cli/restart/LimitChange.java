@@ -1,7 +1,7 @@
 package dev.matriarch.deploy.cli.restart;
 
-import dev.matriarch.actors.postgres.process.ControlData;
 import dev.matriarch.deploy.cli.client.ClusterReport.Member;
+import dev.matriarch.postgres.process.ControlData;
 import java.util.ArrayList;
 import java.util.List;
 

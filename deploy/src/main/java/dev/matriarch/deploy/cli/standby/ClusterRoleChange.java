@@ -1,12 +1,12 @@
 package dev.matriarch.deploy.cli.standby;
 
-import dev.matriarch.actors.postgres.data.LastSegment;
 import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.deploy.cli.client.AgentClient;
 import dev.matriarch.deploy.cli.client.CliFailure;
 import dev.matriarch.deploy.cli.client.ClusterReport;
 import dev.matriarch.deploy.cli.client.TargetCluster;
 import dev.matriarch.deploy.cli.restart.Waiting;
+import dev.matriarch.postgres.data.LastSegment;
 import dev.matriarch.protocol.model.StandbyCluster;
 import java.io.PrintWriter;
 import java.util.LinkedHashMap;

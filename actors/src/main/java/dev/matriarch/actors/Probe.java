@@ -1,0 +1,334 @@
+package dev.matriarch.actors;
+
+import dev.matriarch.config.settings.FoundingMethod;
+import dev.matriarch.postgres.NonEmpty;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.file.PidFile;
+import dev.matriarch.postgres.file.RebuildMark;
+import dev.matriarch.postgres.os.ProcessId;
+import dev.matriarch.postgres.process.ControlData;
+import dev.matriarch.postgres.process.ControlFile;
+import dev.matriarch.postgres.process.RunningPostmaster;
+import dev.matriarch.postgres.sql.StatusQuery;
+import dev.matriarch.protocol.postgres.Instance.Shutdown;
+import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.Observation;
+import dev.matriarch.protocol.postgres.Observation.Seen;
+import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.Generation;
+import dev.matriarch.protocol.timeline.TimelineOwnership;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.PostStop;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Looks at the local PostgreSQL: process, status over one open connection, or the control file of a
+ * stopped one. A look runs on a virtual thread; while one runs, a further request waits for it.
+ */
+public final class Probe {
+  private static final Logger LOG = LoggerFactory.getLogger(Probe.class);
+  private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(2);
+
+  /** What this actor reacts to. */
+  public sealed interface Command {}
+
+  /**
+   * Look now.
+   *
+   * @param epoch goes into the observation
+   * @param record the newest one that is known here
+   * @param proposed the generation ID with which this agent is having its data accepted
+   */
+  public record Look(long epoch, Optional<ClusterRecord> record, Optional<Long> proposed)
+      implements Command {}
+
+  private record Looked(Observation observation) implements Command {}
+
+  private final PostgresHost host;
+  private final StatusQuery query;
+  private boolean clearedUp;
+  private Optional<ProcessId> volumeRecordedFor = Optional.empty();
+
+  /** The generation ID that was last read from the data directory. */
+  private Optional<Long> generation = Optional.empty();
+
+  /** Of the look in progress. */
+  private Optional<Long> proposed = Optional.empty();
+
+  private Probe(PostgresHost host) {
+    this.host = host;
+    query = new StatusQuery(host::local, QUERY_TIMEOUT);
+  }
+
+  public static Behavior<Command> create(PostgresHost host, Consumer<Observation> watcher) {
+    return Behaviors.setup(context -> new Probe(host).idle(watcher));
+  }
+
+  private Behavior<Command> idle(Consumer<Observation> watcher) {
+    return Behaviors.receive(Command.class)
+        .onMessage(Look.class, look -> begin(look, watcher))
+        .onMessage(Looked.class, _ -> Behaviors.same())
+        .onSignal(PostStop.class, _ -> closed())
+        .build();
+  }
+
+  private Behavior<Command> begin(Look look, Consumer<Observation> watcher) {
+    return Behaviors.setup(context -> {
+      var self = context.getSelf();
+      Thread.ofVirtual().name("probe").start(() -> self.tell(new Looked(look(look))));
+      return looking(watcher, Optional.empty());
+    });
+  }
+
+  /** Of the requests that come meanwhile the newest is enough. */
+  private Behavior<Command> looking(Consumer<Observation> watcher, Optional<Look> next) {
+    return Behaviors.receive(Command.class)
+        .onMessage(Look.class, look -> looking(watcher, Optional.of(look)))
+        .onMessage(
+            Looked.class,
+            looked -> {
+              watcher.accept(looked.observation());
+              return next.map(it -> begin(it, watcher)).orElseGet(() -> idle(watcher));
+            })
+        .onSignal(PostStop.class, _ -> closed())
+        .build();
+  }
+
+  private Behavior<Command> closed() {
+    query.close();
+    return Behaviors.same();
+  }
+
+  /** Nothing is done to PostgreSQL before the first look has ended. */
+  private void clearUpOnce() {
+    if (clearedUp) {
+      return;
+    }
+    clearedUp = true;
+    switch (host.clearUp()) {
+      case Outcome.Done(var what) when what.isEmpty() -> {}
+      case Outcome.Done(var what) -> LOG.info("cleaning up after a killed agent: {}", what);
+      case Outcome.Failed(var reason) -> LOG.warn("{}", reason);
+    }
+  }
+
+  private Observation look(Look look) {
+    proposed = look.proposed();
+    clearUpOnce();
+    Optional<RunningPostmaster> running = Optional.empty();
+    Seen seen;
+    try {
+      if (host.resources().mark().isOf(RebuildMark.Work.FOUNDING)) {
+        return new Observation(
+            look.epoch(), noData(true), Optional.empty(), false, Optional.empty());
+      }
+      // First, so that a new ID is never reported with the state of the directory before it.
+      var unreadable = readGeneration();
+      running = RunningPostmaster.find(host.dataDir());
+      seen = seen(running, look.record());
+      if (unreadable.isPresent()) {
+        seen = withoutGeneration(seen, running.isPresent(), unreadable.get());
+      }
+    } catch (RuntimeException | Error e) {
+      // What runs must not be taken for stopped because it could not be understood.
+      var why = "could not determine the state of PostgreSQL: " + e;
+      seen =
+          running.isPresent()
+              ? new Seen.Silent(Optional.empty(), why, isPrimaryByFiles())
+              : new Seen.Unusable(why);
+    }
+    return new Observation(
+        look.epoch(),
+        seen,
+        running.map(
+            it -> new Observation.Postmaster(it.process().pid(), it.process().startTicks())),
+        running.filter(it -> it.file().status() == PidFile.Status.STOPPING).isPresent(),
+        host.incarnationFile().read().report(),
+        generation.orElse(Generation.NONE));
+  }
+
+  /** Returns why the ID could not be read. */
+  private Optional<String> readGeneration() {
+    try {
+      generation = Optional.of(host.generationFile().read());
+      return Optional.empty();
+    } catch (IOException e) {
+      return Optional.of(
+          "could not read the generation of the data: %s. Correct its permissions, or move the data directory away to have it cloned."
+              .formatted(e));
+    }
+  }
+
+  /** Data of an unknown generation is neither elected nor moved aside. */
+  private Seen withoutGeneration(Seen seen, boolean runs, String why) {
+    if (seen instanceof Seen.Down) {
+      return new Seen.Unusable(why);
+    }
+    return runs && generation.isEmpty() && !(seen instanceof Seen.Killed)
+        ? new Seen.Silent(Optional.empty(), why, isPrimaryByFiles())
+        : seen;
+  }
+
+  /** What was killed and does not go away is not asked, for it would not answer. */
+  private Seen seen(Optional<RunningPostmaster> running, Optional<ClusterRecord> record) {
+    if (RunningPostmaster.isHeld(host.dataDir())) {
+      query.close();
+      return new Seen.Killed();
+    }
+    return running.isPresent() ? running(running.get()) : stopped(record);
+  }
+
+  private void recordVolume() {
+    try {
+      host.dataVolume().record();
+    } catch (IOException e) {
+      LOG.warn("could not record the volume of the data directory: {}", e.toString());
+    }
+  }
+
+  private Seen running(RunningPostmaster postmaster) {
+    if (!volumeRecordedFor.equals(Optional.of(postmaster.process()))) {
+      volumeRecordedFor = Optional.of(postmaster.process());
+      // An observation must not wait for the agent's disk.
+      Thread.ofPlatform().daemon().name("data-volume").start(this::recordVolume);
+    }
+    return switch (query.ask()) {
+      case StatusQuery.Answer.Answered(var status) -> up(status);
+      case StatusQuery.Answer.NotAccepting _ -> starting();
+      case StatusQuery.Answer.Unreachable(var why) ->
+          postmaster.file().status() == PidFile.Status.READY ? silent(why) : starting();
+      case StatusQuery.Answer.TimedOut(var why) -> silent(why);
+    };
+  }
+
+  /** An order to promote waits in a file until all log is replayed, which can take long. */
+  private Seen up(InstanceStatus status) {
+    if (status.role() instanceof InstanceStatus.Standby) {
+      if (Files.exists(host.dataDir().resolve("promote"))) {
+        return new Seen.Promoting();
+      }
+      consistent();
+    }
+    var stuck =
+        status.role() instanceof InstanceStatus.Standby standby
+            && standby.replayPaused()
+            && host.isTooSmall();
+    return new Seen.Up(status, stuck);
+  }
+
+  /** A rebuild whose PostgreSQL took long to become consistent has left its mark. */
+  private void consistent() {
+    var mark = host.resources().mark();
+    if (mark.isOf(RebuildMark.Work.CLONE) || mark.isOf(RebuildMark.Work.REWIND)) {
+      try {
+        mark.clear();
+      } catch (IOException e) {
+        LOG.warn("could not remove the rebuild marker file: {}", e.toString());
+      }
+    }
+  }
+
+  private boolean isPrimaryByFiles() {
+    return Files.notExists(host.dataDir().resolve("standby.signal"));
+  }
+
+  private Seen starting() {
+    return new Seen.Starting(systemIdentifier(), isPrimaryByFiles());
+  }
+
+  private Seen silent(String why) {
+    return new Seen.Silent(systemIdentifier(), why, isPrimaryByFiles());
+  }
+
+  private Optional<String> systemIdentifier() {
+    return host.control() instanceof ControlData.Reading.Read(var control)
+        ? Optional.of(control.systemIdentifier())
+        : Optional.empty();
+  }
+
+  private Seen stopped(Optional<ClusterRecord> record) {
+    query.close(); // else the first answer of the next server would be the end of this connection
+    try {
+      if (!NonEmpty.is(host.dataDir())) {
+        return noData(false);
+      }
+      if (host.resources().mark().isOf(RebuildMark.Work.DISOWNED)
+          && host.control() instanceof ControlData.Reading.Read(var control)
+          && isAccepted(control, record)) {
+        host.resources().mark().clear();
+      }
+      if (host.resources().mark().isSet()) {
+        return noData(true);
+      }
+    } catch (IOException e) {
+      return new Seen.Unusable("could not read %s: %s".formatted(host.dataDir(), e));
+    }
+    return switch (host.control()) {
+      case ControlData.Reading.Unreadable(var reason) ->
+          superseded(record).orElseGet(() -> new Seen.Unusable(reason));
+      case ControlData.Reading.Read(var control) -> down(control, shutdown(control), record);
+    };
+  }
+
+  /** Data from before an upgrade is recognized although its binaries have been removed. */
+  private Optional<Seen> superseded(Optional<ClusterRecord> record) {
+    var id = generation.orElse(Generation.NONE);
+    return ControlFile.read(host.dataDir())
+        .filter(control ->
+            record.filter(it -> it.supersedes(control.systemIdentifier(), id)).isPresent())
+        .map(it -> new Seen.Down(it.systemIdentifier(), it.newest(), shutdown(it)));
+  }
+
+  private Seen noData(boolean remains) {
+    var toRestore =
+        host.agent().bootstrap().method() instanceof FoundingMethod.Command
+            && !host.resources().mark().isOf(RebuildMark.Work.RESTORED);
+    return new Seen.NoData(remains, toRestore, !host.agent().scripts().withoutLeader().isEmpty());
+  }
+
+  private Seen down(ControlData control, Shutdown shutdown, Optional<ClusterRecord> record) {
+    var newest = control.newest();
+    if (shutdown == Shutdown.STANDBY
+        || isAccepted(control, record)
+        || TimelineOwnership.isGiven(
+            host.agent().name(), newest.timeline(), host.promotionFile().read(), record)) {
+      return new Seen.Down(control.systemIdentifier(), newest, shutdown);
+    }
+    try {
+      host.resources().mark().set(RebuildMark.Work.DISOWNED, host.dataDir());
+      LOG.warn(
+          "{} ran as primary on timeline {}, for which this member was never elected; it may have"
+              + " been promoted manually. The directory will be moved aside and the member"
+              + " reinitialized from the leader.",
+          host.dataDir(),
+          newest.timeline());
+      return new Seen.NoData(true);
+    } catch (IOException e) {
+      return new Seen.Unusable("could not mark the data directory for reinitialization: " + e);
+    }
+  }
+
+  /** A base backup that was never started says "in production", as its source was. */
+  private Shutdown shutdown(ControlData control) {
+    var copied = Files.exists(host.dataDir().resolve("backup_label"));
+    if (control.state().isUncleanPrimary() && !copied) {
+      return Shutdown.PRIMARY_UNCLEAN;
+    }
+    return control.state() == ControlData.State.SHUT_DOWN && !copied
+        ? Shutdown.PRIMARY_CLEAN
+        : Shutdown.STANDBY;
+  }
+
+  private boolean isAccepted(ControlData control, Optional<ClusterRecord> record) {
+    return TimelineOwnership.isAccepted(
+        generation.orElse(Generation.NONE), control.newest().timeline(), proposed, record);
+  }
+}

@@ -1,5 +1,0 @@
-/** Stops the WAL flow of a standby. */
-@NullMarked
-package dev.matriarch.actors.postgres.fence;
-
-import org.jspecify.annotations.NullMarked;

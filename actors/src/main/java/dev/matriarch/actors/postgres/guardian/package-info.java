@@ -1,5 +1,0 @@
-/** The process that stops PostgreSQL when the lease ends, and the watchdog. */
-@NullMarked
-package dev.matriarch.actors.postgres.guardian;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** System calls, processes, threads and the clock of the host. */
-@NullMarked
-package dev.matriarch.actors.postgres.os;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Brings {@code synchronous_standby_names} into force, with proof. */
-@NullMarked
-package dev.matriarch.actors.postgres.sync;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,66 @@
+package dev.matriarch.postgres;
+
+import dev.matriarch.config.settings.PostgresSettings;
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.file.PidFile;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The operator's program that prepares a new cluster, as Patroni runs it: with the address of the
+ * server as its last argument, before there is any standby. One that fails leaves a cluster that is
+ * whole but for its work.
+ *
+ * @param words the program and its first arguments
+ */
+record FirstScript(List<String> words, PostgresSettings settings, Optional<String> osUser) {
+  private static final Logger LOG = LoggerFactory.getLogger(FirstScript.class);
+
+  /** No standby confirms a commit yet, and the script is there to write. */
+  private static final String OPTIONS =
+      "-c synchronous_commit=local -c statement_timeout=0 -c default_transaction_read_only=off";
+
+  void run() {
+    var argv = new ArrayList<>(words);
+    argv.add(url());
+    var environment = Map.of("PGPASSFILE", settings.pgpass().toString(), "PGOPTIONS", OPTIONS);
+    var program = words.getFirst();
+    var problem = new Script(argv, environment, osUser).problem(PostgresHost.LOCAL_WORK);
+    if (problem.isEmpty()) {
+      LOG.info("the post-bootstrap script {} completed", program);
+    } else {
+      LOG.error(
+          "the post-bootstrap script {} {}. The cluster was bootstrapped without it. Correct the"
+              + " script and run it manually on the primary, with the argument {}",
+          program,
+          problem.get(),
+          url());
+    }
+  }
+
+  /** By the socket, if the superuser has no password. */
+  private String url() {
+    var user = encoded(settings.superuser().username());
+    var socket =
+        PidFile.read(settings.dataDir())
+            .flatMap(PidFile::socketDir)
+            .filter(_ -> settings.useUnixSocket() || settings.superuser().password().isEmpty());
+    if (socket.isPresent()) {
+      var directory = settings.dataDir().resolve(socket.get()).toString();
+      return "postgres://%s@/postgres?host=%s&port=%d"
+          .formatted(user, encoded(directory), settings.port());
+    }
+    return "postgres://%s@%s/postgres"
+        .formatted(user, PgConnection.local(settings).server().format());
+  }
+
+  private static String encoded(String text) {
+    return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
+  }
+}

@@ -1,0 +1,257 @@
+package dev.matriarch.postgres;
+
+import dev.matriarch.config.settings.FoundingMethod;
+import dev.matriarch.config.settings.FoundingMethod.Recovery;
+import dev.matriarch.postgres.conf.ConfPlace;
+import dev.matriarch.postgres.conf.LeftRecovery;
+import dev.matriarch.postgres.conf.PgConf;
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.data.FirstLogin;
+import dev.matriarch.postgres.data.FoundingProgram;
+import dev.matriarch.postgres.data.InitDb;
+import dev.matriarch.postgres.data.TargetRecovery;
+import dev.matriarch.postgres.file.IncarnationFile;
+import dev.matriarch.postgres.file.RebuildMark;
+import dev.matriarch.postgres.guardian.Guardian;
+import dev.matriarch.postgres.process.ParameterTrial;
+import dev.matriarch.postgres.process.PostgresInstallation.Tools;
+import dev.matriarch.postgres.sql.Roles;
+import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+
+/** How a new database cluster begins on this host: empty, or out of a backup. */
+record Founding(PostgresHost host) {
+  private static final String UNFINISHED = "unfinished";
+  private static final String FAILED = "failed";
+
+  /** As many may lie beside the data directory: each can be as large as the whole backup. */
+  private static final int FAILED_MAX = 3;
+
+  /**
+   * Makes a new database cluster, unless {@link #restore} has, and starts it as primary.
+   *
+   * @param deadline end of the lease on the host's clock, milliseconds; asked at the last moment
+   * @param watching gets the guardian as soon as PostgreSQL is being started
+   */
+  Outcome initialise(DynamicSettings dynamic, LongSupplier deadline, Consumer<Guardian> watching) {
+    return host.withTools(tools -> {
+      var restored = mark().isOf(RebuildMark.Work.RESTORED);
+      var made = restored ? new Outcome.Done("restored") : empty(tools);
+      if (made instanceof Outcome.Failed) {
+        return made;
+      }
+      var started =
+          host.start(
+              tools, dynamic, new PgConf.ServerRole.Primary(), !restored, deadline, watching);
+      if (started instanceof Outcome.Failed) {
+        return started;
+      }
+      host.agent()
+          .scripts()
+          .postBootstrap()
+          .ifPresent(it -> new FirstScript(it, host.settings(), tools.user().switchTo()).run());
+      return firstRoles();
+    });
+  }
+
+  private Outcome empty(Tools tools) {
+    var moved = new Remains(host.dataDir()).moveAside(FAILED);
+    if (moved instanceof Outcome.Failed) {
+      return moved;
+    }
+    try {
+      mark().set(RebuildMark.Work.INITDB, host.dataDir());
+      var made =
+          new InitDb(
+                  tools.binaries().directory(),
+                  tools.user().switchTo(),
+                  host.dataDir(),
+                  host.agentDir(),
+                  host.settings().superuser(),
+                  host.agent().bootstrap().initdb())
+              .run(PostgresHost.LOCAL_WORK);
+      if (made instanceof Outcome.Failed) {
+        mark().clear();
+      }
+      return made;
+    } catch (IOException e) {
+      return new Outcome.Failed(
+          "could not write to the parent directory of %s: %s".formatted(host.dataDir(), e));
+    }
+  }
+
+  /** The last step of making a cluster. */
+  Outcome firstRoles() {
+    try (var connection =
+        host.local().open(PgConnection.SHORT_JOB, host.settings().pgCtlTimeout())) {
+      var ensured = Roles.ensure(connection, host.settings());
+      if (ensured instanceof Outcome.Done) {
+        mark().clear();
+      }
+      return ensured;
+    } catch (SQLException e) {
+      return new Outcome.Failed("could not create the roles: " + e.getMessage());
+    } catch (IOException e) {
+      return new Outcome.Failed("could not remove the rebuild marker file: " + e);
+    }
+  }
+
+  /**
+   * Fills the data directory by the operator's program, and recovers it up to the target. It is
+   * ready to be started as a primary then, on a timeline that nobody else has. What fails is moved
+   * aside.
+   */
+  Outcome restore(DynamicSettings dynamic) {
+    return host.withTools(tools ->
+        switch (host.agent().bootstrap().method()) {
+          case FoundingMethod.InitDb() ->
+              new Outcome.Failed("bootstrap.method has changed to initdb");
+          case FoundingMethod.Command method -> restore(tools, dynamic, method);
+        });
+  }
+
+  private Outcome restore(Tools tools, DynamicSettings dynamic, FoundingMethod.Command method) {
+    try {
+      var obstacle = obstacle(tools, method);
+      if (obstacle.isPresent()) {
+        return new Outcome.Failed(obstacle.get());
+      }
+      var moved = new Remains(host.dataDir()).moveAside(UNFINISHED);
+      if (moved instanceof Outcome.Failed) {
+        return moved;
+      }
+      mark().set(RebuildMark.Work.FOUNDING, host.dataDir());
+      var filled =
+          new FoundingProgram(method, tools.user(), host.agent().scope(), host.dataDir()).run();
+      var made = filled instanceof Outcome.Done ? recover(tools, dynamic, method) : filled;
+      return switch (made) {
+        case Outcome.Done done -> {
+          mark().set(RebuildMark.Work.RESTORED, host.dataDir());
+          yield done;
+        }
+        case Outcome.Failed cancelled when Thread.currentThread().isInterrupted() -> cancelled;
+        case Outcome.Failed(var reason) -> failed(method, reason);
+      };
+    } catch (IOException e) {
+      return new Outcome.Failed(
+          "could not run %s for %s: %s".formatted(method.name(), host.dataDir(), e));
+    }
+  }
+
+  /** What is known to go wrong is said before hours have gone into it. */
+  private Optional<String> obstacle(Tools tools, FoundingMethod.Command method) throws IOException {
+    var where = "bootstrap." + method.name();
+    if (method.words().isEmpty()) {
+      return Optional.of(where + ".command is not set, so the cluster cannot be bootstrapped");
+    }
+    if (method.recovery() instanceof Recovery.Configured(var parameters)) {
+      var refused =
+          new ParameterTrial(tools.binaries())
+              .refused(new TreeMap<>(parameters)).stream().flatMap(List::stream).findFirst();
+      if (refused.isPresent()) {
+        return refused.map(
+            it -> "%s.recovery_conf.%s: %s".formatted(where, it.name(), it.reason()));
+      }
+    }
+    var failed = failedBefore();
+    return Optional.of(failed)
+        .filter(it -> it.size() >= FAILED_MAX)
+        .map(it ->
+            "%d attempts have failed, and another could fill the disk. Inspect and remove their directories: %s. The bootstrap then resumes automatically."
+                .formatted(it.size(), it));
+  }
+
+  private List<Path> failedBefore() throws IOException {
+    var parent = host.dataDir().toAbsolutePath().getParent();
+    if (parent == null || !Files.isDirectory(parent)) {
+      return List.of();
+    }
+    var name = host.dataDir().getFileName() + ".";
+    try (var entries = Files.list(parent)) {
+      return entries
+          .filter(it -> it.getFileName().toString().startsWith(name))
+          .filter(it -> it.getFileName().toString().endsWith("." + FAILED))
+          .sorted()
+          .collect(Collectors.toList());
+    }
+  }
+
+  private Outcome failed(FoundingMethod.Command method, String reason) throws IOException {
+    var moved = new Remains(host.dataDir()).moveAside(FAILED);
+    if (moved instanceof Outcome.Done) {
+      mark().clear();
+    }
+    return new Outcome.Failed(
+        "bootstrap.%s: %s. %s. The agent retries automatically. If you correct the configuration file, restart the agent."
+            .formatted(method.name(), reason, what(moved)));
+  }
+
+  private static String what(Outcome moved) {
+    return switch (moved) {
+      case Outcome.Done(var detail) -> detail;
+      case Outcome.Failed(var reason) -> reason;
+    };
+  }
+
+  private Outcome recover(Tools tools, DynamicSettings dynamic, FoundingMethod.Command method)
+      throws IOException {
+    var recovery = recovery(tools, dynamic, method.recovery());
+    var written = host.files().write(tools, dynamic, new PgConf.ServerRole.Primary(), true);
+    if (written instanceof Outcome.Failed) {
+      return written;
+    }
+    var conf = new PgConf(ConfPlace.of(host.settings()), tools.binaries().version());
+    if (conf.unsetTargets() instanceof PgConf.Result.NotWritten(var reason)) {
+      return new Outcome.Failed(reason);
+    }
+    IncarnationFile.remove(host.dataDir()); // of whom the backup was taken from
+    var recovered =
+        new TargetRecovery(tools.binaries(), tools.user(), host.dataDir(), recovery).run();
+    return recovered instanceof Outcome.Failed
+        ? recovered
+        : new FirstLogin(
+                tools.binaries(),
+                tools.user(),
+                host.dataDir(),
+                host.agentDir(),
+                host.settings().superuser())
+            .run();
+  }
+
+  private SortedMap<String, String> recovery(
+      Tools tools, DynamicSettings dynamic, Recovery recovery) throws IOException {
+    var parameters =
+        switch (recovery) {
+          case Recovery.Configured(var configured) -> {
+            var all = new TreeMap<>(configured);
+            var usual =
+                host.files()
+                    .parameters(tools, dynamic, new PgConf.ServerRole.Primary())
+                    .getOrDefault(PgConf.RESTORE_COMMAND, "");
+            all.putIfAbsent(PgConf.RESTORE_COMMAND, usual);
+            yield all;
+          }
+          case Recovery.LeftByCommand() -> LeftRecovery.in(host.dataDir());
+          case Recovery.WithoutArchive() -> new TreeMap<String, String>();
+        };
+    // PostgreSQL demands one; it then ends where the log ends that came along.
+    parameters.putIfAbsent(PgConf.RESTORE_COMMAND, "false");
+    parameters.putIfAbsent("recovery_target_timeline", "latest");
+    return parameters;
+  }
+
+  private RebuildMark mark() {
+    return host.resources().mark();
+  }
+}

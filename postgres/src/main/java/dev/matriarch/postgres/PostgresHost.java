@@ -1,0 +1,398 @@
+package dev.matriarch.postgres;
+
+import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.config.settings.PostgresSettings;
+import dev.matriarch.postgres.conf.ConfPlace;
+import dev.matriarch.postgres.conf.PgConf;
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.data.LeftoverCleanup;
+import dev.matriarch.postgres.fence.StandbyFence;
+import dev.matriarch.postgres.file.ArchiveGapFile;
+import dev.matriarch.postgres.file.DataVolume;
+import dev.matriarch.postgres.file.GenerationFile;
+import dev.matriarch.postgres.file.IncarnationFile;
+import dev.matriarch.postgres.file.PromotionFile;
+import dev.matriarch.postgres.file.RebuildMark;
+import dev.matriarch.postgres.guardian.Guardian;
+import dev.matriarch.postgres.process.ControlData;
+import dev.matriarch.postgres.process.PgReload;
+import dev.matriarch.postgres.process.PgStart;
+import dev.matriarch.postgres.process.PgStop;
+import dev.matriarch.postgres.process.PostgresInstallation;
+import dev.matriarch.postgres.process.PostgresInstallation.Tools;
+import dev.matriarch.postgres.process.RunningPostmaster;
+import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.postgres.ReplicationSlot;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.sync.IncarnationName;
+import dev.matriarch.protocol.sync.StandbyNames;
+import dev.matriarch.protocol.timeline.RestoreLimit;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The local PostgreSQL with its settings: each lifecycle operation as one blocking call. It decides
+ * nothing.
+ *
+ * @param source of the settings in force, which change when the member's file is read again; it has
+ *     PostgreSQL
+ * @param resources where things are on this host
+ */
+public record PostgresHost(Supplier<AgentSettings> source, HostResources resources) {
+  /** Work on the local disk may take as long as it likes; a disk that hangs is not helped so. */
+  public static final Duration LOCAL_WORK = Duration.ofDays(7);
+
+  private static final Logger LOG = LoggerFactory.getLogger(PostgresHost.class);
+  private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(5);
+
+  private static final Duration IMMEDIATE_STOP_TIMEOUT = Duration.ofMillis(500);
+
+  /** All settings in force. */
+  public AgentSettings agent() {
+    return source.get();
+  }
+
+  /** Those of PostgreSQL. */
+  public PostgresSettings settings() {
+    return agent().postgresql().orElseThrow();
+  }
+
+  /** The server as superuser, with the settings in force. */
+  public PgConnection local() {
+    return PgConnection.local(settings());
+  }
+
+  ServerFiles files() {
+    var agent = agent(); // once: it may be replaced meanwhile
+    return new ServerFiles(
+        agent, agent.postgresql().orElseThrow(), resources.synchrony(), resources.members());
+  }
+
+  public Path dataDir() {
+    return settings().dataDir();
+  }
+
+  public Path agentDir() {
+    return agent().cluster().dataDir();
+  }
+
+  /** Takes away what an agent left that was killed. */
+  public Outcome clearUp() {
+    if (Files.exists(dataDir().resolve("PG_VERSION"))) {
+      try {
+        ConfPlace.of(settings()).find();
+      } catch (IOException e) {
+        return new Outcome.Failed("could not write the PostgreSQL configuration: " + e);
+      }
+    }
+    if (resources.mark().isOf(RebuildMark.Work.FOUNDING)) {
+      stop(true); // what recovers a backup ends with its agent
+    }
+    return new LeftoverCleanup(agentDir(), resources.guardian().controlDir(), settings()).remove();
+  }
+
+  public IncarnationFile incarnationFile() {
+    return new IncarnationFile(dataDir(), agent().name());
+  }
+
+  public GenerationFile generationFile() {
+    return new GenerationFile(dataDir());
+  }
+
+  public ArchiveGapFile archiveGap() {
+    return new ArchiveGapFile(resources.guardian().controlDir());
+  }
+
+  public DataVolume dataVolume() {
+    return new DataVolume(resources.guardian().controlDir(), dataDir());
+  }
+
+  public PromotionFile promotionFile() {
+    return new PromotionFile(dataDir(), agent().name());
+  }
+
+  /** See {@link Founding#initialise}. */
+  public Outcome initialise(
+      DynamicSettings dynamic, LongSupplier deadline, Consumer<Guardian> watching) {
+    return new Founding(this).initialise(dynamic, deadline, watching);
+  }
+
+  /** See {@link Founding#restore}. */
+  public Outcome restore(DynamicSettings dynamic) {
+    return new Founding(this).restore(dynamic);
+  }
+
+  /** See {@link Founding#firstRoles}. */
+  public Outcome firstRoles() {
+    return new Founding(this).firstRoles();
+  }
+
+  /**
+   * Starts in place what was the primary.
+   *
+   * @param names for whom commits wait from the first one on
+   */
+  public Outcome startPrimary(
+      DynamicSettings dynamic,
+      StandbyNames names,
+      LongSupplier deadline,
+      Consumer<Guardian> watching) {
+    return withTools(tools -> {
+      var primary = new PgConf.ServerRole.Primary();
+      if (names.count() > 0 || resources.synchrony().isOurs()) {
+        var set = resources.synchrony().beforeStart(names);
+        if (set instanceof Outcome.Failed) {
+          return set;
+        }
+      }
+      return start(tools, dynamic, primary, false, deadline, watching);
+    });
+  }
+
+  /** See {@link PgStart#rehearse}. */
+  public Outcome rehearseStart(DynamicSettings dynamic) {
+    return withTools(tools -> {
+      starting(tools, dynamic, new PgConf.ServerRole.Primary()).rehearse();
+      return new Outcome.Done("rehearsed");
+    });
+  }
+
+  public Outcome startStandby(
+      DynamicSettings dynamic, Optional<Upstream> upstream, Consumer<Guardian> watching) {
+    return withTools(tools ->
+        standby(
+            tools,
+            dynamic,
+            upstream,
+            new UpstreamConnection(this).applicationName(dynamic),
+            watching));
+  }
+
+  /** Starts as standby that streams under {@code applicationName}. */
+  public Outcome standby(
+      Tools tools,
+      DynamicSettings dynamic,
+      Optional<Upstream> upstream,
+      String applicationName,
+      Consumer<Guardian> watching) {
+    if (resources.numbers().clear() instanceof Outcome.Failed failed) {
+      return failed;
+    }
+    var role = new UpstreamConnection(this).role(dynamic, upstream, applicationName);
+    return start(tools, dynamic, role, false, () -> 0, watching);
+  }
+
+  /** Starts as a standby that replays the WAL archive, and streams from no server. */
+  public Outcome standbyOfArchive(
+      Tools tools, DynamicSettings dynamic, RestoreLimit limit, Consumer<Guardian> watching) {
+    var role = new PgConf.ServerRole.StandbyOf(Optional.empty(), Optional.empty(), limit);
+    return resources.numbers().clear() instanceof Outcome.Failed failed
+        ? failed
+        : start(tools, dynamic, role, false, () -> 0, watching);
+  }
+
+  Outcome start(
+      Tools tools,
+      DynamicSettings dynamic,
+      PgConf.ServerRole role,
+      boolean isNew,
+      LongSupplier deadline,
+      Consumer<Guardian> watching) {
+    var running = RunningPostmaster.beforeStart(dataDir());
+    if (running.isPresent()) {
+      return new Outcome.Failed(running.get());
+    }
+    var written = files().write(tools, dynamic, role, isNew);
+    if (written instanceof Outcome.Failed) {
+      return written;
+    }
+    logPaths(tools);
+    var start = starting(tools, dynamic, role);
+    var started =
+        role instanceof PgConf.ServerRole.Primary
+            ? start.asPrimary(deadline.getAsLong())
+            : start.asStandby();
+    return switch (started) {
+      case Guardian.Start.NotStarted(var reason) -> new Outcome.Failed(reason);
+      case Guardian.Start.Watching(var guardian) -> {
+        watching.accept(guardian);
+        yield switch (start.awaitReady(guardian, settings().pgCtlTimeout())) {
+          case PgStart.Readiness.Accepting() ->
+              new Outcome.Done("PostgreSQL is accepting connections");
+          case PgStart.Readiness.NotYet(var reason) -> new Outcome.Done("started; " + reason);
+          case PgStart.Readiness.Ended(var reason) -> new Outcome.Failed(reason);
+        };
+      }
+    };
+  }
+
+  /** After a major upgrade the member's file may still name the paths of the old version. */
+  public void logPaths(Tools tools) {
+    var binDir = tools.binaries().directory();
+    var configDir = ConfPlace.of(settings()).directory();
+    if (!settings().binDir().orElse(binDir).equals(binDir)
+        || !settings().configDir().equals(configDir)) {
+      LOG.info(
+          "the configured paths are for another version; PostgreSQL {} uses bin_dir {} and"
+              + " config_dir {}",
+          tools.binaries().version().major(),
+          binDir,
+          configDir);
+    }
+  }
+
+  private PgStart starting(Tools tools, DynamicSettings dynamic, PgConf.ServerRole role) {
+    files().createDirectories(tools, dynamic);
+    var parameters = files().onCommandLine(tools, dynamic, role);
+    return new PgStart(resources.guardian(), tools.binaries(), tools.user(), parameters);
+  }
+
+  public Outcome stop(boolean immediate) {
+    return immediate
+        ? new PgStop(dataDir(), PgStop.Mode.IMMEDIATE, IMMEDIATE_STOP_TIMEOUT).run()
+        : stopFast(List.of(), PgStop.DRAIN);
+  }
+
+  /**
+   * See {@link PgStop#run(List, Duration)}. After {@code pg_ctl_timeout} the shutdown becomes
+   * immediate.
+   */
+  public Outcome stopFast(List<ReplicationSlot> slots, Duration drain) {
+    var fast = new PgStop(dataDir(), PgStop.Mode.FAST, settings().pgCtlTimeout()).run(slots, drain);
+    return switch (fast) {
+      case Outcome.Done done -> done;
+      case Outcome.Failed cancelled when Thread.currentThread().isInterrupted() -> cancelled;
+      case Outcome.Failed _ ->
+          new PgStop(dataDir(), PgStop.Mode.IMMEDIATE, IMMEDIATE_STOP_TIMEOUT).run();
+    };
+  }
+
+  /** See {@link dev.matriarch.actors.operation.FirstWalFile} for a timeline that just begins. */
+  public Outcome follow(DynamicSettings dynamic, Upstream upstream, boolean begins) {
+    return follow(dynamic, upstream, new UpstreamConnection(this).applicationName(dynamic), begins);
+  }
+
+  public Outcome followUnconfirming(DynamicSettings dynamic, Upstream upstream) {
+    return follow(dynamic, upstream, IncarnationName.unconfirming(agent().name()), false);
+  }
+
+  private Outcome follow(DynamicSettings dynamic, Upstream upstream, String name, boolean begins) {
+    return withTools(tools -> {
+      var role = new UpstreamConnection(this).role(dynamic, Optional.of(upstream), name);
+      var written =
+          begins
+              ? files().writeToBegin(tools, dynamic, role)
+              : files().write(tools, dynamic, role, false);
+      return written instanceof Outcome.Failed ? written : new PgReload(dataDir()).run();
+    });
+  }
+
+  /**
+   * Changes the settings of the server that runs.
+   *
+   * @param limit for a standby
+   */
+  public Outcome configure(DynamicSettings dynamic, RestoreLimit limit) {
+    return withTools(
+        tools -> files().configure(tools, dynamic, limit, resources.reloadRequested()));
+  }
+
+  public StandbyFence.Place fencePlace(Tools tools) {
+    return new StandbyFence.Place(
+        dataDir(),
+        new PgConf(ConfPlace.of(settings()), tools.binaries().version()),
+        resources.numbers(),
+        resources.mark(),
+        this::local,
+        () -> PgConnection.localReplication(settings()));
+  }
+
+  /** Writes the configuration of a server that follows nobody. */
+  public Outcome configureFenced(DynamicSettings dynamic) {
+    return withTools(tools -> files().write(tools, dynamic, new PgConf.ServerRole.Fenced(), false));
+  }
+
+  /** See {@link ServerFiles#openArchive}. */
+  public boolean openArchive(Tools tools, DynamicSettings dynamic) {
+    return files().openArchive(tools, dynamic);
+  }
+
+  public PgStart fencedStart(Tools tools, DynamicSettings dynamic) {
+    return starting(tools, dynamic, new PgConf.ServerRole.Fenced());
+  }
+
+  /** Whether the log was written with larger limits than this standby was started with. */
+  public boolean isTooSmall() {
+    if (!(control() instanceof ControlData.Reading.Read(var control))) {
+      return false;
+    }
+    try (var connection = local().open(PgConnection.SHORT_JOB, QUERY_TIMEOUT);
+        var statement = connection.prepareStatement("SELECT current_setting(?)::int")) {
+      for (var limit : control.limits().entrySet()) {
+        statement.setString(1, limit.getKey());
+        try (var row = statement.executeQuery()) {
+          if (row.next() && row.getInt(1) < limit.getValue()) {
+            return true;
+          }
+        }
+      }
+      return false;
+    } catch (SQLException e) {
+      return false;
+    }
+  }
+
+  /** What the control file says; a started standby knows more. */
+  public ControlData.Reading control() {
+    return switch (resources.tools().find()) {
+      case PostgresInstallation.Search.Found(var tools) ->
+          ControlData.read(tools.binaries(), tools.user(), dataDir());
+      case PostgresInstallation.Search.Missing(var reason) ->
+          new ControlData.Reading.Unreadable(reason);
+    };
+  }
+
+  /** A standby accepts connections once it is consistent. */
+  public boolean isConsistent() {
+    try (var connection = local().open(PgConnection.SHORT_JOB, QUERY_TIMEOUT)) {
+      return connection.isValid(1);
+    } catch (SQLException e) {
+      return false;
+    }
+  }
+
+  /** What the programs are needed for. */
+  public interface Work {
+    Outcome with(Tools tools);
+  }
+
+  /** Does {@code work}, or says what is missing. */
+  public Outcome withTools(Work work) {
+    return with(resources.tools().find(), work);
+  }
+
+  /** As {@link #withTools}, for work that replaces the data directory by the cluster's data. */
+  public Outcome withToolsForClone(Work work) {
+    return dataVolume()
+        .obstacle()
+        .<Outcome>map(Outcome.Failed::new)
+        .orElseGet(() -> with(resources.tools().findForClone(), work));
+  }
+
+  private static Outcome with(PostgresInstallation.Search search, Work work) {
+    return switch (search) {
+      case PostgresInstallation.Search.Found(var tools) -> work.with(tools);
+      case PostgresInstallation.Search.Missing(var reason) -> new Outcome.Failed(reason);
+    };
+  }
+}

@@ -1,0 +1,360 @@
+package dev.matriarch.postgres;
+
+import dev.matriarch.config.dynamic.EffectiveParameters;
+import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.config.settings.PostgresSettings;
+import dev.matriarch.config.yaml.Quantity;
+import dev.matriarch.postgres.conf.AgentAccess;
+import dev.matriarch.postgres.conf.AskedSetting;
+import dev.matriarch.postgres.conf.ConfPlace;
+import dev.matriarch.postgres.conf.CrashSyncMethod;
+import dev.matriarch.postgres.conf.HbaDefaults;
+import dev.matriarch.postgres.conf.MemberAddresses;
+import dev.matriarch.postgres.conf.PgConf;
+import dev.matriarch.postgres.conf.RestoreCommand;
+import dev.matriarch.postgres.conf.RuntimeDirectories;
+import dev.matriarch.postgres.conf.StandbyLimits;
+import dev.matriarch.postgres.conf.SynchronizedSlots;
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.file.PgPass;
+import dev.matriarch.postgres.file.SyncSettingFile;
+import dev.matriarch.postgres.process.ArchiveCommands;
+import dev.matriarch.postgres.process.ControlData;
+import dev.matriarch.postgres.process.ParameterTrial;
+import dev.matriarch.postgres.process.PgReload;
+import dev.matriarch.postgres.process.PostgresInstallation.Tools;
+import dev.matriarch.postgres.sync.SyncSettingWriter;
+import dev.matriarch.postgres.sync.SyncVersions;
+import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.sync.SyncMode;
+import dev.matriarch.protocol.timeline.RestoreLimit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** What the agent writes for PostgreSQL: configuration, access rules and passwords. */
+public record ServerFiles(
+    AgentSettings agent,
+    PostgresSettings settings,
+    SyncSettingWriter synchrony,
+    MemberAddresses members) {
+  /** Off while a standby makes the first file of a new timeline. */
+  public static final String WAL_INIT_ZERO = "wal_init_zero";
+
+  private static final Set<String> ON_COMMAND_LINE =
+      Set.of(
+          "listen_addresses",
+          "port",
+          "cluster_name",
+          "wal_level",
+          "hot_standby",
+          "max_connections",
+          "max_wal_senders",
+          "max_prepared_transactions",
+          "max_locks_per_transaction",
+          "track_commit_timestamp",
+          "max_replication_slots",
+          "max_worker_processes",
+          "wal_log_hints");
+
+  private static final Logger LOG = LoggerFactory.getLogger(ServerFiles.class);
+
+  /** Writes them all; they take effect with the next start or reload. */
+  Outcome write(Tools tools, DynamicSettings dynamic, PgConf.ServerRole role, boolean isNew) {
+    return write(tools, dynamic, parameters(tools, dynamic, role), role, isNew);
+  }
+
+  /** For a standby that runs, and goes to a primary whose timeline just begins. */
+  Outcome writeToBegin(Tools tools, DynamicSettings dynamic, PgConf.ServerRole role) {
+    var parameters = parameters(tools, dynamic, role);
+    if (!new PgConf(ConfPlace.of(settings), tools.binaries().version())
+        .isOperators(WAL_INIT_ZERO)) {
+      parameters.putIfAbsent(WAL_INIT_ZERO, "off");
+    }
+    return write(tools, dynamic, parameters, role, false);
+  }
+
+  private Outcome write(
+      Tools tools,
+      DynamicSettings dynamic,
+      SortedMap<String, String> parameters,
+      PgConf.ServerRole role,
+      boolean isNew) {
+    var passwords = writePasswords();
+    if (passwords instanceof Outcome.Failed) {
+      return passwords;
+    }
+    var conf = new PgConf(ConfPlace.of(settings), tools.binaries().version());
+    var results =
+        List.of(
+            conf.write(parameters, role),
+            writeHba(tools, conf, dynamic, isNew),
+            conf.writeIdent(settings.pgIdent()),
+            conf.keepCopies());
+    for (var result : results) {
+      if (result instanceof PgConf.Result.NotWritten(var reason)) {
+        return new Outcome.Failed(reason);
+      }
+    }
+    return new Outcome.Done("configured");
+  }
+
+  private Outcome writePasswords() {
+    return PgPass.write(settings);
+  }
+
+  /**
+   * Writes the files of a running server, and reloads it if one has changed.
+   *
+   * @param requested forces the reload, and is cleared by it: PostgreSQL also reads certificates
+   *     and other files that the agent does not write
+   */
+  Outcome configure(
+      Tools tools, DynamicSettings dynamic, RestoreLimit limit, AtomicBoolean requested) {
+    if (writePasswords() instanceof Outcome.Failed failed) {
+      return failed;
+    }
+    var conf = new PgConf(ConfPlace.of(settings), tools.binaries().version());
+    var role =
+        conf.isStandby()
+            ? new PgConf.ServerRole.StandbyOf(Optional.empty(), Optional.empty(), limit)
+            : new PgConf.ServerRole.Primary();
+    var results =
+        List.of(
+            conf.configure(parameters(tools, dynamic, role)),
+            conf.writeHba(
+                configuredHba(dynamic),
+                needs(tools, conf, dynamic),
+                Optional.of(PgConnection.local(settings))),
+            conf.writeIdent(settings.pgIdent()),
+            conf.keepCopies());
+    var changed = false;
+    for (var result : results) {
+      switch (result) {
+        case PgConf.Result.NotWritten(var reason) -> {
+          return new Outcome.Failed(reason);
+        }
+        case PgConf.Result.Written(var its) -> changed |= its;
+      }
+    }
+    changed |= requested.getAndSet(false);
+    return changed ? new PgReload(settings.dataDir()).run() : new Outcome.Done("unchanged");
+  }
+
+  /**
+   * Lets log come from an archive again where one is configured: pg_rewind asks the server's own
+   * configuration for it, out of which a fence has taken it.
+   *
+   * @return whether there is one
+   */
+  boolean openArchive(Tools tools, DynamicSettings dynamic) {
+    var conf = new PgConf(ConfPlace.of(settings), tools.binaries().version());
+    var command =
+        EffectiveParameters.of(dynamic, settings, agent.scope()).get(PgConf.RESTORE_COMMAND);
+    var written =
+        command == null
+            ? conf.unset(PgConf.RESTORE_COMMAND)
+            : conf.set(PgConf.RESTORE_COMMAND, command);
+    return written instanceof PgConf.Result.Written && !asked(tools, conf).inForce().isEmpty();
+  }
+
+  /** See {@link RuntimeDirectories}. */
+  void createDirectories(Tools tools, DynamicSettings dynamic) {
+    var conf = new PgConf(ConfPlace.of(settings), tools.binaries().version());
+    new RuntimeDirectories(tools.binaries(), tools.user(), conf)
+        .create(EffectiveParameters.of(dynamic, settings, agent.scope()));
+  }
+
+  /**
+   * Those that an operator's own configuration must not override. A standby gets its primary's
+   * higher limits only here: the file keeps the configured ones, so a restart shows as pending.
+   */
+  SortedMap<String, String> onCommandLine(
+      Tools tools, DynamicSettings dynamic, PgConf.ServerRole role) {
+    var parameters = new TreeMap<>(parameters(tools, dynamic, role));
+    parameters.keySet().retainAll(ON_COMMAND_LINE);
+    return !(role instanceof PgConf.ServerRole.Primary)
+            && ControlData.read(tools.binaries(), tools.user(), settings.dataDir())
+                instanceof ControlData.Reading.Read(var control)
+        ? StandbyLimits.raised(parameters, control)
+        : parameters;
+  }
+
+  SortedMap<String, String> parameters(
+      Tools tools, DynamicSettings dynamic, PgConf.ServerRole role) {
+    var version = tools.binaries().version();
+    var parameters = accepted(tools, dynamic);
+    var conf = new PgConf(ConfPlace.of(settings), version);
+    CrashSyncMethod.defaults(version)
+        .forEach((name, value) -> {
+          if (!conf.isOperators(name)) {
+            parameters.putIfAbsent(name, value);
+          }
+        });
+    synchrony
+        .forConfiguration()
+        .ifPresent(it -> parameters.put(SyncSettingFile.PARAMETER, it.format()));
+    if (holdsConsumers(dynamic, conf)) {
+      parameters.putIfAbsent(SynchronizedSlots.PARAMETER, SynchronizedSlots.DERIVED);
+    }
+    return switch (role) {
+      case PgConf.ServerRole.Primary _ -> parameters;
+      case PgConf.ServerRole.Fenced _ -> cancelable(standby(tools, parameters, RestoreLimit.NONE));
+      case PgConf.ServerRole.StandbyOf(_, _, var limit) -> {
+        var asked = asked(tools, conf);
+        if (!parameters.containsKey(PgConf.RESTORE_COMMAND) && asked.mayBeOperators()) {
+          var command = asked.operators();
+          // Under a limit even an empty answer is written: it may stand for "could not ask".
+          if (!command.isEmpty() || !limit.equals(RestoreLimit.NONE)) {
+            parameters.put(PgConf.RESTORE_COMMAND, command);
+          }
+        }
+        yield cancelable(standby(tools, parameters, limit));
+      }
+    };
+  }
+
+  private static boolean holdsConsumers(DynamicSettings dynamic, PgConf conf) {
+    return dynamic.slots().holdsConsumers()
+        && dynamic.useSlots()
+        && dynamic.synchronous().mode() != SyncMode.OFF
+        && conf.version().traits().awaitsMissingSlots(conf.version().minor())
+        && !conf.isOperators(SynchronizedSlots.PARAMETER);
+  }
+
+  private static SortedMap<String, String> cancelable(SortedMap<String, String> parameters) {
+    parameters.computeIfPresent(
+        PgConf.RESTORE_COMMAND, (_, it) -> ArchiveCommands.cancelableRestore(it));
+    parameters.computeIfPresent(
+        "recovery_end_command", (_, it) -> ArchiveCommands.cancelableEnd(it));
+    return parameters;
+  }
+
+  private static AskedSetting asked(Tools tools, PgConf conf) {
+    return new AskedSetting(tools.binaries(), tools.user(), conf, PgConf.RESTORE_COMMAND);
+  }
+
+  private SortedMap<String, String> standby(
+      Tools tools, SortedMap<String, String> configured, RestoreLimit limit) {
+    if (!(ControlData.read(tools.binaries(), tools.user(), settings.dataDir())
+        instanceof ControlData.Reading.Read(var control))) {
+      if (!limit.equals(RestoreLimit.NONE)) {
+        configured.put(PgConf.RESTORE_COMMAND, ""); // nobody knows what it may have
+      }
+      return configured;
+    }
+    var ends = limit.endsFrom(control.newest().timeline());
+    if (!ends.isEmpty()) {
+      configured.computeIfPresent(
+          PgConf.RESTORE_COMMAND,
+          (_, it) -> RestoreCommand.limited(it, ends, control.walSegmentBytes()));
+    }
+    return configured;
+  }
+
+  /** What this PostgreSQL would not start with, a sentence each. */
+  List<String> refused(Tools tools, DynamicSettings dynamic) {
+    var version = tools.binaries().version();
+    var configured = EffectiveParameters.of(dynamic, settings, agent.scope(), version.traits());
+    return new ParameterTrial(tools.binaries())
+        .refused(configured).orElse(List.of()).stream()
+            .filter(it -> dynamic.parameters().containsKey(it.name()))
+            .map(it -> "postgresql.parameters.%s: %s".formatted(it.name(), it.reason()))
+            .toList();
+  }
+
+  /** Says what PostgreSQL's programs make of the settings, before they are in force. */
+  void tryOut(Tools tools, DynamicSettings dynamic) {
+    SyncVersions.problem(tools.binaries().version(), dynamic).ifPresent(LOG::warn);
+    var _ = accepted(tools, dynamic);
+  }
+
+  /** Those of the configuration; what the agent adds for the role is not in question. */
+  private SortedMap<String, String> accepted(Tools tools, DynamicSettings dynamic) {
+    var traits = tools.binaries().version().traits();
+    var configured = EffectiveParameters.of(dynamic, settings, agent.scope(), traits);
+    return tools.accepted().of(tools.binaries(), configured);
+  }
+
+  /** What is configured is the whole file, but for {@code bootstrap.pg_hba}, as with Patroni. */
+  private PgConf.Result writeHba(Tools tools, PgConf conf, DynamicSettings dynamic, boolean isNew) {
+    var configured = configuredHba(dynamic);
+    if (isNew
+        && configured.isEmpty()
+        && conf.extendHba(firstHba()) instanceof PgConf.Result.NotWritten failed) {
+      return failed;
+    }
+    return conf.writeHba(configured, needs(tools, conf, dynamic), Optional.empty());
+  }
+
+  private List<String> configuredHba(DynamicSettings dynamic) {
+    return settings.pgHba().isEmpty() ? dynamic.pgHba() : settings.pgHba();
+  }
+
+  private List<String> firstHba() {
+    if (!agent.bootstrap().pgHba().isEmpty()) {
+      return agent.bootstrap().pgHba();
+    }
+    var hosts = new TreeSet<String>();
+    agent.cluster().members().values().forEach(it -> hosts.add(it.host()));
+    hosts.add(settings.connectAddress().host());
+    return HbaDefaults.lines(settings, hosts);
+  }
+
+  /**
+   * How these settings would lock agents out, a sentence each. The dynamic {@code pg_hba} is
+   * checked also if this member's file overrides it, because another member's may not.
+   */
+  List<String> lockouts(Tools tools, DynamicSettings dynamic) {
+    var conf = new PgConf(ConfPlace.of(settings), tools.binaries().version());
+    var needs = needs(tools, conf, dynamic);
+    return Stream.of(dynamic.pgHba(), settings.pgHba())
+        .filter(it -> !it.isEmpty())
+        .flatMap(it -> AgentAccess.of(it, needs).problems().stream())
+        .distinct()
+        .map("postgresql.pg_hba: "::concat)
+        .toList();
+  }
+
+  private AgentAccess.Needs needs(Tools tools, PgConf conf, DynamicSettings dynamic) {
+    var parameters = EffectiveParameters.of(dynamic, settings, agent.scope());
+    var logins = new ArrayList<>(List.of(AgentAccess.Login.replication(settings.replication())));
+    var rewinds = settings.rewind().orElse(settings.superuser());
+    if ((settings.rewinds(dynamic) || dynamic.slots().copying().byFile())
+        && (rewinds.password().isPresent() || !rewinds.tls().isEmpty())) {
+      logins.add(AgentAccess.Login.sql(rewinds));
+    }
+    if (conf.version().traits().copiesSlots()
+        && Quantity.truth(parameters.getOrDefault("sync_replication_slots", "")).orElse(false)) {
+      logins.add(AgentAccess.Login.sql(settings.replication()));
+    }
+    var sockets = new AskedSetting(tools.binaries(), tools.user(), conf, "unix_socket_directories");
+    var tls = new AskedSetting(tools.binaries(), tools.user(), conf, "ssl");
+    return new AgentAccess.Needs(
+        settings.superuser(),
+        System.getProperty("user.name"),
+        PgConnection.local(settings).clientAddresses(),
+        logins,
+        members.get(),
+        // An abstract socket, whose name begins with @, is out of the agent's reach.
+        once(() -> sockets.with(parameters).filter(it -> it.matches("\\s*(@.*)?")).isEmpty()),
+        once(() -> tls.with(parameters).flatMap(Quantity::truth).orElse(false)));
+  }
+
+  private static BooleanSupplier once(BooleanSupplier slow) {
+    var answer = new AtomicReference<Optional<Boolean>>(Optional.empty());
+    return () ->
+        answer.updateAndGet(it -> it.or(() -> Optional.of(slow.getAsBoolean()))).orElseThrow();
+  }
+}

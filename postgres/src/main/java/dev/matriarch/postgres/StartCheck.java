@@ -1,0 +1,102 @@
+package dev.matriarch.postgres;
+
+import dev.matriarch.postgres.conf.ConfPlace;
+import dev.matriarch.postgres.conf.HbaCheck;
+import dev.matriarch.postgres.conf.PgConf;
+import dev.matriarch.postgres.process.PostgresInstallation;
+import dev.matriarch.postgres.process.PostgresInstallation.Tools;
+import dev.matriarch.postgres.process.StartTrial;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * Finds out, while the local PostgreSQL keeps running, whether it would fail to start, or refuse
+ * settings.
+ */
+public record StartCheck(PostgresHost host) {
+
+  private static final String SESSION_LIBRARIES = "session_preload_libraries";
+
+  /** Why a restart would fail; empty if no reason is known. */
+  public Optional<String> ofRestart(DynamicSettings dynamic) {
+    return host.resources()
+        .tools()
+        .found()
+        .flatMap(it -> failure(it, dynamic))
+        .or(this::invalidHba);
+  }
+
+  /**
+   * Why a change of the dynamic configuration is refused. A failure that the change does not cause
+   * is no reason: the change may be the repair.
+   */
+  public Optional<String> ofChange(DynamicSettings before, DynamicSettings after) {
+    return host.resources()
+        .tools()
+        .found()
+        .filter(_ -> !after.parameters().equals(before.parameters()))
+        .flatMap(tools ->
+            failure(tools, after)
+                .filter(it -> !failure(tools, before).equals(Optional.of(it)))
+                .map("postgresql.parameters: PostgreSQL would not start: "::concat)
+                .or(() -> missingSessionLibrary(tools, before, after)));
+  }
+
+  /** The server would start, and then refuse every login, the agent's too. */
+  private Optional<String> missingSessionLibrary(
+      Tools tools, DynamicSettings before, DynamicSettings after) {
+    return Optional.ofNullable(after.parameters().get(SESSION_LIBRARIES))
+        .filter(it -> !it.equals(before.parameters().get(SESSION_LIBRARIES)))
+        .flatMap(
+            it -> trial(tools).failure(new TreeMap<>(), Map.of("shared_preload_libraries", it)))
+        .filter(it -> it.contains("could not access file"))
+        .map(it -> "postgresql.parameters.%s: %s".formatted(SESSION_LIBRARIES, it));
+  }
+
+  private Optional<String> failure(Tools tools, DynamicSettings dynamic) {
+    var role = new PgConf.ServerRole.Primary();
+    var files = host.files();
+    return trial(tools)
+        .failure(files.parameters(tools, dynamic, role), files.onCommandLine(tools, dynamic, role));
+  }
+
+  private StartTrial trial(Tools tools) {
+    var configuration = ConfPlace.of(host.settings()).main();
+    return new StartTrial(tools.binaries(), tools.user(), host.dataDir(), configuration);
+  }
+
+  /** A running server ignores a file that it cannot parse; one that starts does not. */
+  Optional<String> invalidHba() {
+    return HbaCheck.byServer(host.local())
+        .flatMap(it -> it.stream().findFirst())
+        .map(it -> it.in("pg_hba.conf"));
+  }
+
+  /** Learns which parameters PostgreSQL refuses, and whether it is fit for the settings. */
+  public void tryParameters(DynamicSettings dynamic) {
+    if (host.resources().tools().find() instanceof PostgresInstallation.Search.Found(var tools)) {
+      host.files().tryOut(tools, dynamic);
+    }
+  }
+
+  /** What PostgreSQL would refuse of these settings, a sentence each. */
+  public List<String> refused(DynamicSettings dynamic) {
+    return host.resources().tools().find() instanceof PostgresInstallation.Search.Found(var tools)
+        ? host.files().refused(tools, dynamic)
+        : List.of();
+  }
+
+  /** How a change of the settings would lock agents out, a sentence each. */
+  public List<String> lockouts(DynamicSettings before, DynamicSettings after) {
+    if (!(host.resources().tools().find()
+        instanceof PostgresInstallation.Search.Found(var tools))) {
+      return List.of();
+    }
+    // What was wrong before does not block a change of something else.
+    var known = host.files().lockouts(tools, before);
+    return host.files().lockouts(tools, after).stream().filter(it -> !known.contains(it)).toList();
+  }
+}

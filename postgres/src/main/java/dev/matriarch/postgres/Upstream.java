@@ -1,0 +1,47 @@
+package dev.matriarch.postgres;
+
+import dev.matriarch.protocol.lifecycle.state.NodeState;
+import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.StandbyCluster;
+import dev.matriarch.protocol.timeline.RestoreLimit;
+import java.util.Optional;
+
+/**
+ * A member to stream, rewind or clone from.
+ *
+ * @param limit of what may come from the archive besides
+ * @param streams false for a standby that replays only the archive
+ * @param source present if this is not a member, but the source of a standby cluster
+ */
+public record Upstream(
+    NodeId node,
+    Endpoint postgres,
+    RestoreLimit limit,
+    boolean streams,
+    Optional<StandbyCluster> source) {
+  public Upstream(NodeId node, Endpoint postgres, RestoreLimit limit, boolean streams) {
+    this(node, postgres, limit, streams, Optional.empty());
+  }
+
+  /**
+   * The source of a standby cluster. Streaming uses all of its hosts, and other work {@code
+   * server}.
+   */
+  public static Upstream of(StandbyCluster source, Endpoint server) {
+    return new Upstream(
+        source.id(), server, RestoreLimit.NONE, !source.hosts().isEmpty(), Optional.of(source));
+  }
+
+  /** Empty if the member has not reported its address. */
+  public static Optional<Upstream> of(NodeState node, NodeId member) {
+    return node.members()
+        .addressOf(member)
+        .map(it ->
+            new Upstream(
+                member,
+                it,
+                RestoreLimit.behind(node.record()),
+                !node.readings().tags().noStream()));
+  }
+}

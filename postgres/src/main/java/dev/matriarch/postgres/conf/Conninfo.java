@@ -1,0 +1,142 @@
+package dev.matriarch.postgres.conf;
+
+import dev.matriarch.config.settings.PostgresSettings.Credentials;
+import dev.matriarch.postgres.connection.SessionSettings;
+import dev.matriarch.protocol.model.Endpoint;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * Where and how to connect by libpq. It holds no password: that is in the password file, so that
+ * neither configuration files nor process lists show it.
+ *
+ * @param applicationName what the other side knows this connection by
+ * @param passfile see {@link dev.matriarch.postgres.file.PgPass}
+ * @param options further keywords of libpq, {@code sslmode}
+ */
+public record Conninfo(
+    Endpoint host,
+    String user,
+    String applicationName,
+    Path passfile,
+    SortedMap<String, String> options) {
+  /**
+   * For programs that copy. A source whose host is gone is given up after ten seconds, since a copy
+   * that is broken off begins anew. The server waits longer: its client may be writing to a slow
+   * disk, and takes nothing meanwhile.
+   */
+  public static final SortedMap<String, String> PATIENT =
+      new TreeMap<>(
+          Map.of(
+              "connect_timeout",
+              "10",
+              "keepalives_idle",
+              "4",
+              "keepalives_interval",
+              "2",
+              "tcp_user_timeout",
+              "10000",
+              "options",
+              "-c tcp_keepalives_idle=4 -c tcp_keepalives_interval=2 -c tcp_user_timeout=60000"));
+
+  /**
+   * For a stream: both kernels end a connection over which nothing has come through for five
+   * seconds, or has been answered where nothing was to be sent. What is lost is sent again ever
+   * more rarely, so that a connection that a cut has left is of no use long after healing, and its
+   * sender holds the slot by which the standby would connect again (PostgreSQL documentation,
+   * "tcp_user_timeout"; RFC 5482).
+   */
+  public static final SortedMap<String, String> STREAM =
+      new TreeMap<>(
+          Map.of(
+              "keepalives_idle",
+              "2",
+              "keepalives_interval",
+              "1",
+              "tcp_user_timeout",
+              "5000",
+              "options",
+              "-c tcp_keepalives_idle=2 -c tcp_keepalives_interval=1 -c tcp_user_timeout=5000"));
+
+  /**
+   * @throws IllegalArgumentException if an option is a password, or its name is not a keyword
+   */
+  public Conninfo {
+    options = new TreeMap<>(options);
+    for (var keyword : options.keySet()) {
+      if (!keyword.matches("[a-z][a-z0-9_]*") || keyword.equals("password")) {
+        throw new IllegalArgumentException(
+            "'%s' is not allowed as a connection string option".formatted(keyword));
+      }
+    }
+  }
+
+  /** As a role of the configuration connects. */
+  public static Conninfo of(
+      Endpoint host,
+      Credentials role,
+      String applicationName,
+      Path passfile,
+      SortedMap<String, String> options) {
+    var all = new TreeMap<>(options);
+    all.putAll(role.tls());
+    return new Conninfo(host, role.username(), applicationName, passfile, all);
+  }
+
+  /** With these parameters set for its session. */
+  public Conninfo with(SortedMap<String, String> parameters) {
+    var all = new TreeMap<>(options);
+    all.merge("options", SessionSettings.options(parameters), (old, more) -> old + " " + more);
+    return new Conninfo(host, user, applicationName, passfile, all);
+  }
+
+  /** A single host is used whatever its role, so that it may be a standby or a proxy. */
+  public Conninfo toPrimaryAmong(List<Endpoint> hosts) {
+    if (hosts.size() < 2) {
+      return this;
+    }
+    var all = new TreeMap<>(options);
+    all.put("host", hosts.stream().map(Endpoint::host).collect(Collectors.joining(",")));
+    all.put(
+        "port",
+        hosts.stream().map(it -> Integer.toString(it.port())).collect(Collectors.joining(",")));
+    all.put("target_session_attrs", "read-write");
+    return new Conninfo(host, user, applicationName, passfile, all);
+  }
+
+  /** The text form that {@code primary_conninfo} and PostgreSQL's programs take. */
+  public String format() {
+    return format(Map.of());
+  }
+
+  /** As {@link #format()}, for one database. */
+  public String format(String database) {
+    return format(Map.of("dbname", database));
+  }
+
+  private String format(Map<String, String> more) {
+    var joiner = new StringJoiner(" ");
+    if (!options.containsKey("host")) {
+      joiner.add(pair("host", host.host()));
+      joiner.add(pair("port", Integer.toString(host.port())));
+    }
+    joiner.add(pair("user", user));
+    joiner.add(pair("application_name", applicationName));
+    joiner.add(pair("passfile", passfile.toString()));
+    more.forEach((keyword, value) -> joiner.add(pair(keyword, value)));
+    options.forEach((keyword, value) -> joiner.add(pair(keyword, value)));
+    return joiner.toString();
+  }
+
+  /** Quoting by libpq's rules: a backslash before a quote and before a backslash. */
+  private static String pair(String keyword, String value) {
+    return value.matches("[A-Za-z0-9_./:-]+")
+        ? keyword + "=" + value
+        : keyword + "='" + value.replace("\\", "\\\\").replace("'", "\\'") + "'";
+  }
+}

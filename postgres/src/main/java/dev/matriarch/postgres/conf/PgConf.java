@@ -1,0 +1,479 @@
+package dev.matriarch.postgres.conf;
+
+import static dev.matriarch.config.dynamic.ManagedParameters.RECOVERY_TARGETS;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.connection.SessionSettings;
+import dev.matriarch.postgres.file.OwnedFile;
+import dev.matriarch.postgres.file.ParameterText;
+import dev.matriarch.postgres.process.PgStart;
+import dev.matriarch.postgres.process.PgVersion;
+import dev.matriarch.protocol.timeline.RestoreLimit;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Writes the server's configuration files.
+ *
+ * <p>The operator's own {@code postgresql.conf} is renamed once to {@code postgresql.base.conf};
+ * the generated one includes it and then has the managed settings. Files are replaced as a whole
+ * and only when they change.
+ */
+public record PgConf(ConfPlace place, PgVersion version) {
+  public static final String RESTORE_COMMAND = "restore_command";
+
+  private static final Logger LOG = LoggerFactory.getLogger(PgConf.class);
+  private static final String MAIN = ConfPlace.MAIN;
+  private static final String BASE = ConfPlace.BASE;
+  static final String AUTO = "postgresql.auto.conf";
+  static final String HEADER =
+      """
+      # Do not edit: Matriarch writes this file.
+      # Settings of your own belong into the cluster's configuration, or into postgresql.base.conf.
+      """;
+  // The first one is ours, the second what Patroni writes.
+  private static final Pattern GENERATED =
+      Pattern.compile("\\A# Do not edit(: Matriarch| this file manually!)");
+
+  /** All that a recovery.conf had: whoever prepared the directory wrote it for one recovery. */
+  private static final Pattern RECOVERY_IN_AUTO_CONF =
+      Pattern.compile(
+          "(?im)^(?=[ \\t]*(archive_cleanup_command|primary_conninfo|primary_slot_name"
+              + "|promote_trigger_file|recovery_(end_command|min_apply_delay|target\\w*)"
+              + "|restore_command)[ \\t=])");
+
+  private static final Pattern SOURCE =
+      Pattern.compile(
+          "(?imd)^[ \\t]*(primary_conninfo|primary_slot_name|restore_command)[ \\t=].*(\\n|\\z)");
+
+  private static final List<String> NO_SOURCE =
+      List.of("primary_conninfo = ''", "restore_command = ''");
+
+  /** Whoever decides these writes them, and they change while the rest stays. */
+  private static final Set<String> OF_ITS_PLACE =
+      Set.of("primary_conninfo", "primary_slot_name", "synchronous_standby_names", "wal_init_zero");
+
+  /** Some change a part of the file: what another writes in between would be undone. */
+  private static final ReentrantLock WRITING = new ReentrantLock();
+
+  /** With all files in the data directory. */
+  public PgConf(Path dataDir, PgVersion version) {
+    this(new ConfPlace(dataDir, dataDir, Optional.empty()), version);
+  }
+
+  public Path dataDir() {
+    return place.dataDir();
+  }
+
+  /** What the server is to be after its next start or reload. */
+  public sealed interface ServerRole {
+    record Primary() implements ServerRole {}
+
+    /**
+     * A standby.
+     *
+     * @param upstream whom it streams from; empty: nobody, only what an archive has
+     * @param slot the upstream's replication slot for it
+     * @param limit of what an archive may bring; the parameters that are written keep to it
+     */
+    record StandbyOf(Optional<Conninfo> upstream, Optional<String> slot, RestoreLimit limit)
+        implements ServerRole {}
+
+    /** A standby that gets no log from anywhere, neither by streaming nor from an archive. */
+    record Fenced() implements ServerRole {}
+  }
+
+  /** How writing ended. */
+  public sealed interface Result {
+    /**
+     * The files are as they should be.
+     *
+     * @param changed whether one of them was not; then the server has to reload or restart
+     */
+    record Written(boolean changed) implements Result {}
+
+    record NotWritten(String reason) implements Result {}
+  }
+
+  /**
+   * Writes {@code postgresql.conf} and the signal file, and takes recovery settings out of {@code
+   * postgresql.auto.conf}, which would override them.
+   *
+   * @param parameters the managed settings; those of recovery that follow from the role are not
+   *     taken from here
+   */
+  public Result write(SortedMap<String, String> parameters, ServerRole role) {
+    WRITING.lock();
+    try {
+      var text =
+          SynchronizedSlots.follow(
+              HEADER + place.include() + ParameterText.of(settings(parameters, role)));
+      place.settle();
+      keepBase();
+      // A standby's signal is there before its settings, a primary's goes after: nothing in between
+      // could start as a primary that should not.
+      var standby = !(role instanceof ServerRole.Primary);
+      var changed = standby && OwnedFile.replace(standbySignal(), new byte[0], place.dataDir());
+      changed |= OwnedFile.replace(place.file(MAIN), utf8(text), place.dataDir());
+      changed |= cleanAutoConf(RECOVERY_IN_AUTO_CONF);
+      Files.deleteIfExists(place.dataDir().resolve(PgStart.RECOVERY_SIGNAL));
+      if (!standby) {
+        changed |= Files.deleteIfExists(standbySignal());
+        OwnedFile.syncDirectoryOf(standbySignal());
+      }
+      return new Result.Written(changed);
+    } catch (IOException | IllegalArgumentException e) {
+      return new Result.NotWritten("could not write the PostgreSQL configuration: " + e);
+    } finally {
+      WRITING.unlock();
+    }
+  }
+
+  /**
+   * Writes the settings of a server that runs anew, and leaves what follows from its place in the
+   * cluster: where its log comes from, and for whom commits wait. A fenced standby stays fenced: it
+   * gets no {@code restore_command} either. The file of a server that was adopted while it ran
+   * stays until its next start.
+   */
+  public Result configure(SortedMap<String, String> parameters) {
+    WRITING.lock();
+    try {
+      var main = place.file(MAIN);
+      var old = Files.readString(main, ISO_8859_1);
+      if (!old.startsWith(HEADER)) {
+        return new Result.Written(false);
+      }
+      var isFenced = isStandby() && old.lines().toList().containsAll(NO_SOURCE);
+      var settings =
+          settings(parameters, isFenced ? new ServerRole.Fenced() : new ServerRole.Primary());
+      settings.keySet().removeAll(OF_ITS_PLACE);
+      var text =
+          new String(utf8(HEADER + place.include() + ParameterText.of(settings)), ISO_8859_1);
+      for (var line : old.split("(?<=\n)", -1)) {
+        var name = line.substring(0, Math.max(0, line.indexOf(" = ")));
+        text = OF_ITS_PLACE.contains(name) ? withLine(text, name, line) : text;
+      }
+      text = SynchronizedSlots.follow(text);
+      // The reload must not bring in a source that ALTER SYSTEM has set since the fence.
+      var changed = isFenced && cleanAutoConf(RECOVERY_IN_AUTO_CONF);
+      // Without the file that it includes the server rejects the whole reload.
+      if (place.custom().isEmpty() && Files.notExists(place.file(BASE))) {
+        LOG.warn("{} is missing; creating it again", place.file(BASE));
+        place.settle();
+        keepBase();
+        changed = true;
+      }
+      // A fence reorders the lines, and takes a new file for a sign that it may have been undone.
+      if (!text.lines().sorted().toList().equals(old.lines().sorted().toList())) {
+        changed |= OwnedFile.replace(main, text.getBytes(ISO_8859_1), place.dataDir());
+      }
+      return new Result.Written(changed);
+    } catch (IOException | IllegalArgumentException e) {
+      return new Result.NotWritten("could not write the PostgreSQL configuration: " + e);
+    } finally {
+      WRITING.unlock();
+    }
+  }
+
+  public boolean isStandby() {
+    return Files.exists(standbySignal());
+  }
+
+  /** The operator's own configuration, or what would become it. */
+  public Path own() {
+    var base = place.custom().orElse(place.file(BASE));
+    return Files.exists(base) ? base : place.file(MAIN);
+  }
+
+  /** Whether the operator's own configuration sets it. What cannot be read may say anything. */
+  public boolean isOperators(String name) {
+    return sets(own(), name);
+  }
+
+  /** Whether {@code ALTER SYSTEM} has set it, which overrides the managed value. */
+  boolean isAltered(String name) {
+    var file = place.dataDir().resolve(AUTO);
+    return Files.exists(file) && sets(file, name);
+  }
+
+  private static boolean sets(Path file, String name) {
+    try {
+      return Pattern.compile("(?im)^[ \\t]*" + name + "[ \\t=]")
+          .matcher(Files.readString(file, ISO_8859_1))
+          .find();
+    } catch (IOException e) {
+      return true;
+    }
+  }
+
+  /**
+   * Replaces one managed setting in {@code postgresql.conf}, and takes it out of {@code
+   * postgresql.auto.conf}. Who writes the whole file afterwards has to say the same. A file that
+   * was not written here, as that of a server which was adopted while it ran, keeps all else that
+   * it says.
+   */
+  public Result set(String name, String value) {
+    return replace(name, ParameterText.of(new TreeMap<>(Map.of(name, value))), true);
+  }
+
+  /** Takes one managed setting out of the generated {@code postgresql.conf}. */
+  public Result unset(String name) {
+    return replace(name, "", false);
+  }
+
+  /**
+   * Leaves room for a recovery target on the command line: beside one PostgreSQL refuses even the
+   * empty others that the file has for all servers that lead or follow.
+   */
+  public Result unsetTargets() {
+    return RECOVERY_TARGETS.stream()
+        .map(this::unset)
+        .filter(Result.NotWritten.class::isInstance)
+        .findFirst()
+        .orElseGet(() -> new Result.Written(true));
+  }
+
+  private Result replace(String name, String line, boolean take) {
+    WRITING.lock();
+    try {
+      var main = place.file(MAIN);
+      // Byte by byte, as it may be in any encoding.
+      var text = Files.exists(main) ? Files.readString(main, ISO_8859_1) : "";
+      if (!text.startsWith(HEADER)) {
+        if (!take) {
+          return new Result.Written(false);
+        }
+        text = takenOver(text);
+      }
+      var bytes =
+          SynchronizedSlots.follow(withLine(text, name, new String(utf8(line), ISO_8859_1)))
+              .getBytes(ISO_8859_1);
+      var changed = OwnedFile.replace(main, bytes, place.dataDir());
+      if (take) {
+        changed |= cleanAutoConf(Pattern.compile("(?im)^(?=[ \\t]*" + name + "[ \\t=])"));
+      }
+      return new Result.Written(changed);
+    } catch (IOException | IllegalArgumentException e) {
+      return new Result.NotWritten("could not write %s: %s".formatted(name, e));
+    } finally {
+      WRITING.unlock();
+    }
+  }
+
+  /** What Patroni writes has the same form below a header of its own. */
+  private String takenOver(String text) throws IOException {
+    keepBase();
+    if (!isGenerated(text)) {
+      return HEADER + place.include();
+    }
+    var settings = text.replaceFirst("\\A(#.*\\n)+", "");
+    return HEADER + settings + (settings.endsWith("\n") ? "" : "\n");
+  }
+
+  /** Also by what it includes: as the base it would include itself. */
+  private static boolean isGenerated(String text) {
+    return GENERATED.matcher(text).find() || text.contains(BASE);
+  }
+
+  /** In the order in which the whole file would be written. */
+  private static String withLine(String text, String name, String line) {
+    var result = new StringBuilder();
+    var body = false;
+    var placed = false;
+    for (var old : text.split("(?<=\n)", -1)) {
+      var key = old.substring(0, Math.max(0, old.indexOf(" = ")));
+      if (body && !placed && key.compareTo(name) >= 0) {
+        result.append(line);
+        placed = true;
+      }
+      if (!body || !key.equals(name)) {
+        result.append(old);
+      }
+      body |= old.isBlank();
+    }
+    return placed ? result.toString() : result + line;
+  }
+
+  /**
+   * Makes the server a standby and changes only where its log comes from: nothing comes from an
+   * archive any more, and every other setting stays as it is.
+   *
+   * @param conninfo whom it streams from, in the text form of libpq; empty: nobody, it is fenced
+   */
+  public Result redirect(String conninfo) {
+    WRITING.lock();
+    try {
+      var changed = OwnedFile.replace(standbySignal(), new byte[0], place.dataDir());
+      // First, so that a half of it is at worst what the file below said anyway.
+      changed |= cleanAutoConf(RECOVERY_IN_AUTO_CONF);
+      var main = place.file(MAIN);
+      keepBase();
+      var sources = new TreeMap<>(source(conninfo, ""));
+      sources.put(RESTORE_COMMAND, "");
+      // Byte by byte, as it may be in any encoding.
+      var others =
+          SOURCE
+              .matcher(Files.exists(main) ? Files.readString(main, ISO_8859_1) : fencedText())
+              .replaceAll("");
+      var end = others.isEmpty() || others.endsWith("\n") ? "" : "\n";
+      var text = concat((others + end).getBytes(ISO_8859_1), utf8(ParameterText.of(sources)));
+      changed |= OwnedFile.replace(main, text, place.dataDir());
+      changed |= Files.deleteIfExists(place.dataDir().resolve(PgStart.RECOVERY_SIGNAL));
+      return new Result.Written(changed);
+    } catch (IOException | IllegalArgumentException e) {
+      return new Result.NotWritten("could not write the PostgreSQL configuration: " + e);
+    } finally {
+      WRITING.unlock();
+    }
+  }
+
+  /** Only what the role needs; the managed settings come with the next start or change. */
+  private String fencedText() {
+    return HEADER
+        + place.include()
+        + ParameterText.of(settings(new TreeMap<>(), new ServerRole.Fenced()));
+  }
+
+  private static byte[] concat(byte[] first, byte[] second) {
+    var all = Arrays.copyOf(first, first.length + second.length);
+    System.arraycopy(second, 0, all, first.length, second.length);
+    return all;
+  }
+
+  /**
+   * Writes {@code pg_hba.conf}, with the lines that the agents need at its top.
+   *
+   * @param lines the whole file; none: the file is the operator's, and only the agents' lines
+   *     change
+   * @param server checks the new file; empty: it does not run
+   */
+  public Result writeHba(
+      List<String> lines, AgentAccess.Needs needs, Optional<PgConnection> server) {
+    return new HbaFile(place, HEADER, server).write(lines, needs);
+  }
+
+  /** Adds {@code lines} to the {@code pg_hba.conf} that a new cluster came with. */
+  public Result extendHba(List<String> lines) {
+    var file = place.file(ConfPlace.HBA);
+    try {
+      var written = Files.exists(file) ? Files.readString(file) : HbaDefaults.FROM_THIS_HOST;
+      var text = HbaDefaults.extend(written, lines);
+      return new Result.Written(OwnedFile.replace(file, utf8(text), place.dataDir()));
+    } catch (IOException e) {
+      return new Result.NotWritten("could not append to %s: %s".formatted(file, e));
+    }
+  }
+
+  /** Writes {@code pg_ident.conf}; no lines: the file is the operator's and left alone. */
+  public Result writeIdent(List<String> lines) {
+    return writeLines(ConfPlace.IDENT, lines);
+  }
+
+  /** See {@link ConfPlace#keepCopies}. */
+  public Result keepCopies() {
+    try {
+      place.keepCopies();
+      return new Result.Written(false);
+    } catch (IOException e) {
+      return new Result.NotWritten("could not copy the PostgreSQL configuration: " + e);
+    }
+  }
+
+  private SortedMap<String, String> settings(
+      SortedMap<String, String> parameters, ServerRole role) {
+    var settings = new TreeMap<String, String>();
+    parameters.forEach((name, value) -> settings.put(name.toLowerCase(Locale.ROOT), value));
+    RECOVERY_TARGETS.forEach(name -> settings.put(name, ""));
+    settings.put("recovery_target_timeline", "latest");
+    if (version.traits().hasTriggerFile()) {
+      settings.put("promote_trigger_file", "");
+    }
+    settings.putAll(place.settings());
+    settings.putAll(
+        switch (role) {
+          case ServerRole.Primary _ -> source("", "");
+          case ServerRole.StandbyOf(var upstream, var slot, _) ->
+              source(upstream.map(this::format).orElse(""), slot.orElse(""));
+          case ServerRole.Fenced _ -> {
+            var nowhere = new TreeMap<>(source("", ""));
+            nowhere.put(RESTORE_COMMAND, "");
+            yield nowhere;
+          }
+        });
+    return settings;
+  }
+
+  private String format(Conninfo upstream) {
+    var conninfo = upstream.with(SessionSettings.withoutTimeouts(version.traits()));
+    return version.traits().copiesSlots()
+        ? conninfo.format(PgConnection.MAINTENANCE_DATABASE)
+        : conninfo.format();
+  }
+
+  private static Map<String, String> source(String conninfo, String slot) {
+    return Map.of("primary_conninfo", conninfo, "primary_slot_name", slot);
+  }
+
+  /** Makes the operator's file the base. An older base is put aside: it was not in force. */
+  private void keepBase() throws IOException {
+    var base = place.file(BASE);
+    var main = place.file(MAIN);
+    var text = Files.exists(main) ? Files.readString(main, ISO_8859_1) : HEADER;
+    if (!isGenerated(text)) {
+      if (Files.exists(base)) {
+        Files.move(base, place.file(BASE + ".replaced"), StandardCopyOption.REPLACE_EXISTING);
+      }
+      Files.move(main, base, StandardCopyOption.ATOMIC_MOVE);
+      OwnedFile.syncDirectoryOf(base);
+    } else if (!Files.exists(base)) {
+      OwnedFile.replace(base, utf8("# Add your own settings here.\n"), place.dataDir());
+    }
+  }
+
+  private boolean cleanAutoConf(Pattern settings) throws IOException {
+    var file = place.dataDir().resolve(AUTO);
+    if (!Files.exists(file)) {
+      return false;
+    }
+    // Read byte by byte: a value may be in any encoding.
+    var text = Files.readString(file, ISO_8859_1);
+    var cleaned = settings.matcher(text).replaceAll("# ");
+    return OwnedFile.replace(file, cleaned.getBytes(ISO_8859_1), place.dataDir());
+  }
+
+  private Result writeLines(String name, List<String> lines) {
+    if (lines.isEmpty()) {
+      return new Result.Written(false);
+    }
+    try {
+      var text = HEADER + String.join("\n", lines) + "\n";
+      return new Result.Written(OwnedFile.replace(place.file(name), utf8(text), place.dataDir()));
+    } catch (IOException e) {
+      return new Result.NotWritten("could not write %s: %s".formatted(name, e));
+    }
+  }
+
+  private Path standbySignal() {
+    return place.dataDir().resolve(PgStart.STANDBY_SIGNAL);
+  }
+
+  private static byte[] utf8(String text) {
+    return text.getBytes(UTF_8);
+  }
+}

@@ -1,0 +1,5 @@
+/** The server's settings files. */
+@NullMarked
+package dev.matriarch.postgres.conf;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,69 @@
+package dev.matriarch.postgres.connection;
+
+import dev.matriarch.postgres.file.PidFile;
+import java.net.SocketException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Optional;
+import java.util.Properties;
+import org.postgresql.Driver;
+import org.postgresql.PGProperty;
+
+/**
+ * The way to a local server by its Unix socket, where many let the superuser in without a password.
+ */
+final class LocalSocket {
+  private LocalSocket() {}
+
+  /**
+   * Opens a connection to the server that runs on {@code dataDir}; empty if it has no socket that
+   * can be seen from here, or does not let the agent in by it.
+   *
+   * @param properties of the driver, as for TCP
+   * @throws SQLException if it fails for another reason, from which TCP would suffer as well
+   */
+  static Optional<Connection> open(Path dataDir, String database, Properties properties)
+      throws SQLException {
+    try {
+      return connect(dataDir, database, properties);
+    } catch (SQLException e) {
+      if (isTurnedAway(e)) {
+        return Optional.empty();
+      }
+      throw e;
+    }
+  }
+
+  /** As {@link #open}, but a refusal is thrown. */
+  static Optional<Connection> connect(Path dataDir, String database, Properties properties)
+      throws SQLException {
+    var socket = PidFile.read(dataDir).flatMap(it -> path(it, dataDir)).filter(Files::exists);
+    if (socket.isEmpty()) {
+      return Optional.empty();
+    }
+    var local = (Properties) properties.clone();
+    PGProperty.SOCKET_FACTORY.set(local, UnixSocketFactory.class.getName());
+    PGProperty.SOCKET_FACTORY_ARG.set(local, socket.get().toString());
+    PGProperty.SSL_MODE.set(local, "disable");
+    var url = "jdbc:postgresql://localhost/" + URLEncoder.encode(database, StandardCharsets.UTF_8);
+    return Optional.ofNullable(new Driver().connect(url, local));
+  }
+
+  private static Optional<Path> path(PidFile file, Path dataDir) {
+    return file.socketDir()
+        .flatMap(directory ->
+            file.port().map(port -> dataDir.resolve(directory).resolve(".s.PGSQL." + port)));
+  }
+
+  /** By the rules for the socket, for want of a password, or before anybody has answered. */
+  private static boolean isTurnedAway(SQLException failure) {
+    var state = Optional.ofNullable(failure.getSQLState()).orElse("");
+    return state.startsWith("28")
+        || state.equals("08004")
+        || failure.getCause() instanceof SocketException;
+  }
+}

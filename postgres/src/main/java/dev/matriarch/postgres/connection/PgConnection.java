@@ -1,0 +1,388 @@
+package dev.matriarch.postgres.connection;
+
+import dev.matriarch.config.dynamic.ServerTraits;
+import dev.matriarch.config.settings.PostgresSettings;
+import dev.matriarch.config.settings.PostgresSettings.Credentials;
+import dev.matriarch.postgres.process.PgVersion;
+import dev.matriarch.protocol.model.Endpoint;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.URLEncoder;
+import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.postgresql.Driver;
+import org.postgresql.PGProperty;
+import org.postgresql.jdbc.SslMode;
+
+/**
+ * Where and as whom connections are opened. Each has time-outs for connecting and for every answer,
+ * so that a PostgreSQL or a network that hangs never holds a thread for ever.
+ *
+ * @param otherwise where the same server is to be had if its {@code pg_hba.conf} refuses this role
+ *     at {@code server}
+ * @param socketOf the data directory of a local server whose Unix socket is tried first
+ * @param database not used by physical replication connections
+ * @param own the data directory, if this is the agent's own server and the role its superuser
+ */
+public record PgConnection(
+    Endpoint server,
+    Optional<Endpoint> otherwise,
+    Optional<Path> socketOf,
+    String database,
+    Credentials credentials,
+    Optional<Path> own) {
+  /** The names by which monitoring tells the agent's own connections from others (Patroni's). */
+  public static final String HEARTBEAT = "Patroni heartbeat";
+
+  public static final String SHORT_JOB = "Patroni";
+
+  public static final Duration STATEMENT_TIMEOUT = Duration.ofSeconds(2);
+
+  /** For operations whose length nobody knows: checkpoints, grants behind a lock. */
+  public static final Duration LONG_STATEMENT_TIMEOUT = Duration.ofHours(1);
+
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
+  private static final Duration CLOSE_AFTER = Duration.ofSeconds(2);
+  private static final Duration NETWORK_GRACE = Duration.ofSeconds(1);
+  public static final String MAINTENANCE_DATABASE = "postgres";
+
+  /** {@code invalid_authorization_specification}: mostly, no line of pg_hba.conf fits. */
+  private static final String REFUSED = "28000";
+
+  private static final String WRONG_PASSWORD = "28P01";
+
+  private static final Map<String, PGProperty> TLS_FILES =
+      Map.of(
+          "sslcert", PGProperty.SSL_CERT,
+          "sslkey", PGProperty.SSL_KEY,
+          "sslrootcert", PGProperty.SSL_ROOT_CERT);
+
+  /** Which way was the last that worked: each refusal is a line in the server's log. */
+  private static final Map<PgConnection, Way> WAYS = new ConcurrentHashMap<>();
+
+  /** Those that were last refused over TCP and admitted by the socket, with the refusals. */
+  private static final Map<PgConnection, List<SQLException>> BY_SOCKET = new ConcurrentHashMap<>();
+
+  private record Way(Endpoint server, SslMode encryption) {}
+
+  static {
+    LoginKeys.install();
+    ServerTimeZone.install();
+  }
+
+  /** Any server, as any role. */
+  public PgConnection(
+      Endpoint server,
+      Optional<Endpoint> otherwise,
+      Optional<Path> socketOf,
+      String database,
+      Credentials credentials) {
+    this(server, otherwise, socketOf, database, credentials, Optional.empty());
+  }
+
+  /**
+   * The local PostgreSQL as superuser: at a loopback address if it listens on one, where {@code
+   * pg_hba.conf} lets the host's own programs in; else, or if it does not, at the first on which it
+   * listens. With {@code use_unix_socket} or without a password its socket comes before all, and
+   * otherwise last.
+   */
+  public static PgConnection local(PostgresSettings settings) {
+    var addresses =
+        Stream.of(settings.listenAddresses().split(","))
+            .map(PgConnection::reachable)
+            .map(host -> new Endpoint(host, settings.port()))
+            .toList();
+    var first = addresses.getFirst();
+    var server = addresses.stream().filter(it -> isLoopback(it.host())).findFirst().orElse(first);
+    var bySocket = settings.useUnixSocket() || settings.superuser().password().isEmpty();
+    return new PgConnection(
+        server,
+        Optional.of(first).filter(it -> !it.equals(server)),
+        Optional.of(settings.dataDir()).filter(_ -> bySocket),
+        MAINTENANCE_DATABASE,
+        settings.superuser(),
+        Optional.of(settings.dataDir()));
+  }
+
+  public static PgConnection to(Endpoint server, Credentials credentials) {
+    return new PgConnection(
+        server, Optional.empty(), Optional.empty(), MAINTENANCE_DATABASE, credentials);
+  }
+
+  /** The same server and role, in another database. */
+  public PgConnection in(String other) {
+    return new PgConnection(server, otherwise, socketOf, other, credentials, own);
+  }
+
+  /** As {@link #local}, for replication; by the socket with {@code use_unix_socket_repl}. */
+  public static PgConnection localReplication(PostgresSettings settings) {
+    var local = local(settings);
+    return new PgConnection(
+        local.server,
+        local.otherwise,
+        settings.useUnixSocketRepl() ? local.own : local.socketOf,
+        local.database,
+        local.credentials,
+        local.own);
+  }
+
+  /** The addresses from which a local server sees these connections come, in the order tried. */
+  public List<InetAddress> clientAddresses() {
+    return Stream.concat(Stream.of(server), otherwise.stream())
+        .flatMap(it -> resolved(it.host()).stream())
+        // Linux connects to all of 127.0.0.0/8 from 127.0.0.1.
+        .map(it ->
+            it instanceof Inet4Address && it.isLoopbackAddress()
+                ? InetAddress.ofLiteral("127.0.0.1")
+                : it)
+        .toList();
+  }
+
+  /**
+   * Opens a connection, in autocommit mode, that finds only what is in {@code pg_catalog}.
+   *
+   * @param statementTimeout the server ends a statement after it; the client stops waiting a second
+   *     later
+   * @throws SQLException if it cannot be opened; {@link
+   *     dev.matriarch.postgres.sql.StatusQuery} tells the reasons apart
+   */
+  public Connection open(String applicationName, Duration statementTimeout) throws SQLException {
+    var properties = properties(applicationName, statementTimeout.plus(NETWORK_GRACE));
+    var major = own.flatMap(PgVersion::majorOf);
+    var settings = sessionSettings(major);
+    settings.put("statement_timeout", Long.toString(statementTimeout.toMillis()));
+    // Only the superuser may set it, as which the heartbeat connects.
+    if (applicationName.equals(HEARTBEAT)) {
+      settings.put("pg_stat_statements.track", "none");
+    }
+    PGProperty.OPTIONS.set(properties, SessionSettings.options(settings));
+    // What is asked twice is asked a hundred times: the server plans it once.
+    PGProperty.PREPARE_THRESHOLD.set(properties, 1);
+    var connection = connect(properties);
+    if (major.isEmpty()) {
+      disableNewerTimeouts(connection, settings.keySet());
+    }
+    return connection;
+  }
+
+  /** Whether the server has refused the role, its password or its access to the database. */
+  public static boolean isRefusal(SQLException failure) {
+    return String.valueOf(failure.getSQLState()).matches("28...|42501|08004");
+  }
+
+  /** Logs in once. A rejected password is thrown even if the socket then admits the agent. */
+  public void checkLogin() throws SQLException {
+    BY_SOCKET.remove(this);
+    open(SHORT_JOB, STATEMENT_TIMEOUT).close();
+    for (var refusal : BY_SOCKET.getOrDefault(this, List.of())) {
+      if (WRONG_PASSWORD.equals(refusal.getSQLState())) {
+        throw refusal;
+      }
+    }
+  }
+
+  /** As {@link #open}, to another server on this host, and only by its Unix socket. */
+  public Connection openBySocket(Path dataDir, Duration answerTimeout) throws SQLException {
+    var properties = properties(SHORT_JOB, answerTimeout);
+    PGProperty.OPTIONS.set(
+        properties, SessionSettings.options(sessionSettings(PgVersion.majorOf(dataDir))));
+    return LocalSocket.connect(dataDir, database, properties)
+        .orElseThrow(() -> new SQLException("no server has a socket in " + dataDir, "08001"));
+  }
+
+  /** A server refuses a login that sets a parameter of a later version. */
+  private SortedMap<String, String> sessionSettings(Optional<Integer> major) {
+    var settings = SessionSettings.forQueries(new ServerTraits(major.orElse(ServerTraits.OLDEST)));
+    own.ifPresent(_ -> settings.putAll(SessionSettings.FOR_SUPERUSER));
+    return settings;
+  }
+
+  /**
+   * For a server whose version was not known before the login. Closes the connection on failure.
+   */
+  private static void disableNewerTimeouts(Connection connection, Set<String> sent)
+      throws SQLException {
+    try (var statement = connection.createStatement()) {
+      var server = new ServerTraits(connection.getMetaData().getDatabaseMajorVersion());
+      for (var name : server.sessionTimeouts()) {
+        if (!sent.contains(name)) {
+          statement.execute("SET %s = 0".formatted(name));
+        }
+      }
+    } catch (SQLException e) {
+      connection.close();
+      throw e;
+    }
+  }
+
+  /**
+   * Opens a connection that speaks the replication protocol (PostgreSQL documentation, "Streaming
+   * Replication Protocol"); it takes one of the server's {@code max_wal_senders}.
+   *
+   * <p>To the agent's own server it is a connection to a database. That answers {@code
+   * IDENTIFY_SYSTEM} as a physical one does, but {@code pg_hba.conf} treats it as an ordinary
+   * login: an agent that can monitor its server can also fence it.
+   */
+  public Connection openReplication(String applicationName, Duration answerTimeout)
+      throws SQLException {
+    var properties = properties(applicationName, answerTimeout);
+    PGProperty.REPLICATION.set(properties, own.isPresent() ? "database" : "true");
+    PGProperty.OPTIONS.set(
+        properties, SessionSettings.options(sessionSettings(own.flatMap(PgVersion::majorOf))));
+    PGProperty.PREFER_QUERY_MODE.set(properties, "simple");
+    return connect(properties);
+  }
+
+  /**
+   * Closes a connection a while later. To end a session takes the server up to 10 ms of a
+   * processor, for which clients would wait while it is becoming the primary.
+   */
+  public static void closeLater(Connection connection) {
+    Thread.ofVirtual()
+        .name("close session")
+        .start(() -> {
+          try (connection) {
+            Thread.sleep(CLOSE_AFTER);
+          } catch (SQLException e) {
+            // The server has ended it.
+          } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+          }
+        });
+  }
+
+  private Properties properties(String applicationName, Duration answerTimeout) {
+    var properties = new Properties();
+    PGProperty.USER.set(properties, credentials.username());
+    credentials.password().ifPresent(password -> PGProperty.PASSWORD.set(properties, password));
+    PGProperty.APPLICATION_NAME.set(properties, applicationName);
+    PGProperty.ASSUME_MIN_SERVER_VERSION.set(properties, "12");
+    PGProperty.CONNECT_TIMEOUT.set(properties, seconds(CONNECT_TIMEOUT));
+    PGProperty.SOCKET_TIMEOUT.set(properties, seconds(answerTimeout));
+    PGProperty.TCP_KEEP_ALIVE.set(properties, true);
+    TLS_FILES.forEach((word, property) ->
+        Optional.ofNullable(credentials.tls().get(word))
+            .ifPresent(it -> property.set(properties, it)));
+    PGProperty.GSS_ENC_MODE.set(properties, "disable");
+    // The servers are the configuration's own, and LoginKeys has the work done once.
+    PGProperty.SCRAM_MAX_ITERATIONS.set(properties, 0);
+    return properties;
+  }
+
+  private Connection connect(Properties properties) throws SQLException {
+    var socket = BY_SOCKET.containsKey(this) ? own : socketOf;
+    if (socket.isPresent()) {
+      var connection = LocalSocket.open(socket.get(), database, properties);
+      if (connection.isPresent()) {
+        return connection.get();
+      }
+    }
+    BY_SOCKET.remove(this);
+    var refusals = new ArrayList<SQLException>();
+    for (var way : ways()) {
+      try {
+        var connection = connect(way, properties);
+        WAYS.put(this, way);
+        return connection;
+      } catch (SQLException e) {
+        var _ = WAYS.remove(this);
+        if (refusals.isEmpty() && WRONG_PASSWORD.equals(e.getSQLState())) {
+          // The data may be older or newer than the password, and the socket may need none.
+          refusals.add(e);
+          break;
+        }
+        if (refusals.isEmpty() && !REFUSED.equals(e.getSQLState())) {
+          throw e;
+        }
+        refusals.add(e);
+      }
+    }
+    if (socket.isEmpty() && own.isPresent()) {
+      var connection = LocalSocket.open(own.get(), database, properties);
+      if (connection.isPresent()) {
+        BY_SOCKET.put(this, refusals);
+        return connection.get();
+      }
+    }
+    throw refusals.getFirst();
+  }
+
+  /**
+   * Encryption on the way to oneself only costs time, unless it is demanded. The driver could try
+   * both as well, but does so after a time-out, too, which then takes twice as long.
+   */
+  private Set<Way> ways() {
+    var ways = new LinkedHashSet<Way>();
+    Optional.ofNullable(WAYS.get(this)).ifPresent(ways::add);
+    if (isLoopback(server.host())) {
+      ways.add(new Way(server, SslMode.DISABLE));
+      ways.add(new Way(server, SslMode.REQUIRE));
+    } else {
+      ways.add(new Way(server, encryption()));
+    }
+    otherwise.ifPresent(it -> ways.add(new Way(it, encryption())));
+    return ways;
+  }
+
+  private SslMode encryption() {
+    return Stream.of(SslMode.values())
+        .filter(it -> it.value.equals(credentials.tls().get("sslmode")))
+        .findFirst()
+        .orElse(SslMode.PREFER);
+  }
+
+  private Connection connect(Way way, Properties properties) throws SQLException {
+    PGProperty.SSL_MODE.set(properties, way.encryption.value);
+    var name = way.server.host();
+    var host = name.contains(":") ? "[" + name + "]" : name;
+    var url =
+        "jdbc:postgresql://%s:%d/%s"
+            .formatted(
+                host, way.server.port(), URLEncoder.encode(database, StandardCharsets.UTF_8));
+    var connection = new Driver().connect(url, properties);
+    if (connection == null) {
+      throw new SQLException("the JDBC driver does not accept the URL " + url);
+    }
+    return connection;
+  }
+
+  /** An address at which somebody is heard who listens on {@code listened}. */
+  private static String reachable(String listened) {
+    return switch (listened.strip()) {
+      case "", "*", "0.0.0.0" -> "127.0.0.1";
+      case "::" -> "::1";
+      case String host -> host;
+    };
+  }
+
+  private static boolean isLoopback(String host) {
+    return resolved(host).filter(InetAddress::isLoopbackAddress).isPresent();
+  }
+
+  private static Optional<InetAddress> resolved(String host) {
+    try {
+      return Optional.of(InetAddress.getByName(host));
+    } catch (UnknownHostException e) {
+      return Optional.empty();
+    }
+  }
+
+  /** The driver counts in whole seconds, and takes 0 for "for ever". */
+  private static int seconds(Duration duration) {
+    return Math.toIntExact(Math.max(1, duration.plusMillis(999).toSeconds()));
+  }
+}

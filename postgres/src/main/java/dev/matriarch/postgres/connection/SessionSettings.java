@@ -1,0 +1,66 @@
+package dev.matriarch.postgres.connection;
+
+import dev.matriarch.config.dynamic.ServerTraits;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * The parameters that the agent's sessions depend on. They are sent with the login, which overrides
+ * the defaults of the server, the database and the role.
+ *
+ * <p>The JDBC driver sends {@code DateStyle} and {@code TimeZone} itself. {@code
+ * synchronous_commit} is left alone because the agent reads from it what clients wait for; each
+ * session that commits sets it.
+ */
+public final class SessionSettings {
+  private static final Map<String, String> FOR_QUERIES =
+      Map.ofEntries(
+          Map.entry("role", "none"),
+          Map.entry("search_path", "pg_catalog"),
+          // A standby refuses every query of a serializable transaction.
+          Map.entry("default_transaction_isolation", "read committed"),
+          Map.entry("default_transaction_read_only", "off"),
+          Map.entry("exit_on_error", "off"),
+          // A missing library would fail the login.
+          Map.entry("local_preload_libraries", ""),
+          Map.entry("client_encoding", "UTF8"),
+          Map.entry("client_min_messages", "notice"),
+          Map.entry("bytea_output", "hex"),
+          Map.entry("IntervalStyle", "postgres"),
+          Map.entry("standard_conforming_strings", "on"),
+          Map.entry("array_nulls", "on"),
+          Map.entry("transform_null_equals", "off"),
+          Map.entry("quote_all_identifiers", "off"),
+          // Either takes longer than any query of the agent.
+          Map.entry("jit", "off"),
+          Map.entry("max_parallel_workers_per_gather", "0"));
+
+  /** Any other role that sends these is refused. */
+  static final Map<String, String> FOR_SUPERUSER =
+      Map.of("session_preload_libraries", "", "lc_messages", "C");
+
+  private SessionSettings() {}
+
+  /** For a session that runs SQL. */
+  public static SortedMap<String, String> forQueries(ServerTraits server) {
+    var settings = withoutTimeouts(server);
+    settings.putAll(FOR_QUERIES);
+    return settings;
+  }
+
+  /** All that a physical replication connection depends on. */
+  public static SortedMap<String, String> withoutTimeouts(ServerTraits server) {
+    var settings = new TreeMap<String, String>();
+    server.sessionTimeouts().forEach(name -> settings.put(name, "0"));
+    return settings;
+  }
+
+  /** As the value of the connection parameter {@code options}. */
+  public static String options(SortedMap<String, String> settings) {
+    return settings.entrySet().stream()
+        .map(it -> "-c %s=%s".formatted(it.getKey(), it.getValue().replace(" ", "\\ ")))
+        .collect(Collectors.joining(" "));
+  }
+}

@@ -1,0 +1,69 @@
+package dev.matriarch.postgres.data;
+
+import dev.matriarch.protocol.status.Rebuilding;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * How far pg_basebackup or pg_rewind is, by what they print with {@code --progress}. PostgreSQL's
+ * messages are English: programs run with {@code LC_ALL=C}.
+ *
+ * @param state the newest of it, for the log
+ * @param changing pg_rewind is changing the directory: it has said so right before the first file
+ * @param received only the local disk is waited for any more
+ * @param whole the program has ended, and all that it had to say was heard
+ */
+record CopyProgress(String state, boolean changing, boolean received, boolean whole) {
+  static final CopyProgress NONE = new CopyProgress("in progress", false, false, false);
+
+  private static final Pattern FIGURE = Pattern.compile("\\s*(\\d+)/(\\d+) kB \\(\\d+%\\).*");
+  private static final Pattern MESSAGE = Pattern.compile("pg_\\w+: (\\w+: )?(.*)");
+  private static final Duration WORTH_SAYING = Duration.ofSeconds(5);
+
+  /** Of a line that only counts, as programs print one each second. */
+  static Optional<Rebuilding.Amount> amount(String line) {
+    var figure = FIGURE.matcher(line);
+    return figure.matches()
+        ? Optional.of(new Rebuilding.Amount(bytes(figure.group(1)), bytes(figure.group(2))))
+        : Optional.empty();
+  }
+
+  private static long bytes(String kilobytes) {
+    return Long.parseLong(kilobytes) * 1024;
+  }
+
+  CopyProgress after(String line) {
+    var amount = amount(line);
+    if (amount.isPresent()) {
+      return new CopyProgress(amount.get().text(), changing, received, whole);
+    }
+    var message = MESSAGE.matcher(line);
+    return new CopyProgress(
+        message.matches() ? message.group(2) : line.strip(),
+        changing || line.contains("need to copy"),
+        received || line.contains("syncing "),
+        whole);
+  }
+
+  /** The program has ended. */
+  CopyProgress heardAll() {
+    return new CopyProgress(state, changing, received, true);
+  }
+
+  /** Whether pg_rewind, which has ended or was killed, has left the directory as it was. */
+  boolean hasChangedNothing() {
+    return whole && !changing;
+  }
+
+  /**
+   * For the log.
+   *
+   * @param unchanged since when there was nothing new
+   */
+  String text(Duration unchanged) {
+    return unchanged.compareTo(WORTH_SAYING) < 0
+        ? state
+        : "%s (unchanged for %d s)".formatted(state, unchanged.toSeconds());
+  }
+}

@@ -1,0 +1,94 @@
+package dev.matriarch.postgres.data;
+
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.connection.Sql;
+import dev.matriarch.postgres.file.ArchiveQueue;
+import dev.matriarch.postgres.os.PgCommand;
+import dev.matriarch.postgres.process.ControlData;
+import dev.matriarch.protocol.postgres.Outcome;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * Archives the WAL segment with a demoted primary's shutdown checkpoint, which PostgreSQL leaves
+ * out. Without it, a cluster that follows the archive is promoted before that record, and the
+ * demoted one has diverged.
+ *
+ * <p>It is archived only once the server runs as a standby: that never continues the segment.
+ *
+ * @param timeout the member can begin no other operation meanwhile
+ */
+public record LastSegment(
+    PgConnection local, Path dataDir, Optional<String> osUser, Duration timeout) {
+  /** The member's problem after a failure. {@code demote-cluster} looks for it. */
+  public static final String PROBLEM =
+      "could not archive its last WAL segment as a primary, so a cluster that follows only the"
+          + " archive may lack commits. See the agent's log";
+
+  private static final String COMMAND =
+      "SELECT setting FROM pg_settings WHERE name = 'archive_command'"
+          + " AND current_setting('archive_mode') <> 'off'";
+
+  /** Archives the segment of the checkpoint in {@code stopped}, as read before the start. */
+  public Outcome archive(ControlData stopped) {
+    var at = stopped.checkpoint();
+    var bytes = at.lsn().bytes();
+    var name =
+        "%08X%08X%08X"
+            .formatted(
+                at.timeline(), bytes >>> 32, (bytes & 0xFFFFFFFFL) / stopped.walSegmentBytes());
+    Optional<String> command;
+    try (var connection = local.open(PgConnection.SHORT_JOB, timeout)) {
+      command = Sql.value(connection, COMMAND).filter(it -> !it.isBlank());
+    } catch (SQLException e) {
+      return new Outcome.Failed("could not read archive_command: " + e.getMessage());
+    }
+    if (command.isEmpty()) {
+      return new Outcome.Done("archive_command is not set");
+    }
+    var line =
+        Pattern.compile("%[pf%]")
+            .matcher(command.get())
+            .replaceAll(it ->
+                switch (it.group()) {
+                  case "%p" -> "pg_wal/" + name;
+                  case "%f" -> name;
+                  default -> "%";
+                });
+    var argv = List.of("env", "--chdir=" + dataDir, "sh", "-c", line);
+    var queue = new ArchiveQueue(dataDir);
+    try {
+      // With archive-async, pgBackRest takes only files that are queued.
+      var added = queue.add(name);
+      try {
+        return run(argv, name);
+      } finally {
+        if (added) {
+          queue.remove(name);
+        }
+      }
+    } catch (IOException e) {
+      return failed(name, e.toString());
+    }
+  }
+
+  private Outcome run(List<String> argv, String name) {
+    return switch (PgCommand.of(osUser, argv).run(timeout)) {
+      case PgCommand.Result.Exited(var code, _, _) when code == 0 ->
+          new Outcome.Done("archived " + name);
+      case PgCommand.Result.Exited(_, _, var said) -> failed(name, said);
+      case PgCommand.Result.TimedOut(_, var said) ->
+          failed(name, "pg_ctl_timeout has expired: " + said);
+      case PgCommand.Result.NotRun(var reason) -> failed(name, reason);
+    };
+  }
+
+  private static Outcome failed(String name, String why) {
+    return new Outcome.Failed("could not archive the last WAL segment %s: %s".formatted(name, why));
+  }
+}

@@ -1,0 +1,85 @@
+package dev.matriarch.postgres.data;
+
+import dev.matriarch.config.settings.PostgresSettings;
+import dev.matriarch.postgres.file.OwnedFile;
+import dev.matriarch.postgres.file.SecretFile;
+import dev.matriarch.postgres.process.ServerProcesses;
+import dev.matriarch.protocol.postgres.Outcome;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * What an agent leaves that is killed in the middle of its work: files with passwords, the programs
+ * that needed them, and files that are not whole. The next agent takes it away before it does
+ * anything to PostgreSQL.
+ *
+ * @param agentDir the agent's own directory
+ * @param controlDir the one in it that is the agent's alone
+ */
+public record LeftoverCleanup(Path agentDir, Path controlDir, PostgresSettings settings) {
+  private static final Duration END_TIMEOUT = Duration.ofSeconds(5);
+
+  /** Says what was removed. What the guardian is writing is not touched: it goes on. */
+  public Outcome remove() {
+    try {
+      var left = new ArrayList<>(files(agentDir, SecretFile.NAMES));
+      if (!left.isEmpty()) {
+        endPrograms(List.copyOf(left));
+      }
+      for (var directory : List.of(agentDir, controlDir, settings.dataDir())) {
+        left.addAll(files(directory, OwnedFile.UNFINISHED + "*"));
+      }
+      left.add(OwnedFile.unfinished(settings.pgpass()));
+      var removed = new ArrayList<Path>();
+      for (var file : left) {
+        if (Files.deleteIfExists(file)) {
+          removed.add(file);
+        }
+      }
+      return new Outcome.Done(removed.isEmpty() ? "" : "removed " + removed);
+    } catch (IOException | IllegalStateException e) {
+      return new Outcome.Failed("could not clean up after a killed agent: " + e);
+    }
+  }
+
+  /**
+   * A program goes on when its agent is killed. Nobody waits for it any more, and it would write
+   * into the next copy, or remove it when it fails: that has the same name.
+   */
+  private static void endPrograms(List<Path> secrets) {
+    var names = secrets.stream().map(it -> it.getFileName().toString()).toList();
+    var programs =
+        ServerProcesses.all().stream()
+            .filter(it ->
+                it.commandLine()
+                    .filter(line -> names.stream().anyMatch(line::contains))
+                    .isPresent())
+            .toList();
+    programs.forEach(ServerProcesses::killAll);
+    for (var program : ServerProcesses.awaitEnd(programs, END_TIMEOUT)) {
+      if (!program.isHeld()) {
+        throw new IllegalStateException("could not terminate process %d".formatted(program.pid()));
+      }
+    }
+  }
+
+  private static List<Path> files(Path directory, String glob) throws IOException {
+    try (var entries = Files.newDirectoryStream(directory, glob)) {
+      var files = new ArrayList<Path>();
+      for (var entry : entries) {
+        if (Files.isRegularFile(entry, LinkOption.NOFOLLOW_LINKS)) {
+          files.add(entry);
+        }
+      }
+      return files;
+    } catch (NoSuchFileException e) {
+      return List.of();
+    }
+  }
+}

@@ -1,0 +1,220 @@
+package dev.matriarch.postgres.data;
+
+import dev.matriarch.postgres.file.DurableFiles;
+import dev.matriarch.postgres.file.FileOwner;
+import dev.matriarch.postgres.process.RunningPostmaster;
+import dev.matriarch.protocol.postgres.Outcome;
+import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.LocalDateTime;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/**
+ * Gives a data directory that cannot be used any more another name, so that a new one can be made
+ * in its place. Nothing is deleted. The directories that it links to, for the log and tablespaces,
+ * get other names as well, and empty ones take their places.
+ *
+ * <p>PostgreSQL must not be running in it.
+ *
+ * @param shared tablespace directories that keep their names, because other data uses them too
+ */
+public record MoveAside(Path dataDir, Set<Path> shared) {
+  private static final DateTimeFormatter STAMP =
+      DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss", Locale.ROOT);
+
+  /** A regular expression for what is appended to the name of a directory. */
+  static final String SUFFIX = "\\.\\d{8}T\\d{6}\\.[a-z0-9_-]+";
+
+  /** Follows the name of a directory that {@link #discard} has begun to delete. */
+  public static final String DELETING = "-deleting";
+
+  public MoveAside(Path dataDir) {
+    this(dataDir, Set.of());
+  }
+
+  /** What is appended to the names of the directories. */
+  public static String suffix(String reason, LocalDateTime now) {
+    return ".%s.%s".formatted(now.format(STAMP), reason);
+  }
+
+  /**
+   * The linked directories that have the same {@link #suffix} as the data directory. {@link #run}
+   * records them by rewriting the links; any other may be in use.
+   */
+  public static List<LinkedDirectory> movedWith(Path directory) throws IOException {
+    var suffix = requireSuffix(directory).replace(DELETING, "");
+    return LinkedDirectory.of(directory).stream()
+        .filter(it -> it.target().toString().endsWith(suffix))
+        .toList();
+  }
+
+  /** Deletes a data directory, and its own files in the directories {@link #movedWith} it. */
+  public static void delete(Path directory) throws IOException {
+    for (var linked : movedWith(directory)) {
+      linked.deleteOwn();
+    }
+    DurableFiles.deleteContent(directory);
+    DurableFiles.delete(directory);
+  }
+
+  /**
+   * As {@link #delete}, but renames the directory first, so that nothing takes the remains of an
+   * interrupted deletion for complete data.
+   */
+  public static void discard(Path directory) throws IOException {
+    var name = directory.toString();
+    var marked = name.endsWith(DELETING) ? directory : Path.of(name + DELETING);
+    requireSuffix(directory); // before the rename
+    Files.move(directory, marked, StandardCopyOption.ATOMIC_MOVE);
+    DurableFiles.syncDirectory(DurableFiles.parentOf(marked));
+    delete(marked);
+  }
+
+  private static String requireSuffix(Path directory) throws IOException {
+    var suffix = Pattern.compile(SUFFIX + "$").matcher(directory.toString());
+    if (!suffix.find() || Files.isSymbolicLink(directory)) {
+      throw new IOException(directory + " is not a directory that was moved aside");
+    }
+    return suffix.group();
+  }
+
+  /** The directories that were moved aside from here, oldest first. */
+  public List<Path> earlier() throws IOException {
+    var real = Files.exists(dataDir) ? dataDir.toRealPath() : dataDir;
+    var name = Pattern.compile(Pattern.quote(real.toString()) + SUFFIX);
+    try (var siblings = Files.list(DurableFiles.parentOf(real))) {
+      return siblings.filter(it -> name.matcher(it.toString()).matches()).sorted().toList();
+    }
+  }
+
+  /** Renames to {@code <data dir>.<stamp>.<reason>}; the result says where the data are now. */
+  public Outcome run(String reason, LocalDateTime now) {
+    if (!reason.matches("[a-z0-9_-]+")) {
+      throw new IllegalArgumentException("not valid in a file name: '%s'".formatted(reason));
+    }
+    var running = RunningPostmaster.in(dataDir);
+    if (running.isPresent()) {
+      return new Outcome.Failed("could not move the data directory aside: " + running.get());
+    }
+    var suffix = suffix(reason, now);
+    var moved = new ArrayDeque<Path>();
+    Path real;
+    Map<Path, Path> links;
+    try {
+      // A link stays, and leads to the new directory: that is on the disk the operator chose.
+      real = dataDir.toRealPath();
+      links = linksIn(real);
+      links.values().removeAll(shared);
+      for (var target : links.values()) {
+        rename(target, suffix, moved);
+        recreate(target, beside(target, suffix));
+      }
+      rename(real, suffix, moved);
+      if (Files.isSymbolicLink(dataDir)) {
+        recreate(real, beside(real, suffix));
+      }
+    } catch (IOException e) {
+      return undo(moved, suffix, e);
+    }
+    return finish(real, links, suffix);
+  }
+
+  private Outcome finish(Path real, Map<Path, Path> links, String suffix) {
+    var place = beside(real, suffix);
+    try {
+      relink(real, place, links, suffix);
+      DurableFiles.syncDirectory(DurableFiles.parentOf(real));
+    } catch (IOException e) {
+      return new Outcome.Failed(
+          "moved %s to %s, but its symbolic links to %s may still point to the old names; the targets now end in %s: %s"
+              .formatted(dataDir, place, links.values(), suffix, e));
+    }
+    return new Outcome.Done("moved %s to %s".formatted(dataDir, place));
+  }
+
+  private Outcome undo(Deque<Path> moved, String suffix, IOException cause) {
+    var stuck = new ArrayList<Path>();
+    while (!moved.isEmpty()) {
+      var original = moved.pop();
+      try {
+        Files.deleteIfExists(original);
+        Files.move(beside(original, suffix), original, StandardCopyOption.ATOMIC_MOVE);
+      } catch (IOException e) {
+        stuck.add(beside(original, suffix));
+      }
+    }
+    var rest = stuck.isEmpty() ? "" : "; these keep their new names: " + stuck;
+    return new Outcome.Failed(
+        ("could not move %s aside: %s%s. If it is a mount point, use a subdirectory as the data"
+                + " directory, or move its contents away manually.")
+            .formatted(dataDir, cause, rest));
+  }
+
+  /** Links to directories outside, by their place in the data directory. */
+  public static Map<Path, Path> linksIn(Path real) throws IOException {
+    var links = new LinkedHashMap<Path, Path>();
+    for (var place : linkPlaces(real)) {
+      if (Files.isSymbolicLink(place) && Files.isDirectory(place)) {
+        var target = place.toRealPath();
+        if (!target.startsWith(real)) {
+          links.put(place, target);
+        }
+      }
+    }
+    return links;
+  }
+
+  /** Where a data directory may link to other directories. */
+  static List<Path> linkPlaces(Path real) throws IOException {
+    var places = new ArrayList<>(List.of(real.resolve("pg_wal")));
+    var tablespaces = real.resolve("pg_tblspc");
+    if (Files.isDirectory(tablespaces)) {
+      try (var entries = Files.list(tablespaces)) {
+        entries.sorted().forEach(places::add);
+      }
+    }
+    return places;
+  }
+
+  private static void relink(Path real, Path place, Map<Path, Path> links, String suffix)
+      throws IOException {
+    for (var entry : links.entrySet()) {
+      var link = place.resolve(real.relativize(entry.getKey()));
+      Files.delete(link);
+      Files.createSymbolicLink(link, beside(entry.getValue(), suffix));
+    }
+  }
+
+  private static void rename(Path directory, String suffix, Deque<Path> moved) throws IOException {
+    var to = beside(directory, suffix);
+    if (Files.exists(to)) {
+      throw new FileAlreadyExistsException(to.toString());
+    }
+    // Atomic: otherwise another file system would make a copy of it.
+    Files.move(directory, to, StandardCopyOption.ATOMIC_MOVE);
+    moved.push(directory);
+  }
+
+  private static void recreate(Path directory, Path like) throws IOException {
+    Files.createDirectory(
+        directory, PosixFilePermissions.asFileAttribute(Files.getPosixFilePermissions(like)));
+    FileOwner.like(like).own(directory);
+  }
+
+  private static Path beside(Path directory, String suffix) {
+    return directory.resolveSibling(directory.getFileName() + suffix);
+  }
+}

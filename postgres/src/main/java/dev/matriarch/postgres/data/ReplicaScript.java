@@ -1,0 +1,132 @@
+package dev.matriarch.postgres.data;
+
+import dev.matriarch.config.settings.PostgresSettings;
+import dev.matriarch.config.settings.ReplicaMethod;
+import dev.matriarch.postgres.file.GenerationFile;
+import dev.matriarch.postgres.file.IncarnationFile;
+import dev.matriarch.postgres.file.NewDataDir;
+import dev.matriarch.postgres.file.NewDataDir.Preparation;
+import dev.matriarch.postgres.file.PgPass;
+import dev.matriarch.postgres.file.RebuildMark;
+import dev.matriarch.postgres.os.PgCommand;
+import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.record.Generation;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiFunction;
+
+/**
+ * Has a program of the operator fill an empty data directory. What it leaves is taken for a copy of
+ * the leader's cluster at some earlier time.
+ *
+ * @param scope the cluster's name
+ * @param mark set before the program begins; it stays until the caller has seen PostgreSQL
+ *     consistent
+ * @param generation of the cluster; a backup of another one is of no use
+ */
+public record ReplicaScript(
+    ReplicaMethod.Script method,
+    Optional<String> osUser,
+    String scope,
+    PostgresSettings settings,
+    RebuildMark mark,
+    Optional<Generation> generation) {
+
+  /** Runs it. If it fails or is ended early, what it has written is removed. */
+  public Outcome from(Endpoint leader, SourceWatch watch) {
+    return run(
+        Optional.of(leader),
+        (directory, command) -> {
+          var outcome =
+              watch.during(
+                  () -> directory.fillBy(() -> command.runToSuccess(SourceWatch.UNTIL_ENDED)));
+          return outcome instanceof Outcome.Failed(var reason)
+              ? new Outcome.Failed(watch.ended().orElse(reason))
+              : outcome;
+        });
+  }
+
+  /** As {@link #from}; the program gets an empty {@code --connstring}. */
+  public Outcome withoutLeader() {
+    var program = new LongProgram(method.name(), false);
+    return run(
+        Optional.empty(),
+        (directory, command) -> directory.fillBy(() -> command.outcome(program.run(command))));
+  }
+
+  private Outcome run(
+      Optional<Endpoint> leader, BiFunction<NewDataDir, PgCommand, Outcome> runner) {
+    try {
+      return switch (NewDataDir.prepare(settings.dataDir(), osUser)) {
+        case Preparation.Refused(var reason) -> new Outcome.Failed(reason);
+        case Preparation.Ready(var directory) -> fill(directory, leader, runner);
+      };
+    } catch (IOException e) {
+      return new Outcome.Failed(
+          "could not run %s for %s: %s".formatted(method.name(), settings.dataDir(), e));
+    }
+  }
+
+  private Outcome fill(
+      NewDataDir directory,
+      Optional<Endpoint> leader,
+      BiFunction<NewDataDir, PgCommand, Outcome> runner)
+      throws IOException {
+    var succeeded = false;
+    try {
+      mark.set(RebuildMark.Work.CLONE, settings.dataDir());
+      if (PgPass.write(settings) instanceof Outcome.Failed failed) {
+        return failed;
+      }
+      var environment = Map.of("PGPASSFILE", settings.pgpass().toString());
+      var command = new PgCommand(osUser, argv(leader), environment);
+      if (runner.apply(directory, command) instanceof Outcome.Failed(var reason)) {
+        return new Outcome.Failed(
+            "%s: %s; its partial output was removed".formatted(method.name(), reason));
+      }
+      if (!Files.exists(settings.dataDir().resolve("PG_VERSION"))) {
+        return new Outcome.Failed(
+            "%s succeeded but left no data in %s".formatted(method.name(), settings.dataDir()));
+      }
+      if (generation.isPresent()
+          && generation.get().id() != new GenerationFile(settings.dataDir()).read()) {
+        return new Outcome.Failed(
+            "%s restored a backup from before the cluster's data was replaced; its output was removed. Take a new backup."
+                .formatted(method.name()));
+      }
+      IncarnationFile.remove(settings.dataDir());
+      succeeded = true;
+      return new Outcome.Done("%s has populated %s".formatted(method.name(), settings.dataDir()));
+    } finally {
+      if (!succeeded) {
+        directory.undo();
+        mark.clear();
+      }
+    }
+  }
+
+  private List<String> argv(Optional<Endpoint> leader) {
+    var argv = new ArrayList<>(method.words());
+    if (method.takesParameters()) {
+      var user = URLEncoder.encode(settings.replication().username(), StandardCharsets.UTF_8);
+      argv.add("--scope=" + scope);
+      argv.add("--role=replica");
+      argv.add("--datadir=" + settings.dataDir());
+      argv.add(
+          "--connstring="
+              + leader
+                  .map(it ->
+                      "postgres://%s@%s/postgres".formatted(user.replace("+", "%20"), it.format()))
+                  .orElse(""));
+      argv.addAll(method.parameters());
+    }
+    return argv;
+  }
+}

@@ -1,0 +1,248 @@
+package dev.matriarch.postgres.data;
+
+import dev.matriarch.config.dynamic.ServerTraits;
+import dev.matriarch.config.settings.PostgresSettings.Credentials;
+import dev.matriarch.postgres.conf.Conninfo;
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.connection.SessionSettings;
+import dev.matriarch.postgres.connection.Sql;
+import dev.matriarch.postgres.file.IncarnationFile;
+import dev.matriarch.postgres.file.RebuildMark;
+import dev.matriarch.postgres.file.SecretFile;
+import dev.matriarch.postgres.os.PgCommand;
+import dev.matriarch.postgres.process.PgVersion;
+import dev.matriarch.postgres.process.RunningPostmaster;
+import dev.matriarch.postgres.sql.Checkpoint;
+import dev.matriarch.protocol.model.Endpoint;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * Takes back what the local data directory has beyond the leader's log, by pg_rewind. PostgreSQL is
+ * stopped. A crashed primary is recovered by pg_rewind itself; a standby that did not stop in order
+ * has to be started and stopped first.
+ *
+ * @param agentDir the agent's own directory, for the file with the password
+ * @param mark set before anything changes; after {@link Result.Done} and {@link Result.Broken} it
+ *     stays, until the caller has seen PostgreSQL consistent or made the directory anew
+ * @param configFile {@code postgresql.conf} if it is not in the data directory
+ * @param restoreCommand one is configured: log that is missing here is fetched from the archive
+ */
+public record Rewind(
+    Path binDir,
+    Optional<String> osUser,
+    Path dataDir,
+    Path agentDir,
+    RebuildMark mark,
+    Optional<Path> configFile,
+    boolean restoreCommand) {
+  /** A checkpoint may take long; that the source is gone is noticed otherwise. */
+  private static final Duration CHECKPOINT_TIMEOUT = Duration.ofDays(1);
+
+  private static final String INSUFFICIENT_PRIVILEGE = "42501";
+
+  private static final Pattern FIRST_LOG =
+      Pattern.compile("START WAL LOCATION: \\S+ \\(file ([0-9A-F]{24})\\)");
+
+  /** How it ended. */
+  public sealed interface Result {
+    /** The directory can follow as it is. */
+    record NotRequired() implements Result {}
+
+    record Done(String detail) implements Result {}
+
+    /** The source did not answer, is not ready or does not lead; nothing was changed. */
+    record TryAgain(String why) implements Result {}
+
+    /** The source has refused the login; nothing was changed. */
+    record Refused(String why) implements Result {}
+
+    /** It will not work next time either; nothing was changed. Clone anew. */
+    record Cannot(String why) implements Result {}
+
+    /** It stopped half-way: the directory holds no usable data. Clone anew. */
+    record Broken(String why) implements Result {}
+  }
+
+  /**
+   * The leader, as the role that may rewind.
+   *
+   * @param timeline on which it must be
+   * @param mayBeStandby as in a standby cluster; PostgreSQL 13 cannot rewind against one
+   */
+  public record Source(Endpoint server, Credentials role, int timeline, boolean mayBeStandby) {}
+
+  /** Rewinds; what is ended early has changed nothing, or has broken the directory. */
+  public Result from(Source source, SourceWatch watch) {
+    if (mark.isSet()) {
+      return new Result.Broken("%s is incomplete: %s".formatted(dataDir, mark.describe()));
+    }
+    var running = RunningPostmaster.in(dataDir);
+    if (running.isPresent()) {
+      return new Result.TryAgain(running.get());
+    }
+    var unready = watch.during(() -> checkpointOf(source));
+    if (unready.isPresent()) {
+      return watch.ended().<Result>map(Result.TryAgain::new).orElse(unready.get());
+    }
+    try (var passFile = SecretFile.passFile(agentDir, source.server(), source.role(), osUser)) {
+      mark.set(RebuildMark.Work.REWIND, dataDir);
+      var incarnation = IncarnationFile.contentOf(dataDir);
+      // It starts a server if the last one has crashed.
+      var environment = RunningPostmaster.ignoringStaleFile(dataDir);
+      var command = new PgCommand(osUser, argv(source, passFile.path()), environment);
+      var ended = watch.during(() -> command.run(SourceWatch.UNTIL_ENDED, watch));
+      var result = usable(judge(ended, watch));
+      if (result instanceof Result.Done) {
+        // pg_rewind has put the source's in its place, or removed it.
+        IncarnationFile.restore(dataDir, incarnation);
+      }
+      switch (result) {
+        case Result.NotRequired _, Result.TryAgain _, Result.Refused _, Result.Cannot _ ->
+            mark.clear();
+        case Result.Done _, Result.Broken _ -> {}
+      }
+      return result;
+    } catch (IOException e) {
+      return new Result.TryAgain(
+          "could not write to the parent directory of %s: %s".formatted(dataDir, e));
+    }
+  }
+
+  /**
+   * pg_rewind reads the source's timeline from its control file, where a promotion shows only after
+   * the next checkpoint; before that it would find nothing to do.
+   */
+  private static Optional<Result> checkpointOf(Source source) {
+    var target = PgConnection.to(source.server(), source.role());
+    try (var connection = target.open(PgConnection.SHORT_JOB, CHECKPOINT_TIMEOUT)) {
+      if (!source.mayBeStandby()
+          && Sql.row(connection, "SELECT pg_is_in_recovery()", row -> row.getBoolean(1))) {
+        return Optional.of(
+            new Result.TryAgain("%s is not a primary yet".formatted(source.server())));
+      }
+      checkpointIfAllowed(connection);
+      var timeline = Checkpoint.timeline(connection);
+      return timeline == source.timeline()
+          ? Optional.empty()
+          : Optional.of(
+              new Result.TryAgain(
+                  "%s is on timeline %d, expected %d"
+                      .formatted(source.server(), timeline, source.timeline())));
+    } catch (SQLException e) {
+      return Optional.of(
+          PgConnection.isRefusal(e)
+              ? new Result.Refused(RewindLogin.describe(source.server(), e))
+              : new Result.TryAgain(
+                  "could not run a checkpoint on %s: %s"
+                      .formatted(source.server(), e.getMessage())));
+    }
+  }
+
+  /** Before PostgreSQL 15 only a superuser may; then the source's own checkpoint is waited for. */
+  private static void checkpointIfAllowed(Connection connection) throws SQLException {
+    try {
+      Sql.execute(connection, "CHECKPOINT");
+    } catch (SQLException e) {
+      if (!INSUFFICIENT_PRIVILEGE.equals(e.getSQLState())) {
+        throw e;
+      }
+    }
+  }
+
+  private List<String> argv(Source source, Path passFile) {
+    var argv = new ArrayList<String>();
+    var major = PgVersion.majorOf(dataDir).orElse(ServerTraits.OLDEST);
+    argv.add(binDir.resolve("pg_rewind").toString());
+    argv.add("--progress");
+    argv.add("--target-pgdata=" + dataDir);
+    argv.add(
+        "--source-server="
+            + Conninfo.of(
+                    source.server(),
+                    source.role(),
+                    PgConnection.SHORT_JOB,
+                    passFile,
+                    Conninfo.PATIENT)
+                .with(SessionSettings.forQueries(new ServerTraits(major)))
+                .format("postgres"));
+    configFile.ifPresent(file -> argv.add("--config-file=" + file));
+    if (restoreCommand) {
+      argv.add("--restore-target-wal");
+    }
+    return argv;
+  }
+
+  /** PostgreSQL's messages are English: programs run with {@code LC_ALL=C}. */
+  private static Result judge(PgCommand.Result result, SourceWatch watch) {
+    return switch (result) {
+      case PgCommand.Result.Exited(var code, _, var tail) when code == 0 ->
+          tail.contains("no rewind required")
+              ? new Result.NotRequired()
+              : new Result.Done(summary(tail));
+      case PgCommand.Result.NotRun(var reason) when reason.startsWith("could not run") ->
+          new Result.Cannot(reason);
+      case PgCommand.Result.NotRun(var reason) -> failed(watch.ended().orElse(reason), true, watch);
+      case PgCommand.Result.TimedOut(_, var tail) -> failed(lastLines(tail), true, watch);
+      case PgCommand.Result.Exited(var code, _, var tail) ->
+          failed(
+              "pg_rewind exited with status %d: %s".formatted(code, lastLines(tail)),
+              lostTheSource(tail),
+              watch);
+    };
+  }
+
+  /**
+   * pg_rewind deletes what the source has removed, and keeps log only back to the record of the
+   * last common checkpoint. Replay begins where that checkpoint began, which may be some files
+   * earlier: the server would wait for them for ever.
+   */
+  private Result usable(Result result) throws IOException {
+    var label = dataDir.resolve("backup_label");
+    if (!(result instanceof Result.Done) || restoreCommand || Files.notExists(label)) {
+      return result;
+    }
+    var first = FIRST_LOG.matcher(Files.readString(label));
+    return first.find() && Files.notExists(dataDir.resolve("pg_wal").resolve(first.group(1)))
+        ? new Result.Broken(
+            "the source has removed the WAL segment %s, which is required for recovery"
+                .formatted(first.group(1)))
+        : result;
+  }
+
+  private static Result failed(String why, boolean mayWorkLater, SourceWatch watch) {
+    if (!watch.progress().hasChangedNothing()) {
+      return new Result.Broken(why);
+    }
+    return mayWorkLater ? new Result.TryAgain(why) : new Result.Cannot(why);
+  }
+
+  private static boolean lostTheSource(String tail) {
+    return tail.contains("connection to server")
+        || tail.contains("could not connect")
+        || tail.contains("server closed the connection")
+        || tail.contains("terminating connection");
+  }
+
+  /** Where the servers have parted, and how much was fetched for it. */
+  private static String summary(String tail) {
+    return tail.lines()
+        .filter(it -> it.contains("servers diverged") || it.contains("need to copy"))
+        .map(it -> it.replaceFirst("^pg_rewind: ", ""))
+        .collect(Collectors.joining("; "));
+  }
+
+  private static String lastLines(String tail) {
+    var lines = tail.lines().toList();
+    return String.join(" | ", lines.subList(Math.max(0, lines.size() - 6), lines.size()));
+  }
+}

@@ -1,0 +1,96 @@
+package dev.matriarch.postgres.data;
+
+import dev.matriarch.postgres.file.OwnedFile;
+import dev.matriarch.postgres.file.PidFile;
+import dev.matriarch.postgres.os.OsUser;
+import dev.matriarch.postgres.os.PgCommand;
+import dev.matriarch.postgres.process.PgBinaries;
+import dev.matriarch.postgres.process.PgStart;
+import dev.matriarch.postgres.process.PgStop;
+import dev.matriarch.postgres.process.RunningPostmaster;
+import dev.matriarch.protocol.postgres.Outcome;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Has PostgreSQL recover a backup up to a target, begin a timeline of its own there, and stop. No
+ * client can reach it meanwhile: it has no network, and its socket is in the data directory.
+ *
+ * @param recovery the parameters that say where the log comes from, and how far to go; nothing of
+ *     them is left in the configuration
+ */
+public record TargetRecovery(
+    PgBinaries binaries, OsUser user, Path dataDir, SortedMap<String, String> recovery) {
+  private static final Duration POLL_EVERY = Duration.ofMillis(50);
+  private static final Duration STOP_TIMEOUT = Duration.ofDays(1);
+
+  /**
+   * Without {@code hot_standby} it recovers also where the log was written with larger limits. What
+   * is to be archived waits for the server that leads.
+   */
+  private static final Map<String, String> ALONE =
+      Map.of(
+          "archive_command", "",
+          "hot_standby", "off",
+          "listen_addresses", "",
+          "log_destination", "stderr",
+          "logging_collector", "off",
+          "recovery_target_action", "promote",
+          "restart_after_crash", "off",
+          "synchronous_standby_names", "",
+          "unix_socket_directories", ".");
+
+  /** An interrupt cancels it. */
+  public Outcome run() {
+    try {
+      OwnedFile.replace(dataDir.resolve(PgStart.RECOVERY_SIGNAL), new byte[0], dataDir);
+    } catch (IOException e) {
+      return new Outcome.Failed("could not prepare the recovery: " + e);
+    }
+    var ended = new CompletableFuture<PgCommand.Result>();
+    var server =
+        Thread.ofVirtual()
+            .name("recovery")
+            .start(() -> ended.complete(new LongProgram("recovery", false).run(command())));
+    try {
+      while (!ended.isDone()) {
+        if (PidFile.read(dataDir).filter(it -> it.status() == PidFile.Status.READY).isPresent()) {
+          var stopped = new PgStop(dataDir, PgStop.Mode.FAST, STOP_TIMEOUT).run();
+          return stopped instanceof Outcome.Done ? new Outcome.Done("recovered") : stopped;
+        }
+        Thread.sleep(POLL_EVERY);
+      }
+      return new Outcome.Failed("PostgreSQL could not recover the backup: " + words(ended.join()));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return new Outcome.Failed("canceled while PostgreSQL was recovering the backup");
+    } finally {
+      server.interrupt();
+      var _ = ended.join(); // what it has open may be moved next
+    }
+  }
+
+  private PgCommand command() {
+    var argv = new ArrayList<>(List.of(binaries.program("postgres"), "-D", dataDir.toString()));
+    recovery.forEach((name, value) -> argv.addAll(List.of("-c", name + "=" + value)));
+    ALONE.forEach((name, value) -> argv.addAll(List.of("-c", name + "=" + value)));
+    var environment = new TreeMap<>(user.environment());
+    environment.putAll(RunningPostmaster.ignoringStaleFile(dataDir));
+    return new PgCommand(user.switchTo(), argv, environment);
+  }
+
+  private static String words(PgCommand.Result result) {
+    return switch (result) {
+      case PgCommand.Result.Exited(_, _, var said) -> said;
+      case PgCommand.Result.TimedOut(_, var said) -> said;
+      case PgCommand.Result.NotRun(var reason) -> reason;
+    };
+  }
+}

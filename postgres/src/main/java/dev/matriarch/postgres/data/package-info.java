@@ -1,0 +1,5 @@
+/** Makes, copies, rewinds and promotes data directories. */
+@NullMarked
+package dev.matriarch.postgres.data;
+
+import org.jspecify.annotations.NullMarked;

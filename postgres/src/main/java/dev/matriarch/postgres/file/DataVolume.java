@@ -1,0 +1,67 @@
+package dev.matriarch.postgres.file;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/**
+ * Remembers the mount point of the data directory, if the agent's files are on another volume. An
+ * empty data directory looks the same on a new disk and below a mount point that is not in use.
+ */
+public record DataVolume(Path controlDir, Path dataDir) {
+  private Path file() {
+    return controlDir.resolve("data-volume");
+  }
+
+  /** Call it while the data is there. */
+  public void record() throws IOException {
+    var volume = mountPointOf(dataDir);
+    if (volume.equals(mountPointOf(controlDir))) {
+      Files.deleteIfExists(file());
+    } else if (!recorded().equals(Optional.of(volume))) {
+      DurableFiles.replace(file(), dataDir + "\n" + volume + "\n");
+    }
+  }
+
+  /** Why a clone would be written to the wrong disk. */
+  public Optional<String> obstacle() {
+    try {
+      var volume = recorded();
+      if (volume.isEmpty()
+          || Files.exists(dataDir.resolve("PG_VERSION"))
+          || isMounted(volume.get())) {
+        return Optional.empty();
+      }
+      return Optional.of(
+          "the data volume %s is not mounted. Mount it, or remove %s to clone without it."
+              .formatted(volume.get(), file()));
+    } catch (IOException e) {
+      return Optional.of("could not check the data volume named in %s: %s".formatted(file(), e));
+    }
+  }
+
+  /** Empty also if {@code postgresql.data_dir} has changed since. */
+  private Optional<Path> recorded() throws IOException {
+    if (Files.notExists(file())) {
+      return Optional.empty();
+    }
+    return Optional.of(Files.readAllLines(file()))
+        .filter(it -> it.size() == 2 && it.getFirst().equals(dataDir.toString()))
+        .map(it -> Path.of(it.getLast()));
+  }
+
+  private static boolean isMounted(Path volume) throws IOException {
+    return Files.exists(volume) && mountPointOf(volume).equals(volume.toRealPath());
+  }
+
+  /** By the device, because systemd's sandbox adds bind mounts that are no volumes. */
+  private static Path mountPointOf(Path directory) throws IOException {
+    var real = directory.toRealPath();
+    var parent = real.getParent();
+    return parent != null
+            && Files.getAttribute(parent, "unix:dev").equals(Files.getAttribute(real, "unix:dev"))
+        ? mountPointOf(parent)
+        : real;
+  }
+}

@@ -1,0 +1,114 @@
+package dev.matriarch.postgres.file;
+
+import dev.matriarch.protocol.postgres.Outcome;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+
+/**
+ * An empty directory about to be filled, which is as it was before if that does not work.
+ *
+ * @param existed it was there before, empty
+ */
+public record NewDataDir(Path path, boolean existed) {
+  private static final Pattern EXISTS = Pattern.compile("(?i)(file|already) exists");
+
+  /** What it takes to begin: the directory, or why not. */
+  public sealed interface Preparation {
+    record Ready(NewDataDir directory) implements Preparation {}
+
+    record Refused(String reason) implements Preparation {}
+  }
+
+  /** Makes the directory if it is absent, mode 0700, owned by {@code osUser}. */
+  public static Preparation prepare(Path path, Optional<String> osUser) throws IOException {
+    if (!DurableFiles.isEmptyOrAbsent(path)) {
+      return new Preparation.Refused(
+          "%s is not empty; nothing was changed. Move it aside first.".formatted(path));
+    }
+    var existed = Files.exists(path, LinkOption.NOFOLLOW_LINKS);
+    if (!existed) {
+      var parent = DurableFiles.parentOf(path);
+      if (!Files.isDirectory(parent)) {
+        return new Preparation.Refused(
+            "%s does not exist. Create it, or correct postgresql.data_dir.".formatted(parent));
+      }
+      var mode = PosixFilePermissions.fromString("rwx------");
+      var owner = FileOwner.of(osUser);
+      Files.createDirectory(path, PosixFilePermissions.asFileAttribute(mode));
+      if (owner.isPresent()) {
+        owner.get().own(path);
+      }
+    }
+    return new Preparation.Ready(new NewDataDir(path, existed));
+  }
+
+  /**
+   * Runs an operator's script. Some need the directory, but those written for Patroni may create
+   * it. A script runs without it only after refusing it, because one that ignores a failed {@code
+   * cd} would work in the wrong place.
+   */
+  public Outcome fillBy(Supplier<Outcome> script) {
+    var outcome = script.get();
+    if (existed) {
+      return outcome;
+    }
+    try {
+      if (outcome instanceof Outcome.Failed(var reason)
+          && EXISTS.matcher(reason).find()
+          && DurableFiles.isEmptyOrAbsent(path)) {
+        DurableFiles.delete(path);
+        outcome = script.get();
+      }
+      if (DurableFiles.isEmptyOrAbsent(path)) {
+        DurableFiles.delete(path); // so that the next attempt starts like this one
+      } else if (outcome instanceof Outcome.Done
+          && Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
+        liftNestedCopy();
+        if (!PosixFilePermissions.toString(Files.getPosixFilePermissions(path))
+            .equals("rwxr-x---")) {
+          Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwx------"));
+        }
+      }
+      return outcome;
+    } catch (IOException e) {
+      return new Outcome.Failed("could not prepare %s: %s".formatted(path, e));
+    }
+  }
+
+  /** {@code cp -a BACKUP DIRECTORY} creates a subdirectory if the directory exists. */
+  private void liftNestedCopy() throws IOException {
+    var entries = list(path);
+    var nested = entries.getFirst();
+    if (entries.size() == 1
+        && !Files.isSymbolicLink(nested)
+        && Files.exists(nested.resolve("PG_VERSION"))) {
+      // It may have the name of one of its entries, such as "base".
+      var renamed = Files.move(nested, path.resolve("matriarch.nested"));
+      for (var entry : list(renamed)) {
+        Files.move(entry, path.resolve(renamed.relativize(entry)));
+      }
+      DurableFiles.delete(renamed);
+    }
+  }
+
+  private static List<Path> list(Path directory) throws IOException {
+    try (var entries = Files.list(directory)) {
+      return entries.toList();
+    }
+  }
+
+  /** Removes what was put there since. */
+  public void undo() throws IOException {
+    DurableFiles.deleteContent(path);
+    if (!existed) {
+      DurableFiles.delete(path);
+    }
+  }
+}

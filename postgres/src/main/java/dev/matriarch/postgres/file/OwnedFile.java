@@ -1,0 +1,166 @@
+package dev.matriarch.postgres.file;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.Set;
+
+/** Writes files that PostgreSQL's user owns, also when the agent is root. */
+public final class OwnedFile {
+  /**
+   * How the name of a file begins that is not whole yet. Base backups leave out what is called so
+   * ({@code sendDir}, {@code basebackup.c}); they would fail at a file that is still root's.
+   */
+  public static final String UNFINISHED = "pgsql_tmp.";
+
+  private OwnedFile() {}
+
+  /** What a file is called until it is whole. */
+  public static Path unfinished(Path file) {
+    return file.resolveSibling(UNFINISHED + file.getFileName());
+  }
+
+  /**
+   * Replaces a file as a whole and durably, if its text differs. It gets the owner of the data
+   * directory, and is readable for the group if that directory is. Outside of the data directory it
+   * keeps its mode.
+   *
+   * @return whether it differed
+   */
+  public static boolean replace(Path file, byte[] text, Path dataDir) throws IOException {
+    return replace(file, text, dataDir, true);
+  }
+
+  private static boolean replace(Path file, byte[] text, Path dataDir, boolean syncs)
+      throws IOException {
+    if (Files.exists(file) && Arrays.equals(Files.readAllBytes(file), text)) {
+      return false;
+    }
+    var like = Files.getFileAttributeView(dataDir, PosixFileAttributeView.class).readAttributes();
+    var permissions = EnumSet.of(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE);
+    if (like.permissions().contains(PosixFilePermission.GROUP_READ)) {
+      permissions.add(PosixFilePermission.GROUP_READ);
+    }
+    write(
+        file,
+        text,
+        like,
+        file.startsWith(dataDir) ? permissions : outside(file, permissions),
+        syncs);
+    return true;
+  }
+
+  /**
+   * As {@link #replace}, but until {@link #sync} a power failure may leave the file old or empty.
+   */
+  static void replaceUnsynced(Path file, byte[] text, Path dataDir) throws IOException {
+    var _ = replace(file, text, dataDir, false);
+  }
+
+  static void sync(Path file) throws IOException {
+    try (var channel = FileChannel.open(file, StandardOpenOption.READ, LinkOption.NOFOLLOW_LINKS)) {
+      channel.force(true);
+    }
+    syncDirectoryOf(file);
+  }
+
+  /**
+   * Debian's psql and pg_dump read {@code postgresql.conf} and its includes as the calling user.
+   */
+  private static Set<PosixFilePermission> outside(Path file, Set<PosixFilePermission> otherwise)
+      throws IOException {
+    if (Files.exists(file)) {
+      return Files.getPosixFilePermissions(file);
+    }
+    return String.valueOf(file.getFileName()).startsWith("postgresql.")
+        ? PosixFilePermissions.fromString("rw-r--r--")
+        : otherwise;
+  }
+
+  /**
+   * As {@link #replace}, readable for nobody but the owner, and written also if only its owner or
+   * mode differs.
+   */
+  public static void replacePrivate(Path file, byte[] text, Path dataDir) throws IOException {
+    var like = Files.getFileAttributeView(dataDir, PosixFileAttributeView.class).readAttributes();
+    var permissions = EnumSet.of(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE);
+    var isCurrent =
+        Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)
+            && Files.getOwner(file).equals(like.owner())
+            && Files.getPosixFilePermissions(file).equals(permissions)
+            && Arrays.equals(Files.readAllBytes(file), text);
+    if (!isCurrent) {
+      write(file, text, like, permissions, true);
+    }
+  }
+
+  private static void write(
+      Path file,
+      byte[] text,
+      PosixFileAttributes like,
+      Set<PosixFilePermission> permissions,
+      boolean syncs)
+      throws IOException {
+    var temporary = unfinished(file);
+    Files.deleteIfExists(temporary);
+    try {
+      create(temporary, text, like, permissions, syncs);
+      Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+    } catch (IOException e) {
+      Files.deleteIfExists(temporary); // it may hold passwords, and a full disk's last room
+      throw e;
+    }
+    if (syncs) {
+      syncDirectoryOf(file);
+    }
+  }
+
+  private static void create(
+      Path temporary,
+      byte[] text,
+      PosixFileAttributes like,
+      Set<PosixFilePermission> permissions,
+      boolean syncs)
+      throws IOException {
+    // Must not exist: in a directory of another user a link could lead elsewhere.
+    try (var channel =
+        FileChannel.open(
+            temporary,
+            EnumSet.of(StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW),
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
+      var bytes = ByteBuffer.wrap(text);
+      while (bytes.hasRemaining()) {
+        channel.write(bytes);
+      }
+      if (syncs) {
+        channel.force(true);
+      }
+    }
+    var view =
+        Files.getFileAttributeView(
+            temporary, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
+    if (!view.readAttributes().owner().equals(like.owner())) {
+      view.setOwner(like.owner());
+      view.setGroup(like.group());
+    }
+    Files.setPosixFilePermissions(temporary, permissions);
+  }
+
+  public static void syncDirectoryOf(Path file) throws IOException {
+    try (var directory =
+        FileChannel.open(file.toAbsolutePath().getParent(), StandardOpenOption.READ)) {
+      directory.force(true);
+    }
+  }
+}

@@ -1,0 +1,67 @@
+package dev.matriarch.postgres.file;
+
+import dev.matriarch.config.settings.PostgresSettings.Credentials;
+import dev.matriarch.protocol.model.Endpoint;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * A file with a password that exists only while a program of PostgreSQL needs it: mode 0600, owned
+ * by the user that the program runs as. The program is told its name, which no other file ever has.
+ */
+public record SecretFile(Path path) implements AutoCloseable {
+  public static final String PREFIX = "secret-";
+
+  /** The names as a glob: whole, since programs are ended by them. */
+  public static final String NAMES = PREFIX + "????????-????-????-????-????????????";
+
+  /**
+   * Makes one.
+   *
+   * @param agentDir the agent's own directory; PostgreSQL's user gets through it
+   */
+  public static SecretFile of(Path agentDir, String text, Optional<String> osUser)
+      throws IOException {
+    var secret = new SecretFile(agentDir.resolve(PREFIX + UUID.randomUUID()));
+    try {
+      DurableFiles.createPrivate(secret.path, text);
+      var owner = FileOwner.of(osUser);
+      if (owner.isPresent()) {
+        owner.get().own(secret.path);
+      }
+      return secret;
+    } catch (IOException e) {
+      secret.close();
+      throw e;
+    }
+  }
+
+  /**
+   * A password file in libpq's form (documentation, "The Password File"): for one server and any of
+   * its databases. Without a password it holds nothing.
+   */
+  public static SecretFile passFile(
+      Path agentDir, Endpoint server, Credentials credentials, Optional<String> osUser)
+      throws IOException {
+    var line =
+        credentials
+            .password()
+            .map(password ->
+                new PgPass.Entry(
+                        server.host(),
+                        Integer.toString(server.port()),
+                        "*",
+                        credentials.username(),
+                        password)
+                    .format());
+    return of(agentDir, line.orElse("") + "\n", osUser);
+  }
+
+  @Override
+  public void close() throws IOException {
+    Files.deleteIfExists(path);
+  }
+}

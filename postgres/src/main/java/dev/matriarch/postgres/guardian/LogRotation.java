@@ -1,0 +1,49 @@
+package dev.matriarch.postgres.guardian;
+
+import java.io.IOException;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Limits the file with PostgreSQL's output, which shares its disk with the voter state. Its writer
+ * outlives the agent and never reopens it, so it is copied and truncated.
+ */
+public record LogRotation(Path controlDir) {
+  private static final Logger LOG = LoggerFactory.getLogger(LogRotation.class);
+  private static final long BYTES_MAX = 32 << 20;
+  private static final Duration CHECK_EVERY = Duration.ofSeconds(5);
+
+  /** Never returns. */
+  public void maintain() {
+    while (true) {
+      try {
+        rotateAbove(BYTES_MAX);
+      } catch (IOException e) {
+        LOG.warn("could not rotate PostgreSQL's log in {}: {}", controlDir, e.toString());
+      }
+      LockSupport.parkNanos(CHECK_EVERY.toNanos());
+    }
+  }
+
+  void rotateAbove(long bytes) throws IOException {
+    var file = controlDir.resolve(GuardianHome.SERVER_LOG);
+    if (file.toFile().length() <= bytes) {
+      return;
+    }
+    try (var log = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+      try (var copy = Files.newOutputStream(controlDir.resolve(GuardianHome.SERVER_LOG + ".1"))) {
+        Channels.newInputStream(log.position(Math.max(0, log.size() - 2 * bytes))).transferTo(copy);
+      } finally {
+        // Also if the disk is too full for the copy.
+        log.truncate(0);
+      }
+    }
+  }
+}

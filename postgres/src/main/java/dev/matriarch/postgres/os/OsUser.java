@@ -1,0 +1,96 @@
+package dev.matriarch.postgres.os;
+
+import dev.matriarch.protocol.postgres.Outcome;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The operating-system user that PostgreSQL runs as. It is never root: PostgreSQL refuses that.
+ *
+ * @param switchTo the name again when the agent is root and has to become that user; else empty
+ * @param home where that user's files are, if the host knows
+ */
+public record OsUser(String name, Optional<String> switchTo, Optional<Path> home) {
+  private static final String FALLBACK = "postgres";
+  private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(10);
+  private static final Map<String, String> GROUPS = new ConcurrentHashMap<>();
+
+  /**
+   * The user for a data directory: its owner, or for one that does not exist yet the owner of the
+   * directory it will be made in; user {@code postgres} where that is root.
+   *
+   * @throws IllegalStateException if the agent may not act as that user, or there is none; the
+   *     message says what to do
+   */
+  public static OsUser of(Path dataDir) {
+    var self = System.getProperty("user.name");
+    if (PosixCalls.effectiveUser() != 0) {
+      if (Files.exists(dataDir) && !owner(dataDir).equals(self)) {
+        throw new IllegalStateException(
+            "the data directory %s is owned by %s, but the agent is running as %s. Run the agent as %s."
+                .formatted(dataDir, owner(dataDir), self, owner(dataDir)));
+      }
+      return new OsUser(self, Optional.empty(), passwd(self).map(OsUser::homeOf));
+    }
+    var owner = owner(nearestExisting(dataDir.toAbsolutePath()));
+    var name = owner.equals("root") ? FALLBACK : owner;
+    var passwd =
+        passwd(name)
+            .orElseThrow(() ->
+                new IllegalStateException(
+                    "user '%s' does not exist, and PostgreSQL cannot run as root. Create the user, or change the owner of the data directory %s."
+                        .formatted(name, dataDir)));
+    return new OsUser(name, Optional.of(name), Optional.of(homeOf(passwd)));
+  }
+
+  /** What its programs expect in their environment, where the agent runs as another one. */
+  public Map<String, String> environment() {
+    return switchTo
+        .map(it -> Map.of("USER", it, "LOGNAME", it, "HOME", home.orElse(Path.of("/")).toString()))
+        .orElse(Map.of());
+  }
+
+  private static Path nearestExisting(Path path) {
+    var parent = path.getParent();
+    return Files.exists(path) || parent == null ? path : nearestExisting(parent);
+  }
+
+  private static String owner(Path path) {
+    try {
+      return Files.getOwner(path).getName();
+    } catch (IOException e) {
+      throw new IllegalStateException(
+          "could not determine the owner of " + path + ": " + e.getMessage(), e);
+    }
+  }
+
+  /**
+   * A user's primary group, by its number: its name may be another one than the user's. A user that
+   * is not known is taken to have a group of the same name.
+   */
+  public static String groupOf(String user) {
+    var known = Optional.ofNullable(GROUPS.get(user));
+    var group = known.or(() -> passwd(user).map(line -> line.split(":", -1)[3]));
+    group.ifPresent(it -> GROUPS.put(user, it));
+    return group.orElse(user);
+  }
+
+  /** The line of the password database, whichever service of the host answers. */
+  private static Optional<String> passwd(String name) {
+    var command = PgCommand.of(Optional.empty(), List.of("getent", "passwd", name));
+    return command.runToSuccess(LOOKUP_TIMEOUT) instanceof Outcome.Done(var line)
+            && line.split(":", -1).length >= 6
+        ? Optional.of(line)
+        : Optional.empty();
+  }
+
+  private static Path homeOf(String passwd) {
+    return Path.of(passwd.split(":", -1)[5]);
+  }
+}

@@ -1,0 +1,263 @@
+package dev.matriarch.postgres.os;
+
+import dev.matriarch.protocol.postgres.Outcome;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Runs one program of PostgreSQL to its end, never as root.
+ *
+ * <p>An interrupt of the calling thread cancels the operation: the program is ended, its children
+ * with it.
+ *
+ * @param osUser the user to become when the agent runs as root; empty: the agent's own user
+ * @param environment added to the agent's, less {@link AgentVariables}
+ */
+public record PgCommand(
+    Optional<String> osUser, List<String> argv, Map<String, String> environment) {
+  /** In place of the last words of a program that had none. */
+  public static final String SILENT = "no output";
+
+  private static final int TAIL_LINES_MAX = 20;
+  private static final int OUTPUT_LINES_MAX = 100_000;
+  private static final int OUTPUT_CHARS_MAX = 2 << 20;
+  private static final Duration END_WAIT = Duration.ofSeconds(5);
+
+  /** pgBackRest, which any script may run, quotes a malformed line even if it has a passphrase. */
+  private static final Pattern QUOTED_LINE = Pattern.compile("(\\[029]: .*? at line \\d+): .*");
+
+  /** What a program left behind. */
+  public sealed interface Result {
+    /**
+     * It ended by itself.
+     *
+     * @param said the last lines of its errors; of one that failed without any those of its output,
+     *     or that there are none
+     */
+    record Exited(int code, String stdout, String said) implements Result {}
+
+    /** It was still running after the time-out and has been ended; {@code said} as above. */
+    record TimedOut(Duration after, String said) implements Result {}
+
+    /** It could not be started, or the operation was cancelled. */
+    record NotRun(String reason) implements Result {}
+  }
+
+  /** Hears what a program says on standard error while it runs, on a thread of its own. */
+  public interface Listener {
+    Listener NONE = _ -> false;
+
+    /** Whether the line only tells how far the program is: then the result is without it. */
+    boolean isNews(String line);
+
+    /** A line of its standard output. */
+    default void printed(String line) {}
+
+    /** The program has ended, and there was no more. */
+    default void heardAll() {}
+  }
+
+  public static PgCommand of(Optional<String> osUser, List<String> argv) {
+    return new PgCommand(osUser, argv, Map.of());
+  }
+
+  /**
+   * The argument list that runs a program as {@code osUser} and without the agent's capabilities;
+   * the pid stays that of the program.
+   */
+  public static List<String> asUser(Optional<String> osUser, List<String> argv) {
+    var full = new ArrayList<>(Priority.droppingCapabilities());
+    osUser.ifPresent(user ->
+        full.addAll(
+            List.of(
+                "setpriv",
+                "--reuid=" + user,
+                "--regid=" + OsUser.groupOf(user),
+                "--init-groups",
+                "--")));
+    full.addAll(argv);
+    return List.copyOf(full);
+  }
+
+  /** Times out only once neither the program nor its children have run for {@code idle}. */
+  public Result runWhileActive(Duration idle, Listener listener) {
+    return run(idle, listener, new Activity()::continues);
+  }
+
+  public Result run(Duration timeout) {
+    return run(timeout, Listener.NONE);
+  }
+
+  /** As {@link #run(Duration)}, with somebody who listens. */
+  public Result run(Duration timeout, Listener listener) {
+    return run(timeout, listener, _ -> false);
+  }
+
+  private Result run(Duration timeout, Listener listener, Predicate<ProcessHandle> mayContinue) {
+    var command = new ArrayList<>(Priority.leavingAutogroup());
+    command.addAll(asUser(osUser, argv));
+    var builder = new ProcessBuilder(command).directory(Path.of("/").toFile());
+    builder.environment().keySet().removeIf(AgentVariables::contains);
+    builder.environment().put("LC_ALL", "C");
+    builder.environment().putAll(environment);
+    Process process;
+    try {
+      process = Priority.startWithout(builder);
+      process.getOutputStream().close();
+    } catch (IOException e) {
+      return new Result.NotRun("could not run %s: %s".formatted(argv.getFirst(), e.getMessage()));
+    }
+    var stdout = new Lines(OUTPUT_LINES_MAX);
+    var stderr = new Lines(TAIL_LINES_MAX);
+    var out =
+        Thread.ofVirtual()
+            .start(() ->
+                readLines(
+                    ShortLines.of(process.getInputStream()),
+                    line -> {
+                      listener.printed(line);
+                      return true;
+                    },
+                    stdout));
+    var err = Thread.ofVirtual().start(() -> listen(process, listener, stderr));
+    try {
+      boolean ended;
+      do {
+        ended = process.waitFor(timeout.toNanos(), TimeUnit.NANOSECONDS);
+      } while (!ended && mayContinue.test(process.toHandle()));
+      if (!ended) {
+        end(process);
+      }
+      out.join(Duration.ofSeconds(5));
+      err.join(Duration.ofSeconds(5));
+      if (!ended) {
+        return new Result.TimedOut(timeout, lastWords(stderr, stdout));
+      }
+      var code = process.exitValue();
+      return new Result.Exited(
+          code, stdout.joined(), code == 0 ? stderr.joined() : lastWords(stderr, stdout));
+    } catch (InterruptedException e) {
+      end(process);
+      awaitAll(err);
+      Thread.currentThread().interrupt();
+      return new Result.NotRun("canceled: " + argv.getFirst());
+    }
+  }
+
+  /** What it has said last may tell what it has done. */
+  private static void awaitAll(Thread reader) {
+    try {
+      reader.join(END_WAIT);
+    } catch (InterruptedException e) {
+      // Then not all was heard.
+    }
+  }
+
+  private static void listen(Process process, Listener listener, Lines messages) {
+    var reader = ShortLines.of(process.getErrorStream());
+    if (readLines(reader, line -> !listener.isNews(line), messages)) {
+      listener.heardAll();
+    }
+  }
+
+  /** As {@link #run}, where only exit code 0 is success. */
+  public Outcome runToSuccess(Duration timeout) {
+    return runToSuccess(timeout, Listener.NONE);
+  }
+
+  /** As {@link #runToSuccess(Duration)}, with somebody who listens. */
+  public Outcome runToSuccess(Duration timeout, Listener listener) {
+    return outcome(run(timeout, listener));
+  }
+
+  /** Done if the program exited with 0. */
+  public Outcome outcome(Result result) {
+    var program = Path.of(argv.getFirst()).getFileName();
+    return switch (result) {
+      case Result.Exited(var code, var stdout, _) when code == 0 ->
+          new Outcome.Done(stdout.strip());
+      case Result.Exited(var code, _, var tail) ->
+          new Outcome.Failed("%s exited with status %d: %s".formatted(program, code, tail));
+      case Result.TimedOut(var after, var tail) ->
+          new Outcome.Failed("%s timed out after %s: %s".formatted(program, after, tail));
+      case Result.NotRun(var reason) -> new Outcome.Failed(reason);
+    };
+  }
+
+  private static String lastWords(Lines stderr, Lines stdout) {
+    return Stream.of(stderr, stdout)
+        .map(it -> it.tail(TAIL_LINES_MAX))
+        .filter(it -> !it.isBlank())
+        .findFirst()
+        .map(it -> QUOTED_LINE.matcher(it).replaceAll("$1"))
+        .orElse(SILENT);
+  }
+
+  /**
+   * Returns once they are gone: what they wrote may be removed next. Parents go first: a script
+   * whose child has ended would begin with its next line.
+   */
+  private static void end(Process process) {
+    var all = Stream.concat(Stream.of(process.toHandle()), process.descendants()).toList();
+    all.forEach(ProcessHandle::destroyForcibly);
+    for (var handle : all) {
+      handle.onExit().completeOnTimeout(handle, END_WAIT.toMillis(), TimeUnit.MILLISECONDS).join();
+    }
+  }
+
+  /** Returns whether it has come to the end. */
+  private static boolean readLines(BufferedReader reader, Predicate<String> wanted, Lines lines) {
+    try (reader) {
+      for (var line = reader.readLine(); line != null; line = reader.readLine()) {
+        if (wanted.test(line)) {
+          lines.add(line);
+        }
+      }
+      return true;
+    } catch (IOException e) {
+      lines.add("could not read the output: " + e.getMessage());
+      return false;
+    }
+  }
+
+  /** The newest lines of an output; the reader may still be adding when the caller gives up. */
+  private static final class Lines {
+    private final ArrayDeque<String> lines = new ArrayDeque<>();
+    private final int max;
+    private int chars;
+
+    Lines(int max) {
+      this.max = max;
+    }
+
+    synchronized void add(String line) {
+      lines.addLast(line);
+      chars += line.length();
+      while (lines.size() > max || chars > OUTPUT_CHARS_MAX) {
+        chars -= lines.removeFirst().length();
+      }
+    }
+
+    synchronized String tail(int count) {
+      return lines.stream()
+          .skip(Math.max(0, lines.size() - count))
+          .collect(Collectors.joining("\n"));
+    }
+
+    synchronized String joined() {
+      return String.join("\n", lines);
+    }
+  }
+}

@@ -1,0 +1,63 @@
+package dev.matriarch.postgres.os;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * The System V segment to which all processes of a server are attached, and by which the next
+ * postmaster tells whether some are left (sysv_shmem.c, PGSharedMemoryAttach).
+ *
+ * @param key the inode of the data directory, or the next number that was free; after a boot of the
+ *     host another server may have the {@code id}
+ */
+public record SharedMemory(int key, int id) {
+  private static final Path SEGMENTS = Path.of("/proc/sysvipc/shm");
+  private static final int KEY = 0;
+  private static final int ID = 1;
+  private static final int ATTACHED = 6;
+  private static final int TAKEN_KEYS_MAX = 1000;
+
+  /** As the lock file has it; empty if the line is not whole. */
+  public static Optional<SharedMemory> parse(String line) {
+    var words = line.strip().split(" +", -1);
+    try {
+      return words.length == 2
+          ? Optional.of(
+              new SharedMemory((int) Long.parseUnsignedLong(words[0]), Integer.parseInt(words[1])))
+          : Optional.empty();
+    } catch (NumberFormatException e) {
+      return Optional.empty();
+    }
+  }
+
+  /** Whether it belongs to this directory: a copy of one has the lock file of the original. */
+  public boolean isOf(Path dataDir) {
+    try {
+      var distance = key - ((Long) Files.getAttribute(dataDir, "unix:ino")).intValue();
+      return distance >= 0 && distance < TAKEN_KEYS_MAX;
+    } catch (IOException e) {
+      return true;
+    }
+  }
+
+  /** How many processes are attached; empty: the kernel does not tell, or not of this segment. */
+  public OptionalLong attached() {
+    try (var lines = Files.lines(SEGMENTS, StandardCharsets.ISO_8859_1)) {
+      return lines
+          .skip(1)
+          .map(it -> it.strip().split(" +", ATTACHED + 2))
+          .filter(it ->
+              it.length > ATTACHED
+                  && Integer.parseInt(it[KEY]) == key
+                  && Integer.parseInt(it[ID]) == id)
+          .mapToLong(it -> Long.parseLong(it[ATTACHED]))
+          .findFirst();
+    } catch (IOException | NumberFormatException e) {
+      return OptionalLong.empty();
+    }
+  }
+}

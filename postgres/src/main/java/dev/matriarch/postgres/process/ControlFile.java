@@ -1,0 +1,120 @@
+package dev.matriarch.postgres.process;
+
+import dev.matriarch.postgres.process.ControlData.State;
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.model.Position;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.zip.CRC32C;
+
+/**
+ * {@code global/pg_control} as PostgreSQL 13 to 19 write it on a 64-bit machine ({@code
+ * src/include/catalog/pg_control.h}). Starting pg_controldata takes 20 ms on a busy host, several
+ * times in each fail-over, while nobody can write.
+ *
+ * <p>The checksum stands behind the last field, so one that fits proves the layout as well.
+ */
+public final class ControlFile {
+  /**
+   * Where a version has what has moved since 13.
+   *
+   * @param shift of the fields behind the copy of the checkpoint
+   * @param walSegmentAt the size of a file of WAL
+   * @param dataChecksumsAt the version of the data pages' checksums
+   * @param checksumAt that of the file itself, behind all other fields
+   */
+  private record Layout(int shift, int walSegmentAt, int dataChecksumsAt, int checksumAt) {}
+
+  /** By the number that the file itself has for its version. */
+  private static final Map<Integer, Layout> LAYOUTS =
+      Map.of(
+          1300, new Layout(0, 228, 252, 288), // 13 to 16
+          1700, new Layout(0, 228, 252, 288),
+          1800, new Layout(0, 228, 252, 292),
+          1905, new Layout(8, 240, 268, 308));
+
+  private static final int VERSION_AT = 8;
+
+  /** PostgreSQL has it fit into one sector. */
+  private static final int SIZE_MAX = 512;
+
+  private static final List<State> STATES = List.of(State.values());
+
+  /** As WalLevel numbers them (xlog.h). */
+  private static final List<String> WAL_LEVELS = List.of("minimal", "replica", "logical");
+
+  private final ByteBuffer bytes;
+  private final Layout layout;
+
+  private ControlFile(ByteBuffer bytes, Layout layout) {
+    this.bytes = bytes;
+    this.layout = layout;
+  }
+
+  /** Empty: not there, of another version or machine, or being written; pg_controldata knows. */
+  public static Optional<ControlData> read(Path dataDir) {
+    byte[] content;
+    try (var file = Files.newInputStream(dataDir.resolve("global/pg_control"))) {
+      content = file.readNBytes(SIZE_MAX);
+    } catch (IOException e) {
+      return Optional.empty();
+    }
+    if (content.length < SIZE_MAX) {
+      return Optional.empty();
+    }
+    var bytes = ByteBuffer.wrap(content).order(ByteOrder.nativeOrder());
+    return Optional.ofNullable(LAYOUTS.get(bytes.getInt(VERSION_AT)))
+        .filter(layout -> {
+          var checksum = new CRC32C();
+          checksum.update(content, 0, layout.checksumAt);
+          return bytes.getInt(layout.checksumAt) == (int) checksum.getValue();
+        })
+        .flatMap(layout -> new ControlFile(bytes, layout).data());
+  }
+
+  private Optional<ControlData> data() {
+    var state = number(16);
+    var walLevel = moved(172);
+    if (state < 0 || state >= STATES.size() || walLevel < 0 || walLevel >= WAL_LEVELS.size()) {
+      return Optional.empty();
+    }
+    var recoveryEnd = new Position(moved(144), lsn(136 + layout.shift));
+    return Optional.of(
+        new ControlData(
+            Long.toUnsignedString(bytes.getLong(0)),
+            STATES.get(state),
+            new Position(number(48), lsn(32)),
+            lsn(40),
+            Optional.of(recoveryEnd).filter(it -> !it.lsn().equals(Lsn.ZERO)),
+            bytes.get(176 + layout.shift) != 0,
+            number(layout.dataChecksumsAt) != 0,
+            WAL_LEVELS.get(walLevel),
+            number(layout.walSegmentAt),
+            new TreeMap<>(
+                Map.of(
+                    "max_connections", moved(180),
+                    "max_worker_processes", moved(184),
+                    "max_wal_senders", moved(188),
+                    "max_prepared_transactions", moved(192),
+                    "max_locks_per_transaction", moved(196)))));
+  }
+
+  private int number(int at) {
+    return bytes.getInt(at);
+  }
+
+  private int moved(int at) {
+    return number(at + layout.shift);
+  }
+
+  private Lsn lsn(int at) {
+    return new Lsn(bytes.getLong(at));
+  }
+}

@@ -1,0 +1,126 @@
+package dev.matriarch.postgres.process;
+
+import dev.matriarch.postgres.file.ParameterText;
+import dev.matriarch.postgres.os.PgCommand;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+
+/**
+ * Has the server's own program read parameters, beside any data. A name that it does not know or a
+ * value that it cannot read would keep a server from starting, and one that runs from taking any
+ * change of its configuration.
+ */
+public record ParameterTrial(PgBinaries binaries) {
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+  /** Whatever the parameters on trial say: on its standard error, in English, without a prefix. */
+  static final Map<String, String> PLAIN_MESSAGES =
+      Map.of(
+          "lc_messages", "C",
+          "log_destination", "stderr",
+          "log_error_verbosity", "default",
+          "log_line_prefix", "",
+          "log_min_messages", "warning");
+
+  private static final Pattern COMPLAINT =
+      Pattern.compile("(?m)^LOG:  (.*parameter \"([^\"]+)\".*)$(?:\n(?:HINT|DETAIL):  (.*)$)?");
+
+  /** A parameter with which a server would not start, and what its program says. */
+  public record Refusal(String name, String value, String reason) {
+    /** For the operator. */
+    public String sentence(PgVersion version) {
+      return "ignoring postgresql.parameters.%s = '%s', because PostgreSQL %s would not start with it: %s"
+          .formatted(name, value, version, reason);
+    }
+  }
+
+  /** What is refused, in the order of names; absent if the program does not run, or not in time. */
+  public Optional<List<Refusal>> refused(SortedMap<String, String> parameters) {
+    var refused = new TreeMap<String, Refusal>();
+    var rest = new TreeMap<String, String>(String.CASE_INSENSITIVE_ORDER);
+    parameters.forEach((name, value) -> {
+      if (value.indexOf('\0') >= 0) {
+        refused.put(name, new Refusal(name, "", "a value cannot contain a NUL character"));
+      } else {
+        rest.put(name, value);
+      }
+    });
+    try {
+      var directory = Files.createTempDirectory("matriarch-parameters");
+      var file = directory.resolve("postgresql.conf");
+      try {
+        // It names unknown parameters first, and reads values only once there are none.
+        var more = true;
+        while (more) {
+          more = false;
+          Files.writeString(file, ParameterText.of(rest));
+          var complaints = complaints(directory, rest);
+          if (complaints.isEmpty()) {
+            return Optional.empty();
+          }
+          for (var it : complaints.get()) {
+            more |= rest.remove(it.name()) != null;
+            refused.put(it.name(), it);
+          }
+        }
+      } finally {
+        Files.deleteIfExists(file);
+        Files.deleteIfExists(directory);
+      }
+    } catch (IOException e) {
+      return Optional.empty();
+    }
+    return Optional.of(List.copyOf(refused.values()));
+  }
+
+  /** Those of these words that are names of parameters; none if the program does not run. */
+  public List<String> known(List<String> words) {
+    var tried = new TreeMap<String, String>();
+    words.stream().filter(it -> it.matches("(?!include)[a-z_]+")).forEach(it -> tried.put(it, ""));
+    if (tried.isEmpty()) {
+      return List.of();
+    }
+    var refused = refused(tried);
+    refused.orElse(List.of()).stream()
+        .filter(it -> it.reason().startsWith("unrecognized"))
+        .forEach(it -> tried.remove(it.name()));
+    return refused.isPresent() ? List.copyOf(tried.keySet()) : List.of();
+  }
+
+  private Optional<List<Refusal>> complaints(Path directory, SortedMap<String, String> parameters) {
+    // First, so that root may do it, too.
+    var argv =
+        new ArrayList<>(
+            List.of(binaries.program("postgres"), "-C", "port", "-D", directory.toString()));
+    PLAIN_MESSAGES.forEach((name, value) -> argv.addAll(List.of("-c", name + "=" + value)));
+    return PgCommand.of(Optional.empty(), argv).run(TIMEOUT)
+            instanceof PgCommand.Result.Exited(var code, _, var said)
+        ? Optional.of(code == 0 ? List.of() : complaints(said, parameters))
+        : Optional.empty();
+  }
+
+  private static List<Refusal> complaints(String said, SortedMap<String, String> parameters) {
+    var found = new ArrayList<Refusal>();
+    var complaints = COMPLAINT.matcher(said);
+    while (complaints.find()) {
+      var name = complaints.group(2).toLowerCase(Locale.ROOT);
+      var value = parameters.get(name);
+      if (value != null) {
+        var what = complaints.group(1).replaceFirst(" in file \".*", "");
+        var more = complaints.group(3);
+        found.add(new Refusal(name, value, more == null ? what : what + "; " + more));
+      }
+    }
+    return found;
+  }
+}

@@ -1,0 +1,182 @@
+package dev.matriarch.postgres.process;
+
+import dev.matriarch.postgres.file.PidFile;
+import dev.matriarch.postgres.guardian.Guardian;
+import dev.matriarch.postgres.guardian.GuardianHome;
+import dev.matriarch.postgres.guardian.PostmasterLaunch;
+import dev.matriarch.postgres.os.OsUser;
+import dev.matriarch.postgres.os.PgCommand;
+import dev.matriarch.postgres.os.PosixCalls;
+import dev.matriarch.postgres.os.ProcessExit;
+import dev.matriarch.protocol.postgres.Outcome;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+
+/**
+ * Starts the server below a guardian. The configuration files are in place already.
+ *
+ * <p>Starting and waiting are two steps, because a server may recover for longer than a lease
+ * lasts: the caller holds the guardian in between and goes on telling it the deadline.
+ *
+ * @param commandLine parameters that ALTER SYSTEM must not override
+ */
+public record PgStart(
+    GuardianHome home, PgBinaries binaries, OsUser user, SortedMap<String, String> commandLine) {
+  public static final String STANDBY_SIGNAL = "standby.signal";
+  public static final String RECOVERY_SIGNAL = "recovery.signal";
+  private static final Duration POLL = Duration.ofMillis(10);
+
+  private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
+
+  /** More make it no quicker. */
+  private static final int REHEARSALS = 10;
+
+  /** How far a start has come. */
+  public sealed interface Readiness {
+    /** It accepts connections, or as a standby with {@code hot_standby} off would by its rules. */
+    record Accepting() implements Readiness {}
+
+    /** It still recovers; or the wait was cancelled by an interrupt, which stays set. */
+    record NotYet(String reason) implements Readiness {}
+
+    /** It has ended; {@code reason} has what it printed last. */
+    record Ended(String reason) implements Readiness {}
+  }
+
+  /**
+   * Does of a start what changes nothing, while the server runs. Code that has never run takes many
+   * times as long, and the clients of a crashed primary wait for it.
+   */
+  public void rehearse() {
+    for (var n = 0; n < REHEARSALS; n++) {
+      var _ = ServerProcesses.workingIn(home.dataDir());
+      var _ = obstacle();
+    }
+  }
+
+  /** Runs the command line of a start so that it only reads the configuration files. */
+  public Outcome readConfiguration() {
+    var argv = new ArrayList<>(argv());
+    argv.addAll(List.of("-C", "port", "-c", "log_line_prefix=", "-c", "log_destination=stderr"));
+    return PgCommand.of(user.switchTo(), argv).runToSuccess(READ_TIMEOUT);
+  }
+
+  /** Starts a server that cannot become a primary by itself. */
+  public Guardian.Start asStandby() {
+    return exists(STANDBY_SIGNAL)
+        ? start(Optional.empty())
+        : new Guardian.Start.NotStarted(
+            "%s has no %s: it would start as a primary".formatted(home.dataDir(), STANDBY_SIGNAL));
+  }
+
+  /**
+   * Starts a primary, or a server that recovers to a target and then becomes one.
+   *
+   * @param deadlineBootMillis the end of the lease by {@link
+   *     dev.matriarch.postgres.os.HostClock}; too near: nothing is started
+   */
+  public Guardian.Start asPrimary(long deadlineBootMillis) {
+    return exists(STANDBY_SIGNAL)
+        ? new Guardian.Start.NotStarted(
+            "%s has a %s: it would start as a standby".formatted(home.dataDir(), STANDBY_SIGNAL))
+        : start(Optional.of(deadlineBootMillis));
+  }
+
+  private Guardian.Start start(Optional<Long> deadline) {
+    return obstacle()
+        .<Guardian.Start>map(Guardian.Start.NotStarted::new)
+        .orElseGet(() -> {
+          // Backends that outlived a killed postmaster would keep the shared memory in use.
+          ServerProcesses.killOrphans(home.dataDir());
+          return Guardian.start(
+              new PostmasterLaunch(
+                  home,
+                  user,
+                  argv(),
+                  RunningPostmaster.ignoringStaleFile(home.dataDir()),
+                  deadline));
+        });
+  }
+
+  private Optional<String> obstacle() {
+    var major = PgVersion.majorOf(home.dataDir());
+    if (major.isEmpty()) {
+      return Optional.of(
+          "%s has no readable PG_VERSION: it is not a data directory, or its disk is not mounted"
+              .formatted(home.dataDir()));
+    }
+    if (major.get() != binaries.version().major()) {
+      return Optional.of(
+          "%s belongs to PostgreSQL %d, but the binaries in %s are version %s. Install PostgreSQL %d or set postgresql.bin_dir."
+              .formatted(
+                  home.dataDir(),
+                  major.get(),
+                  binaries.directory(),
+                  binaries.version(),
+                  major.get()));
+    }
+    return RunningPostmaster.find(home.dataDir())
+        .map(running -> "a postmaster is already running, process " + running.process().pid());
+  }
+
+  private List<String> argv() {
+    var argv = new ArrayList<String>();
+    argv.add(binaries.program("postgres"));
+    argv.add("-D");
+    argv.add(home.dataDir().toString());
+    commandLine.forEach((name, value) -> {
+      argv.add("-c");
+      argv.add(name + "=" + value);
+    });
+    return argv;
+  }
+
+  /**
+   * Waits until the server accepts connections or has ended; an interrupt ends only the wait, and a
+   * server that has not even found its data yet.
+   */
+  public Readiness awaitReady(Guardian guardian, Duration timeout) {
+    var until = System.nanoTime() + timeout.toNanos();
+    var pid = guardian.postmaster().pid();
+    while (!guardian.postmasterExit().isDone()) {
+      var status = ownLockFile(pid).map(PidFile::status).orElse(PidFile.Status.UNKNOWN);
+      if (status == PidFile.Status.READY || status == PidFile.Status.STANDBY) {
+        return new Readiness.Accepting();
+      }
+      if (System.nanoTime() >= until) {
+        return new Readiness.NotYet("PostgreSQL is not accepting connections after " + timeout);
+      }
+      try {
+        if (ProcessExit.await(guardian.postmasterExit(), POLL)) {
+          break;
+        }
+      } catch (InterruptedException e) {
+        if (ownLockFile(pid).isEmpty()) {
+          // Whoever is to stop it would not find it; it has not touched the data yet.
+          guardian.postmaster().signal(PosixCalls.SIGKILL);
+        }
+        Thread.currentThread().interrupt();
+        return new Readiness.NotYet("canceled while PostgreSQL was starting");
+      }
+    }
+    return new Readiness.Ended("PostgreSQL exited during startup: " + guardian.lastWords());
+  }
+
+  private Optional<PidFile> ownLockFile(int pid) {
+    return PidFile.read(home.dataDir()).filter(file -> file.pid() == pid);
+  }
+
+  private boolean exists(String file) {
+    return Files.exists(home.dataDir().resolve(file));
+  }
+
+  /** The files that make a server start in recovery. */
+  public static List<Path> signals(Path dataDir) {
+    return List.of(dataDir.resolve(STANDBY_SIGNAL), dataDir.resolve(RECOVERY_SIGNAL));
+  }
+}

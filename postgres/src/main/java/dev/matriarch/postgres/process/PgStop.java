@@ -1,0 +1,139 @@
+package dev.matriarch.postgres.process;
+
+import dev.matriarch.postgres.file.PidFile;
+import dev.matriarch.postgres.os.PosixCalls;
+import dev.matriarch.postgres.os.ProcessExit;
+import dev.matriarch.postgres.os.ProcessId;
+import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.postgres.ReplicationSlot;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * Stops the server. What was killed and does not go away because its disk hangs counts as stopped:
+ * it runs no instruction any more ({@link ProcessId#isHeld}). An interrupt ends the wait, not the
+ * shutdown, which cannot be called back.
+ *
+ * @param timeout after it an immediate stop kills what is left, and a fast stop fails while the
+ *     server goes on shutting down
+ */
+public record PgStop(Path dataDir, Mode mode, Duration timeout) {
+  private static final Duration KILL_TIMEOUT = Duration.ofSeconds(5);
+
+  /** Sessions have ended by then, unless nobody has told them to. */
+  private static final Duration PROMPT = Duration.ofSeconds(1);
+
+  private static final Duration LOOK_EVERY = Duration.ofMillis(250);
+
+  /** How long WAL senders may delay the shutdown checkpoint of a primary. */
+  public static final Duration DRAIN = Duration.ofSeconds(5);
+
+  /** How PostgreSQL shuts down (PostgreSQL documentation, "Shutting Down the Server"). */
+  public enum Mode {
+    /** Ends the sessions, writes a checkpoint, lets the standbys have all. */
+    FAST(PosixCalls.SIGINT),
+    /** Ends at once; the next start recovers. */
+    IMMEDIATE(PosixCalls.SIGQUIT);
+
+    private final int signal;
+
+    Mode(int signal) {
+      this.signal = signal;
+    }
+  }
+
+  /** Done means that no process of the server is left that a client could talk to. */
+  public Outcome run() {
+    return run(List.of(), DRAIN);
+  }
+
+  /** As {@link #run()}, and names those of the server's slots that have blocked the shutdown. */
+  public Outcome run(List<ReplicationSlot> slots, Duration drain) {
+    var running = RunningPostmaster.find(dataDir);
+    if (running.isEmpty()) {
+      return withoutOrphans("PostgreSQL is not running");
+    }
+    var postmaster = running.get().process();
+    var began = System.nanoTime();
+    var blockers = new SenderDrain(drain, slots);
+    postmaster.signal(mode.signal);
+    postmaster.signal(PosixCalls.SIGCONT); // one that was frozen would never see the other
+    try {
+      if (!hasEnded(postmaster, blockers)) {
+        if (mode == Mode.FAST) {
+          return new Outcome.Failed(
+              "PostgreSQL (process %d) is still shutting down after %s"
+                  .formatted(postmaster.pid(), timeout));
+        }
+        ServerProcesses.killAll(postmaster);
+        if (!ServerProcesses.awaitEnd(List.of(postmaster), KILL_TIMEOUT).isEmpty()) {
+          return held(
+              "process %d did not exit after SIGKILL. Check for hung disk I/O."
+                  .formatted(postmaster.pid()));
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return new Outcome.Failed("canceled while PostgreSQL was shutting down");
+    }
+    var done =
+        "stopped (%s) in %d ms%s"
+            .formatted(
+                mode.name().toLowerCase(Locale.ROOT),
+                (System.nanoTime() - began) / 1_000_000,
+                blockers.summary());
+    return PidFile.isGone(dataDir) ? new Outcome.Done(done) : withoutOrphans(done);
+  }
+
+  /**
+   * Does what a postmaster leaves undone that has lost its startup process since it was told to
+   * shut down (postmaster.c, pmdie: nothing in PM_WAIT_BACKENDS): it tells none of its children any
+   * more, and waits for them for ever. That happens to standbys where everything on a host is told
+   * to end at the same time.
+   */
+  private boolean hasEnded(ProcessId postmaster, SenderDrain blockers) throws InterruptedException {
+    if (mode == Mode.IMMEDIATE || timeout.compareTo(PROMPT) <= 0) {
+      return ProcessExit.await(postmaster, timeout);
+    }
+    if (ProcessExit.await(postmaster, PROMPT)) {
+      return true;
+    }
+    ServerProcesses.endingFirst(postmaster).forEach(it -> it.signal(PosixCalls.SIGTERM));
+    var exit = ProcessExit.watch(postmaster);
+    for (var left = timeout.minus(PROMPT); left.isPositive(); left = left.minus(LOOK_EVERY)) {
+      ArchiveCommands.cancelAtShutdown(dataDir, postmaster);
+      if (ShutdownBlockers.areAllThatIsLeft(postmaster)
+          && ControlFile.read(dataDir)
+              .filter(it -> it.state() == ControlData.State.IN_PRODUCTION)
+              .isPresent()) {
+        blockers.unblock(postmaster);
+      }
+      if (ProcessExit.await(exit, LOOK_EVERY)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private Outcome withoutOrphans(String done) {
+    try {
+      var orphans = ServerProcesses.killOrphans(dataDir);
+      return new Outcome.Done(
+          orphans == 0 ? done : "%s; killed %d leftover processes".formatted(done, orphans));
+    } catch (IllegalStateException e) {
+      return held(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** Where something is left that was killed. */
+  private Outcome held(String otherwise) {
+    var held = ServerProcesses.held(dataDir);
+    return held.isEmpty()
+        ? new Outcome.Failed(otherwise)
+        : new Outcome.Done(
+            "killed, but %d processes are stuck in the kernel, including process %d. Check for hung disk I/O."
+                .formatted(held.size(), held.getFirst().pid()));
+  }
+}

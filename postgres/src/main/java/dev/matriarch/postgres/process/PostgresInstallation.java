@@ -1,0 +1,84 @@
+package dev.matriarch.postgres.process;
+
+import dev.matriarch.config.settings.PostgresSettings;
+import dev.matriarch.postgres.os.OsUser;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+
+/**
+ * The programs and the user that fit the data directory. Finding them runs programs, which would be
+ * a good part of the time that a crashed primary needs to come back, so what was found is kept for
+ * each major version.
+ */
+public final class PostgresInstallation {
+  /** What fits the data directory. */
+  public record Tools(PgBinaries binaries, OsUser user, AcceptedParameters accepted) {}
+
+  /** What a search brought. */
+  public sealed interface Search {
+    record Found(Tools tools) implements Search {}
+
+    /** {@code reason} says what to do. */
+    record Missing(String reason) implements Search {}
+  }
+
+  private final PostgresSettings settings;
+  private final Supplier<Optional<Integer>> clusterMajor;
+  private final Map<Optional<Integer>, Tools> found = new ConcurrentHashMap<>();
+  private final AcceptedParameters accepted = new AcceptedParameters();
+
+  public PostgresInstallation(PostgresSettings settings) {
+    this(settings, Optional::empty);
+  }
+
+  /**
+   * For a running agent.
+   *
+   * @param clusterMajor the version of the cluster's data, if the record has it
+   */
+  public PostgresInstallation(PostgresSettings settings, Supplier<Optional<Integer>> clusterMajor) {
+    this.settings = settings;
+    this.clusterMajor = clusterMajor;
+  }
+
+  public Search find() {
+    return find(PgVersion.majorOf(settings.dataDir()).or(clusterMajor));
+  }
+
+  /** For a clone. The data that it replaces may be of the version before an upgrade. */
+  public Search findForClone() {
+    return find(clusterMajor.get().or(() -> PgVersion.majorOf(settings.dataDir())));
+  }
+
+  /** For data of this major version; empty: of any. */
+  public Search find(Optional<Integer> major) {
+    var known = found.get(major);
+    if (known != null) {
+      return new Search.Found(known);
+    }
+    var search = search(major);
+    if (search instanceof Search.Found(var tools) && major.isPresent()) {
+      found.put(major, tools);
+    }
+    return search;
+  }
+
+  /** As {@link #find}, for callers that do not report why they are missing. */
+  public Optional<Tools> found() {
+    return find() instanceof Search.Found(var tools) ? Optional.of(tools) : Optional.empty();
+  }
+
+  private Search search(Optional<Integer> major) {
+    try {
+      return switch (PgBinaries.find(settings.binDir(), major)) {
+        case PgBinaries.Search.Found(var binaries) ->
+            new Search.Found(new Tools(binaries, OsUser.of(settings.dataDir()), accepted));
+        case PgBinaries.Search.Missing(var reason) -> new Search.Missing(reason);
+      };
+    } catch (IllegalStateException e) {
+      return new Search.Missing(String.valueOf(e.getMessage()));
+    }
+  }
+}

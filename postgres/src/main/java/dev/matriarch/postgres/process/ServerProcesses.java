@@ -1,0 +1,313 @@
+package dev.matriarch.postgres.process;
+
+import dev.matriarch.postgres.file.PidFile;
+import dev.matriarch.postgres.os.PosixCalls;
+import dev.matriarch.postgres.os.ProcessId;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntPredicate;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * The processes of a server besides the postmaster. A backend that is busy with a query outlives a
+ * killed postmaster, and keeps its client, so they are ended with it.
+ */
+public final class ServerProcesses {
+  private static final Pattern LOGGER = Pattern.compile("postgres: (.*: )?logger[ \\x00]*");
+
+  /** The activity that may follow is from walreceiver.c; what follows a role's name differs. */
+  private static final Pattern WAL_RECEIVER =
+      Pattern.compile(
+          "postgres: (.*: )?walreceiver *(idle|(streaming|restarting at) [0-9A-F]+/[0-9A-F]+)?["
+              + " \\x00]*");
+
+  private static final Pattern WAL_SENDER =
+      Pattern.compile("postgres: (.*: )?walsender\\b.*", Pattern.DOTALL);
+
+  /** The activity that may follow is from xlogrecovery.c, with the name of a file. */
+  private static final Pattern STARTUP =
+      Pattern.compile(
+          "postgres: (.*: )?startup *((recovering|waiting for) [0-9A-F]{24})?[ \\x00]*");
+
+  private static final Pattern SLOT_SYNC =
+      Pattern.compile("postgres: (.*: )?slotsync worker[ \\x00]*");
+
+  /** Those that a shutdown ends when nobody writes any more. */
+  private static final Pattern LAST =
+      Pattern.compile(
+          "postgres: (.*: )?(checkpointer|archiver|walsender|stats collector|logger)\\b.*",
+          Pattern.DOTALL);
+
+  private static final Duration END_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration DETACH_TIMEOUT = Duration.ofSeconds(2);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+  /** One that ends passes through the kernel too, and a slow disk is no hanging one. */
+  private static final Duration HELD_FOR = Duration.ofMillis(300);
+
+  private ServerProcesses() {}
+
+  /**
+   * Kills a postmaster, or another program, and its children. It is stopped first: then it forks no
+   * more, and the numbers of its children stay theirs because it does not reap them.
+   */
+  public static void killAll(ProcessId postmaster) {
+    if (!postmaster.signal(PosixCalls.SIGSTOP)) {
+      return;
+    }
+    for (var process : all()) {
+      if (process.parentPid().filter(parent -> parent == postmaster.pid()).isPresent()) {
+        process.signal(PosixCalls.SIGKILL);
+      }
+    }
+    postmaster.signal(PosixCalls.SIGKILL);
+  }
+
+  /** The postmaster's children that receive write-ahead log. */
+  public static List<ProcessId> walReceivers(ProcessId postmaster) {
+    return children(postmaster).stream()
+        .filter(process -> isTitled(process, WAL_RECEIVER))
+        .toList();
+  }
+
+  /** Whether one of the postmaster's children sends write-ahead log. */
+  static boolean isSending(ProcessId postmaster) {
+    return eachChild(postmaster).anyMatch(process -> isTitled(process, WAL_SENDER));
+  }
+
+  /** The postmaster's child that replays write-ahead log. */
+  public static Optional<ProcessId> startup(ProcessId postmaster) {
+    return children(postmaster).stream().filter(process -> isTitled(process, STARTUP)).findFirst();
+  }
+
+  /**
+   * Ends a pause of the process that replays: any signal does (xlogrecovery.c,
+   * WaitForWALToBecomeAvailable).
+   *
+   * @return whether there is such a process
+   */
+  public static boolean wakeReplay(ProcessId postmaster) {
+    return startup(postmaster).filter(it -> it.signal(PosixCalls.SIGHUP)).isPresent();
+  }
+
+  /**
+   * Ends the worker that synchronizes logical slots. A promotion waits for it, and in some versions
+   * it keeps waiting for a primary that no longer answers.
+   */
+  public static void endSlotSync(ProcessId postmaster) {
+    eachChild(postmaster)
+        .filter(it -> isTitled(it, SLOT_SYNC))
+        .forEach(it -> it.signal(PosixCalls.SIGTERM));
+  }
+
+  /** The postmaster's children that any shutdown but a smart one ends first, by SIGTERM. */
+  static List<ProcessId> endingFirst(ProcessId postmaster) {
+    return children(postmaster).stream()
+        .filter(process ->
+            process.commandLine().filter(line -> !LAST.matcher(line).matches()).isPresent())
+        .toList();
+  }
+
+  /**
+   * Ends those that only tell new clients that the server shuts down, once nothing else is left:
+   * the postmaster waits for each of them, and clients that knock again and again would keep it for
+   * as long as they do. Whoever has no title yet has no session (postmaster.c, BackendInitialize),
+   * and ends by SIGTERM without further ado.
+   */
+  static void turnAway(ProcessId postmaster) {
+    // Of a thousand backends that are ending only the first one is looked at.
+    if (eachChild(postmaster).noneMatch(ServerProcesses::hasTitle)) {
+      eachChild(postmaster)
+          .filter(it -> !hasTitle(it) && hasClients(it))
+          .forEach(it -> it.signal(PosixCalls.SIGTERM));
+    }
+  }
+
+  public static List<ProcessId> children(ProcessId parent) {
+    return eachChild(parent).toList();
+  }
+
+  private static Stream<ProcessId> eachChild(ProcessId parent) {
+    return childPids(parent).stream().flatMap(child -> ProcessId.childOf(parent, child).stream());
+  }
+
+  static List<Integer> childPids(ProcessId parent) {
+    var pid = Integer.toString(parent.pid());
+    try {
+      var listed = Files.readString(Path.of("/proc", pid, "task", pid, "children")).strip();
+      return listed.isEmpty()
+          ? List.of()
+          : Stream.of(listed.split(" ", -1)).map(Integer::valueOf).toList();
+    } catch (IOException e) {
+      // A kernel without this list.
+      return all().stream()
+          .map(ProcessId::pid)
+          .filter(child -> ProcessId.childOf(parent, child).isPresent())
+          .toList();
+    }
+  }
+
+  /**
+   * Those that work in this directory without a postmaster. The logger is not one of them: it has
+   * no client, writes down what the others said last, and then ends by itself.
+   */
+  public static List<ProcessId> orphans(Path dataDir) {
+    return RunningPostmaster.find(dataDir).isPresent() || isDeserted(dataDir)
+        ? List.of()
+        : workingIn(dataDir);
+  }
+
+  /**
+   * Whether a server that has left its lock file has left no process. To search all processes of a
+   * busy host takes up to 60 ms, several times, and the clients of a crashed primary wait.
+   */
+  private static boolean isDeserted(Path dataDir) {
+    return PidFile.read(dataDir)
+        .flatMap(PidFile::sharedMemory)
+        .filter(it -> it.attached().equals(OptionalLong.of(0)))
+        .isPresent();
+  }
+
+  /** All but the postmaster and the logger. */
+  public static List<ProcessId> workingIn(Path dataDir) {
+    return servers().stream()
+        .filter(ServerProcesses::hasTitle)
+        .filter(process -> process.worksIn(dataDir))
+        .toList();
+  }
+
+  /**
+   * All that is left of the server of a directory, the postmaster included, where all of it was
+   * killed and is held by the kernel ({@link ProcessId#isHeld}). Empty: nothing is left, or some of
+   * it may run.
+   */
+  static List<ProcessId> held(Path dataDir) {
+    var postmaster = RunningPostmaster.find(dataDir).map(RunningPostmaster::process);
+    // Only a server that was killed leaves its lock file; without one there is no need to search.
+    if (postmaster.filter(it -> !it.isHeld()).isPresent()
+        || PidFile.read(dataDir).isEmpty()
+        || (postmaster.isEmpty() && isDeserted(dataDir))) {
+      return List.of();
+    }
+    // A postmaster that was killed makes no more of them, so none can be missing here.
+    var left =
+        Stream.concat(
+                postmaster.stream(),
+                servers().stream()
+                    .filter(ServerProcesses::hasClients)
+                    .filter(it -> it.worksIn(dataDir)))
+            .distinct()
+            .toList();
+    return left.stream().allMatch(ProcessId::isHeld) ? left : List.of();
+  }
+
+  /**
+   * Kills the orphans of a directory and waits until they are gone.
+   *
+   * @return how many there were
+   * @throws IllegalStateException if one does not go away, as when its disk hangs
+   */
+  public static int killOrphans(Path dataDir) {
+    var orphans = orphans(dataDir);
+    orphans.forEach(orphan -> orphan.signal(PosixCalls.SIGKILL));
+    var left = awaitEnd(orphans, END_TIMEOUT);
+    if (left.isEmpty()) {
+      return orphans.size();
+    }
+    throw new IllegalStateException(
+        "could not kill process %d of a server that has exited. Check for hung disk I/O."
+            .formatted(left.getFirst().pid()));
+  }
+
+  /**
+   * Waits for the end of processes that were killed; no longer than it takes to see that those that
+   * are left are held by the kernel.
+   *
+   * @return who is left
+   */
+  public static List<ProcessId> awaitEnd(List<ProcessId> killed, Duration timeout) {
+    var began = System.nanoTime();
+    var left = killed;
+    while (true) {
+      left = left.stream().filter(ProcessId::alive).toList();
+      var waited = System.nanoTime() - began;
+      if (left.isEmpty()
+          || waited >= timeout.toNanos()
+          || (waited >= HELD_FOR.toNanos() && left.stream().allMatch(ProcessId::isHeld))) {
+        return left;
+      }
+      LockSupport.parkNanos(POLL_NANOS);
+    }
+  }
+
+  /** As {@link #killOrphans}; empty if none is left, else why not. */
+  public static Optional<String> end(Path dataDir) {
+    try {
+      killOrphans(dataDir);
+      // A process that is exiting has no title, and is attached until its memory is released.
+      var deadline = System.nanoTime() + DETACH_TIMEOUT.toNanos();
+      while (true) {
+        var attached = RunningPostmaster.attached(dataDir);
+        if (attached.isEmpty()
+            || System.nanoTime() - deadline > 0
+            || Thread.currentThread().isInterrupted()) {
+          return attached;
+        }
+        LockSupport.parkNanos(POLL_NANOS);
+      }
+    } catch (IllegalStateException e) {
+      return Optional.of(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private static boolean hasClients(ProcessId process) {
+    return process.commandLine().filter(line -> !LOGGER.matcher(line).matches()).isPresent();
+  }
+
+  private static boolean isTitled(ProcessId process, Pattern title) {
+    return process.commandLine().filter(title.asMatchPredicate()).isPresent();
+  }
+
+  /** Not so before its client, or its work, is known; and the logger is none of them. */
+  static boolean hasTitle(ProcessId process) {
+    return process.commandLine().filter(ServerProcesses::isChildTitle).isPresent();
+  }
+
+  private static boolean isChildTitle(String commandLine) {
+    return commandLine.startsWith("postgres: ") && !LOGGER.matcher(commandLine).matches();
+  }
+
+  public static List<ProcessId> all() {
+    return pids(_ -> true);
+  }
+
+  /** There may be thousands of processes, and no primary meanwhile: of others one file is read. */
+  private static List<ProcessId> servers() {
+    return pids(RunningPostmaster::hasItsName);
+  }
+
+  private static List<ProcessId> pids(IntPredicate wanted) {
+    try (var entries = Files.list(Path.of("/proc"))) {
+      return entries
+          .map(entry -> String.valueOf(entry.getFileName()))
+          .filter(name -> name.chars().allMatch(Character::isDigit))
+          .mapToInt(Integer::parseInt)
+          .filter(wanted)
+          .boxed()
+          .flatMap(pid -> ProcessId.of(pid).stream())
+          .toList();
+    } catch (IOException | UncheckedIOException e) {
+      throw new IllegalStateException(
+          "could not list the processes in /proc: " + e.getMessage(), e);
+    }
+  }
+}

@@ -1,0 +1,151 @@
+package dev.matriarch.postgres.process;
+
+import dev.matriarch.postgres.file.FileOwner;
+import dev.matriarch.postgres.file.ParameterText;
+import dev.matriarch.postgres.os.OsUser;
+import dev.matriarch.postgres.os.PgCommand;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * Starts a postmaster in a temporary directory, and lets it go as far as the creation of shared
+ * memory. By then it has read the configuration, compared parameters with each other, and loaded
+ * the preload libraries and the SSL certificate. It changes no data and disturbs no running server.
+ *
+ * @param configuration the server's {@code postgresql.conf}
+ */
+public record StartTrial(PgBinaries binaries, OsUser user, Path dataDir, Path configuration) {
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+  /** The server refuses huge pages for System V memory before it allocates any. */
+  private static final Map<String, String> HALTING =
+      Map.of(
+          "huge_pages", "on",
+          "shared_memory_type", "sysv",
+          "listen_addresses", "",
+          "unix_socket_directories", "",
+          "log_min_messages", "debug3");
+
+  private static final String HALTED = "huge pages not supported";
+  private static final Pattern MEMORY = Pattern.compile("IpcMemoryCreate\\(size=(\\d+)\\)");
+
+  /** What a server writes to. The rest is linked: the control file, certificates, includes. */
+  private static final Pattern NOT_LINKED =
+      Pattern.compile("base|pg_.*|postmaster\\..*|postgresql\\.conf");
+
+  /**
+   * Why the server would not start, in its own words; empty if that is not known.
+   *
+   * @param parameters in addition to the configuration, as if written at its end
+   * @param commandLine those that override ALTER SYSTEM too
+   */
+  public Optional<String> failure(
+      SortedMap<String, String> parameters, Map<String, String> commandLine) {
+    if (Files.notExists(dataDir.resolve("global/pg_control")) || Files.notExists(configuration)) {
+      return Optional.empty();
+    }
+    try {
+      var directory = Files.createTempDirectory("matriarch-start");
+      try {
+        furnish(directory, parameters);
+        return run(directory, commandLine).map(it -> it.replace("" + directory, "" + dataDir));
+      } finally {
+        for (var entry : entries(directory)) {
+          Files.delete(entry);
+        }
+        Files.delete(directory);
+      }
+    } catch (IOException _) {
+      return Optional.empty();
+    }
+  }
+
+  private void furnish(Path directory, SortedMap<String, String> parameters) throws IOException {
+    for (var entry : entries(dataDir)) {
+      var name = String.valueOf(entry.getFileName());
+      if (!NOT_LINKED.matcher(name).matches()) {
+        Files.createSymbolicLink(directory.resolve(name), entry);
+      }
+    }
+    var include = "include %s\n".formatted(ParameterText.quote(configuration.toString()));
+    var file = directory.resolve("postgresql.conf");
+    Files.writeString(file, include + ParameterText.of(parameters));
+    var owner = FileOwner.of(user.switchTo());
+    if (owner.isPresent()) {
+      owner.get().own(file);
+      owner.get().own(directory);
+    }
+  }
+
+  private static List<Path> entries(Path directory) throws IOException {
+    try (var entries = Files.list(directory)) {
+      return entries.toList();
+    }
+  }
+
+  private Optional<String> run(Path directory, Map<String, String> commandLine) {
+    var options = new TreeMap<>(commandLine);
+    options.putAll(ParameterTrial.PLAIN_MESSAGES);
+    options.putAll(HALTING);
+    options.put("data_directory", directory.toString());
+    var argv = new ArrayList<>(List.of(binaries.program("postgres"), "-D", directory.toString()));
+    options.forEach((name, value) -> argv.addAll(List.of("-c", name + "=" + value)));
+    var debug = new DebugLines();
+    if (!(PgCommand.of(user.switchTo(), argv).run(TIMEOUT, debug)
+        instanceof PgCommand.Result.Exited(_, _, var said))) {
+      return Optional.empty();
+    }
+    return debug.memory.isPresent() || said.contains(HALTED)
+        ? debug.memory.flatMap(StartTrial::tooLarge)
+        : Optional.of(
+            said.lines()
+                .filter(it -> !it.endsWith("database system is shut down"))
+                .collect(Collectors.joining(" | ")));
+  }
+
+  /** Linux refuses a mapping larger than RAM and swap, unless it is set to overcommit always. */
+  private static Optional<String> tooLarge(long bytes) {
+    try {
+      var kilobytes =
+          Files.readAllLines(Path.of("/proc/meminfo")).stream()
+              .filter(it -> it.startsWith("MemTotal:") || it.startsWith("SwapTotal:"))
+              .mapToLong(it -> Long.parseLong(it.replaceAll("\\D", "")))
+              .sum();
+      return bytes / 1024 <= kilobytes
+              || Files.readAllLines(Path.of("/proc/sys/vm/overcommit_memory")).contains("1")
+          ? Optional.empty()
+          : Optional.of(
+              "it needs %d MB of shared memory, and the host has %d MB. Reduce shared_buffers or max_connections."
+                  .formatted(bytes >> 20, kilobytes >> 10));
+    } catch (IOException _) {
+      return Optional.empty();
+    }
+  }
+
+  /** Keeps them out of the message: they include the server's environment. */
+  private static final class DebugLines implements PgCommand.Listener {
+    private static final Pattern MESSAGE =
+        Pattern.compile("(FATAL|PANIC|ERROR|WARNING|LOG|DETAIL|HINT|postgres): ");
+
+    private volatile Optional<Long> memory = Optional.empty();
+
+    @Override
+    public boolean isNews(String line) {
+      var size = MEMORY.matcher(line);
+      if (size.find()) {
+        memory = Optional.of(Long.parseLong(size.group(1)));
+      }
+      return !MESSAGE.matcher(line).lookingAt();
+    }
+  }
+}

@@ -1,0 +1,114 @@
+package dev.matriarch.postgres.sql;
+
+import dev.matriarch.postgres.connection.Sql;
+import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.slot.SlotPlan;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedSet;
+
+/** Carries out a {@link SlotPlan}. */
+public final class MemberSlots {
+  /**
+   * Looks again in the same statement: since the plan was made somebody may have begun to use it.
+   */
+  private static final String DROP =
+      """
+      SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots
+       WHERE slot_name = ? AND slot_type = 'physical' AND NOT active AND NOT temporary\
+      """;
+
+  private static final String DISCONNECT =
+      """
+      SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots
+       WHERE slot_name = ? AND active_pid = ?\
+      """;
+
+  /** A slot that reserves WAL retains it from now on, not only from its first connection. */
+  private static final String CREATE =
+      """
+      SELECT pg_create_physical_replication_slot(?, ? OR pg_is_in_recovery())
+       WHERE NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = ?)\
+      """;
+
+  private static final String ADVANCE =
+      """
+      SELECT pg_replication_slot_advance(slot_name, greatest(?::pg_lsn, restart_lsn))
+        FROM pg_replication_slots
+       WHERE slot_name = ? AND slot_type = 'physical' AND NOT active AND pg_is_in_recovery() = ?\
+      """;
+
+  /** All in one round trip; what cannot be made keeps those after it from being made. */
+  private static final String CREATE_ALL =
+      """
+      SELECT pg_create_physical_replication_slot(wanted, true)
+        FROM unnest(string_to_array(?, ' ')) AS wanted
+       WHERE pg_is_in_recovery()
+         AND NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = wanted)\
+      """;
+
+  private MemberSlots() {}
+
+  /** Does as much as can be done; the reason of a failure names each slot that could not be. */
+  public static Outcome apply(Connection connection, SlotPlan plan) {
+    var done = new ArrayList<String>();
+    var failed = new ArrayList<String>();
+    for (var step : plan.steps()) {
+      switch (step) {
+        case SlotPlan.Step.Drop(var name) ->
+            attempt("drop slot " + name, () -> Sql.execute(connection, DROP, name), done, failed);
+        case SlotPlan.Step.Disconnect(var name, var sender) ->
+            attempt(
+                "disconnect slot " + name,
+                () -> Sql.execute(connection, DISCONNECT, name, sender),
+                done,
+                failed);
+        case SlotPlan.Step.Create(var name, var reserves) ->
+            attempt(
+                "create slot " + name,
+                () -> Sql.execute(connection, CREATE, name, reserves, name),
+                done,
+                failed);
+        case SlotPlan.Step.Advance(var name, var to, var onStandby) ->
+            attempt(
+                "advance slot " + name,
+                () -> Sql.execute(connection, ADVANCE, to.format(), name, onStandby),
+                done,
+                failed);
+      }
+    }
+    if (!plan.fillingDisk().isEmpty()) {
+      // The checkpoint continues if the statement times out.
+      attempt("wait for a checkpoint", () -> Sql.execute(connection, "CHECKPOINT"), done, failed);
+    }
+    return failed.isEmpty()
+        ? new Outcome.Done(String.join(", ", done))
+        : new Outcome.Failed(String.join("; ", failed));
+  }
+
+  /** Makes those that a standby lacks. */
+  public static Outcome createOnStandby(Connection connection, SortedSet<String> names) {
+    try {
+      Sql.execute(connection, CREATE_ALL, String.join(" ", names));
+      return new Outcome.Done("slots: " + names);
+    } catch (SQLException e) {
+      return new Outcome.Failed(
+          "could not create the replication slots %s: %s".formatted(names, e.getMessage()));
+    }
+  }
+
+  private interface Step {
+    void run() throws SQLException;
+  }
+
+  private static void attempt(String what, Step step, List<String> done, List<String> failed) {
+    try {
+      step.run();
+      done.add(what);
+    } catch (SQLException e) {
+      failed.add("could not %s: %s".formatted(what, e.getMessage()));
+    }
+  }
+}

@@ -1,0 +1,85 @@
+package dev.matriarch.postgres.sql;
+
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.connection.Sql;
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.timeline.WalGap;
+import java.sql.SQLException;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Whether a standby waits for WAL that its leader has removed: PostgreSQL would ask for it for
+ * ever.
+ *
+ * @param leader by a role that may list its files, as pg_rewind's may (PostgreSQL documentation,
+ *     pg_rewind, "Notes")
+ */
+public record RemovedWal(PgConnection standby, PgConnection leader) {
+  private static final Logger LOG = LoggerFactory.getLogger(RemovedWal.class);
+
+  /**
+   * Where all ends that a standby holds which has replayed it. The events are those of a startup
+   * process that waits for WAL from anywhere (PostgreSQL documentation, "Wait Events"); while they
+   * are looked at no more is replayed, so they are looked at first.
+   */
+  private static final String END =
+      """
+      SELECT pg_last_wal_replay_lsn()::text
+      WHERE current_setting('primary_conninfo') <> ''
+        AND EXISTS (
+          SELECT FROM pg_stat_activity
+          WHERE backend_type = 'startup'
+            AND wait_event IN
+              ('RecoveryRetrieveRetryInterval', 'RecoveryWalAll', 'RecoveryWalStream', 'RestoreCommand'))
+      """;
+
+  /** The name of a file of WAL ends with the upper half of its position, and its number in that. */
+  private static final String OLDEST =
+      """
+      SELECT min(right(name, 16)), pg_size_bytes(current_setting('wal_segment_size'))
+      FROM pg_ls_dir('pg_wal', true, false) name
+      WHERE name ~ '^[0-9A-F]{24}$'
+      """;
+
+  /** Empty: nothing is missing, or one of them cannot be asked, or has not come to that yet. */
+  public Optional<WalGap> gap() {
+    try {
+      // The leader first: it may remove more meanwhile, and the standby may only get further.
+      var to = oldest();
+      return end().flatMap(from -> WalGap.between(from, to));
+    } catch (SQLException e) {
+      LOG.debug(
+          "could not determine whether {} has removed WAL: {}", leader.server(), e.toString());
+      return Optional.empty();
+    }
+  }
+
+  /** Whether the standby may yet get that WAL from an archive; true if that is unknown. */
+  public boolean hasArchive() {
+    try (var connection = standby.open(PgConnection.SHORT_JOB, PgConnection.STATEMENT_TIMEOUT)) {
+      return !Sql.value(connection, "SHOW restore_command").equals(Optional.of(""));
+    } catch (SQLException _) {
+      return true;
+    }
+  }
+
+  private Optional<Lsn> end() throws SQLException {
+    try (var connection = standby.open(PgConnection.SHORT_JOB, PgConnection.STATEMENT_TIMEOUT)) {
+      return Sql.value(connection, END).map(Lsn::parse);
+    }
+  }
+
+  private Lsn oldest() throws SQLException {
+    try (var connection = leader.open(PgConnection.SHORT_JOB, PgConnection.STATEMENT_TIMEOUT);
+        var statement = connection.createStatement();
+        var row = statement.executeQuery(OLDEST)) {
+      row.next();
+      var file = row.getString(1);
+      var upper = Long.parseLong(file, 0, 8, 16);
+      var number = Long.parseLong(file, 8, 16, 16);
+      return new Lsn((upper << 32) + number * row.getLong(2));
+    }
+  }
+}

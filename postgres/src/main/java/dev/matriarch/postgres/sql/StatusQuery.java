@@ -1,0 +1,302 @@
+package dev.matriarch.postgres.sql;
+
+import static dev.matriarch.postgres.connection.Sql.lsn;
+import static dev.matriarch.postgres.connection.Sql.text;
+
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.connection.Sql;
+import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.postgres.InstanceStatus;
+import dev.matriarch.protocol.postgres.InstanceStatus.Primary;
+import dev.matriarch.protocol.postgres.InstanceStatus.Role;
+import dev.matriarch.protocol.postgres.InstanceStatus.Standby;
+import dev.matriarch.protocol.postgres.InstanceStatus.UpstreamSetting;
+import dev.matriarch.protocol.postgres.InstanceStatus.WalReceiver;
+import dev.matriarch.protocol.postgres.PendingParameter;
+import java.net.SocketTimeoutException;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Asks the local PostgreSQL how it is: one round trip on one connection, which is kept open and
+ * opened again after an error. For one thread at a time.
+ */
+public final class StatusQuery implements AutoCloseable {
+  private static final String CANNOT_CONNECT_NOW = "57P03";
+  private static final String QUERY_CANCELED = "57014";
+  private static final String NOT_IN_THIS_STATE = "55000";
+
+  /**
+   * Whether it is in recovery is asked once: a promotion may come in between. Functions that fail
+   * in one of the two states stand behind CASE. The inserting timeline of a primary is in the name
+   * of its current log file; the control file shows it only after the next checkpoint.
+   *
+   * <p>A slot is read as a whole row, because its columns depend on the version.
+   *
+   * <p>Agents keep sessions open that speak the replication protocol and stream nothing.
+   *
+   * <p>A receiver calls itself streaming from its first moment on, also where the sender turns it
+   * away at once. Until a message has come, both times are those of its start. Where there is
+   * nothing to send none may come for long, so that one who is still there after a second counts.
+   */
+  private static final String SQL =
+      """
+      WITH r AS MATERIALIZED (SELECT pg_is_in_recovery() AS standby)
+      SELECT r.standby,
+             (SELECT system_identifier::text FROM pg_control_system()),
+             current_setting('server_version_num')::int,
+             extract(epoch FROM pg_postmaster_start_time()) * 1000,
+             pg_conf_load_time()::text,
+             CASE WHEN NOT r.standby THEN pg_walfile_name(pg_current_wal_lsn()) END,
+             CASE WHEN NOT r.standby THEN pg_current_wal_lsn()::text END,
+             CASE WHEN NOT r.standby THEN pg_current_wal_flush_lsn()::text END,
+             CASE WHEN r.standby THEN (
+               SELECT greatest(w.received_tli, c.min_recovery_end_timeline, p.timeline_id)
+                 FROM pg_control_recovery() c, pg_control_checkpoint() p) END,
+             CASE WHEN r.standby THEN pg_last_wal_receive_lsn()::text END,
+             CASE WHEN r.standby THEN pg_last_wal_replay_lsn()::text END,
+             CASE WHEN r.standby
+               THEN extract(epoch FROM pg_last_xact_replay_timestamp()) * 1000 END,
+             CASE WHEN r.standby THEN pg_is_wal_replay_paused() END,
+             current_setting('primary_conninfo', true),
+             CASE WHEN w.last_msg_send_time = w.last_msg_receipt_time
+                   AND clock_timestamp() - w.last_msg_receipt_time < interval '1 s'
+               THEN 'starting' ELSE w.status END,
+             w.received_tli, w.flushed_lsn::text, w.latest_end_lsn::text,
+             w.sender_host, w.sender_port, w.slot_name,
+             extract(epoch FROM clock_timestamp() - w.last_msg_receipt_time) * 1000,
+             (SELECT json_agg(json_build_object(
+                'user', usename, 'application', application_name, 'address', host(client_addr),
+                'state', state, 'syncState', sync_state, 'syncPriority', sync_priority,
+                'sent', sent_lsn, 'written', write_lsn, 'flushed', flush_lsn,
+                'replayed', replay_lsn)) FROM pg_stat_replication WHERE application_name <> '%s'),
+             (SELECT json_agg(to_jsonb(s) || jsonb_build_object(
+                'sender', (SELECT pid FROM pg_stat_replication
+                            WHERE pid = s.active_pid AND state IN ('catchup', 'streaming')),
+                'awaited', s.slot_name = ANY (string_to_array(translate(
+                  current_setting('synchronized_standby_slots', true), ' "', ''), ',')))
+                ORDER BY s.slot_name) FROM pg_replication_slots s),
+             CASE WHEN r.standby AND current_setting('recovery_min_apply_delay') <> '0' THEN EXISTS (
+               SELECT FROM pg_stat_activity WHERE wait_event = 'RecoveryApplyDelay') END AS delayed
+        FROM r LEFT JOIN pg_stat_wal_receiver w ON true\
+      """
+          .formatted(PgConnection.SHORT_JOB);
+
+  /**
+   * What the command line of the server says wins over its files: their new value is for the next
+   * start, of which nobody else tells. What an operator has changed behind the agent's back does
+   * not count there.
+   */
+  private static final String PENDING_RESTART =
+      """
+      SELECT s.name, s.setting, coalesce(f.setting, s.boot_val, '') FROM pg_settings s
+        LEFT JOIN LATERAL (SELECT setting, sourcefile FROM pg_file_settings
+                            WHERE name = s.name ORDER BY seqno DESC LIMIT 1) f ON true
+       WHERE s.pending_restart
+          OR s.source = 'command line' AND f.sourcefile NOT LIKE '%postgresql.auto.conf'
+             AND CASE s.vartype WHEN 'bool' THEN f.setting::bool <> s.setting::bool
+                                ELSE f.setting <> s.setting END
+       ORDER BY 1\
+      """;
+
+  /** What came of asking. */
+  public sealed interface Answer {
+    record Answered(InstanceStatus status) implements Answer {}
+
+    /** The server is there but lets nobody in yet, or no more: it starts up or shuts down. */
+    record NotAccepting(String why) implements Answer {}
+
+    record Unreachable(String why) implements Answer {}
+
+    /** The server hangs, or the host is overloaded. */
+    record TimedOut(String why) implements Answer {}
+  }
+
+  /**
+   * What a server has told of the timeline that it streamed.
+   *
+   * @param server when it was started
+   */
+  private record Streamed(Instant server, int timeline) {}
+
+  /**
+   * What changes only when the server reads its configuration. To go through all its settings takes
+   * it longer than all the rest.
+   */
+  private record Configuration(String readAt, List<PendingParameter> pendingRestart) {}
+
+  private final Supplier<PgConnection> target;
+  private final Duration timeout;
+  private @Nullable Connection connection;
+  private Optional<Streamed> streamed = Optional.empty();
+  private Optional<Configuration> configuration = Optional.empty();
+
+  /**
+   * Opens nothing yet.
+   *
+   * @param target asked whenever a connection is opened
+   * @param timeout after which the server gives the statement up
+   */
+  public StatusQuery(Supplier<PgConnection> target, Duration timeout) {
+    this.target = target;
+    this.timeout = timeout;
+  }
+
+  public Answer ask() {
+    try {
+      return new Answer.Answered(askOnce());
+    } catch (SQLException e) {
+      if (!NOT_IN_THIS_STATE.equals(e.getSQLState())) {
+        close();
+        return classify(e);
+      }
+    }
+    // It was promoted while the statement ran.
+    try {
+      return new Answer.Answered(askOnce());
+    } catch (SQLException e) {
+      close();
+      return classify(e);
+    }
+  }
+
+  /** What an error of opening or using a connection says about the server. */
+  public static Answer classify(SQLException e) {
+    var why = Objects.requireNonNullElse(e.getMessage(), e.toString());
+    if (CANNOT_CONNECT_NOW.equals(e.getSQLState())) {
+      return new Answer.NotAccepting(why);
+    }
+    for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+      if (cause instanceof SocketTimeoutException) {
+        return new Answer.TimedOut(why);
+      }
+    }
+    return QUERY_CANCELED.equals(e.getSQLState())
+        ? new Answer.TimedOut(why)
+        : new Answer.Unreachable(why);
+  }
+
+  @Override
+  public void close() {
+    var open = connection;
+    connection = null;
+    Sql.discard(open);
+  }
+
+  private InstanceStatus askOnce() throws SQLException {
+    var open = connection;
+    if (open == null) {
+      open = target.get().open(PgConnection.HEARTBEAT, timeout);
+      connection = open;
+    }
+    return remembering(ask(open));
+  }
+
+  /**
+   * Once its receiver has ended, a standby knows its timeline from its control file only, which has
+   * it some time after a promotion elsewhere. Whoever was told more would take the data for others.
+   */
+  private InstanceStatus remembering(InstanceStatus status) {
+    if (!(status.role() instanceof Standby standby) || standby.received().isEmpty()) {
+      streamed = Optional.empty();
+      return status;
+    }
+    var newest =
+        streamed
+            .filter(it -> it.server().equals(status.startedAt()))
+            .map(it -> Math.max(it.timeline(), standby.timeline()))
+            .orElse(standby.timeline());
+    streamed = Optional.of(new Streamed(status.startedAt(), newest));
+    return status.as(standby.on(newest));
+  }
+
+  private InstanceStatus ask(Connection connection) throws SQLException {
+    // Prepared, as planning takes the server twice as long as answering.
+    try (var statement = connection.prepareStatement(SQL);
+        var row = statement.executeQuery()) {
+      row.next();
+      return new InstanceStatus(
+          row.getString(2),
+          row.getInt(3),
+          Instant.ofEpochMilli(row.getLong(4)),
+          role(row),
+          pendingRestart(connection, row.getString(5)),
+          StatusJson.walSenders(text(row, 23)),
+          StatusJson.slots(text(row, 24)));
+    }
+  }
+
+  private List<PendingParameter> pendingRestart(Connection connection, String readAt)
+      throws SQLException {
+    var known = configuration.filter(it -> it.readAt().equals(readAt));
+    if (known.isPresent()) {
+      return known.get().pendingRestart();
+    }
+    var pending =
+        Sql.rows(
+            connection,
+            PENDING_RESTART,
+            row -> new PendingParameter(row.getString(1), row.getString(2), row.getString(3)));
+    configuration = Optional.of(new Configuration(readAt, pending));
+    return pending;
+  }
+
+  private static Role role(ResultSet row) throws SQLException {
+    return row.getBoolean(1) ? standby(row) : primary(row);
+  }
+
+  private static Role primary(ResultSet row) throws SQLException {
+    var timeline = Integer.parseInt(row.getString(6).substring(0, 8), 16);
+    return new Primary(timeline, Lsn.parse(row.getString(7)), Lsn.parse(row.getString(8)));
+  }
+
+  private static Role standby(ResultSet row) throws SQLException {
+    var replayedAt = row.getLong(12);
+    return new Standby(
+        row.getInt(9),
+        lsn(row, 10),
+        lsn(row, 11),
+        replayedAt == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(replayedAt)),
+        row.getBoolean(13),
+        UpstreamSetting.of(text(row, 14).orElse("")),
+        walReceiver(row),
+        row.getBoolean("delayed"));
+  }
+
+  private static Optional<WalReceiver> walReceiver(ResultSet row) throws SQLException {
+    var status = text(row, 15);
+    if (status.isEmpty()) {
+      return Optional.empty();
+    }
+    var host = text(row, 19);
+    var port = row.getInt(20);
+    var sender =
+        host.isPresent() && port > 0
+            ? Optional.of(new Endpoint(host.get(), port))
+            : Optional.<Endpoint>empty();
+    return Optional.of(
+        new WalReceiver(
+            status.get(),
+            row.getInt(16),
+            lsn(row, 17),
+            lsn(row, 18),
+            sender,
+            text(row, 21),
+            silence(row)));
+  }
+
+  /** By a clock that may have been set meanwhile. */
+  private static Optional<Duration> silence(ResultSet row) throws SQLException {
+    var ms = row.getDouble(22);
+    return row.wasNull() || ms < 0 ? Optional.empty() : Optional.of(Duration.ofMillis((long) ms));
+  }
+}

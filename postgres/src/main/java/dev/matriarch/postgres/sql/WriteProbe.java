@@ -1,0 +1,153 @@
+package dev.matriarch.postgres.sql;
+
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.os.ProcessId;
+import dev.matriarch.postgres.process.ServerProcesses;
+import dev.matriarch.protocol.model.Lsn;
+import dev.matriarch.protocol.postgres.CommitAnswer;
+import dev.matriarch.protocol.postgres.WritePath.Fault;
+import java.net.SocketTimeoutException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.function.IntConsumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.postgresql.PGConnection;
+
+/**
+ * Whether a client could come and commit: a connection is opened, since a postmaster that hangs
+ * shows to newcomers only, and the local disk is seen to take WAL.
+ *
+ * <p>That others' WAL has reached the disk since the last time is proof enough. Else a commit that
+ * changes nothing is made, which never waits for standbys; but not on an idle server that archives
+ * by {@code archive_timeout}, where each would cost a whole segment.
+ *
+ * @param patience how long one attempt may take. What is still under way may be counted as failing
+ *     long before that; to give it up early would only leave hanging sessions on the server
+ */
+public record WriteProbe(PgConnection server, Duration patience) {
+  static final String NAME = "Matriarch write probe";
+
+  private static final String POSITIONS =
+      """
+      WITH r AS MATERIALIZED (SELECT pg_is_in_recovery() AS standby)
+      SELECT r.standby,
+             CASE WHEN NOT r.standby THEN pg_current_wal_flush_lsn()::text END,
+             CASE WHEN NOT r.standby
+               THEN pg_current_wal_insert_lsn() > pg_current_wal_flush_lsn() END,
+             current_setting('archive_mode') <> 'off' AND current_setting('archive_timeout') <> '0'
+        FROM r\
+      """;
+
+  private static final int REASON_MAX = 200;
+
+  /**
+   * Makes an attempt.
+   *
+   * @param last where the WAL on disk ended after the last attempt; empty: not known
+   * @param due whether an idle server is to commit
+   * @param connected is given the pid of the backend once the connection is open
+   */
+  public CommitAnswer attempt(Optional<Lsn> last, boolean due, IntConsumer connected) {
+    try (var connection = server.open(NAME, patience)) {
+      connected.accept(connection.unwrap(PGConnection.class).getBackendPID());
+      return committed(connection, last, due);
+    } catch (SQLException e) {
+      return classify(e);
+    }
+  }
+
+  /**
+   * Whether an attempt is delayed by busy CPUs. Either its own process is runnable, or it waits for
+   * a lock whose holders are: preempted readers can keep ProcArrayLock from every login and commit.
+   * With a hung disk or a frozen process the holder is blocked instead.
+   *
+   * @param backend of the attempt. Until the connection is open it is not known, and the postmaster
+   *     and each process that is younger than the attempt stand in for it
+   */
+  public static boolean waitsForCpu(ProcessId postmaster, OptionalInt backend, Duration age) {
+    var all =
+        Stream.concat(Stream.of(postmaster), ServerProcesses.children(postmaster).stream())
+            .toList();
+    var runnable = all.stream().filter(ProcessId::isRunnable).toList();
+    Predicate<ProcessId> isOwn =
+        backend.isPresent()
+            ? it -> it.pid() == backend.getAsInt()
+            : it -> it.equals(postmaster) || it.age().compareTo(age) <= 0;
+    return runnable.stream().anyMatch(isOwn)
+        || (runnable.size() > Runtime.getRuntime().availableProcessors()
+            && all.stream().noneMatch(ProcessId::isBlocked));
+  }
+
+  private static CommitAnswer committed(Connection connection, Optional<Lsn> last, boolean due) {
+    try {
+      return look(connection, last, due);
+    } catch (SQLException e) {
+      return classify(e) instanceof CommitAnswer.Failed(var fault, var why)
+          ? new CommitAnswer.Failed(fault == Fault.SILENT ? Fault.HANGING : fault, why)
+          : classify(e);
+    }
+  }
+
+  private static CommitAnswer look(Connection connection, Optional<Lsn> last, boolean due)
+      throws SQLException {
+    Lsn flushed;
+    boolean waiting;
+    boolean costly;
+    try (var statement = connection.createStatement();
+        var row = statement.executeQuery(POSITIONS)) {
+      row.next();
+      if (row.getBoolean(1)) {
+        return new CommitAnswer.NotServing("PostgreSQL is running as a standby");
+      }
+      flushed = Lsn.parse(row.getString(2));
+      waiting = row.getBoolean(3);
+      costly = row.getBoolean(4);
+    }
+    if (last.isPresent() && flushed.compareTo(last.get()) > 0) {
+      return new CommitAnswer.Written(flushed);
+    }
+    return waiting || (due && !costly) ? commit(connection) : new CommitAnswer.Idle(flushed);
+  }
+
+  private static CommitAnswer commit(Connection connection) throws SQLException {
+    try (var statement = connection.createStatement()) {
+      statement.execute("SET synchronous_commit = local");
+      statement.execute("SELECT pg_logical_emit_message(true, 'matriarch', '')");
+      try (var row = statement.executeQuery("SELECT pg_current_wal_flush_lsn()::text")) {
+        row.next();
+        return new CommitAnswer.Written(Lsn.parse(row.getString(1)));
+      }
+    }
+  }
+
+  /**
+   * What an error says of commits (PostgreSQL documentation, "PostgreSQL Error Codes"). One that
+   * ends the connection is the server's end, which others see.
+   */
+  static CommitAnswer classify(SQLException e) {
+    var why = Objects.requireNonNullElse(e.getMessage(), e.toString()).lines().findFirst();
+    var shown = why.orElse("").substring(0, Math.min(REASON_MAX, why.orElse("").length()));
+    for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+      if (cause instanceof SocketTimeoutException) {
+        return new CommitAnswer.Failed(Fault.SILENT, "PostgreSQL does not respond");
+      }
+    }
+    var state = Objects.requireNonNullElse(e.getSQLState(), "");
+    if (state.equals("53100")) {
+      return new CommitAnswer.Failed(Fault.FULL, shown);
+    }
+    if (state.equals("57014")) {
+      return new CommitAnswer.Failed(Fault.SILENT, "PostgreSQL does not respond");
+    }
+    return switch (state.length() < 2 ? "" : state.substring(0, 2)) {
+      case "58", "XX" -> new CommitAnswer.Failed(Fault.BROKEN, shown);
+      case "57", "08" -> new CommitAnswer.NotServing(shown);
+      default -> new CommitAnswer.Refused(shown);
+    };
+  }
+}

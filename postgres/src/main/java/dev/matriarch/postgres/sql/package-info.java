@@ -1,0 +1,5 @@
+/** One class for each query. */
+@NullMarked
+package dev.matriarch.postgres.sql;
+
+import org.jspecify.annotations.NullMarked;

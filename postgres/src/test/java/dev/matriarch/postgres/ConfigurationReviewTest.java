@@ -1,0 +1,160 @@
+package dev.matriarch.postgres;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.postgres.conf.PgConf;
+import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.timeline.RestoreLimit;
+import java.nio.file.Files;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What a running server is given and does not take, on one server that every test leaves clean. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("postgres")
+class ConfigurationReviewTest {
+  private static final List<String> HBA = List.of("host all all 127.0.0.1/32 scram-sha-256");
+
+  private TestHost host;
+  private ConfigurationReview review;
+
+  @BeforeAll
+  void start() throws Exception {
+    host = new TestHost("a");
+    var deadline = HostClock.bootMillis() + 600_000;
+    PgFixture.assertDone(host.postgres.initialise(host.dynamic(), () -> deadline, _ -> {}));
+  }
+
+  @AfterAll
+  void stop() throws Exception {
+    host.close();
+  }
+
+  @BeforeEach
+  void beginWithoutProblems() throws Exception {
+    review = new ConfigurationReview(host.postgres);
+    assertThat(configure(Map.of(), HBA)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "hots all all 10.0.0.0/8 trust, invalid connection type",
+    "host all all 10.0.0.0/8 md5 color=red, color"
+  })
+  void anInvalidLineOfPgHbaIsNeverInTheFileThatAServerStartsWith(String line, String error)
+      throws Exception {
+    var file = host.dataDir().resolve("pg_hba.conf");
+    var good = Files.readString(file);
+    var lines = List.of(HBA.getFirst(), line);
+    assertThat(configure(Map.of(), lines))
+        .singleElement()
+        .asString()
+        .contains("postgresql.pg_hba, line 2", error, "keeps its previous lines");
+    assertThat(file).hasContent(good);
+
+    PgFixture.assertDone(writeForStart(lines));
+    assertThat(file).hasContent(good);
+  }
+
+  @Test
+  void aTypoIsFoundWithoutAServerToo() throws Exception {
+    PgFixture.assertDone(
+        writeForStart(List.of("# a", "host all \\", " all all md5", "hots a b c d")));
+    assertThat(host.dataDir().resolve("pg_hba.conf")).content().doesNotContain("hots");
+    assertThat(review.problems(host.dynamic(), false))
+        .singleElement()
+        .asString()
+        .contains("line 4");
+  }
+
+  @Test
+  void aMissingBaseFileIsReportedAndCreatedAgain() throws Exception {
+    Files.delete(host.dataDir().resolve("postgresql.base.conf"));
+    assertThat(review.problems(host.dynamic(), false))
+        .singleElement()
+        .asString()
+        .contains("cannot load", "postgresql.base.conf");
+    assertThat(configure(Map.of("work_mem", "7MB"), HBA)).isEmpty();
+    TestHost.eventually("the new value", () -> host.answers("SHOW work_mem", "7MB"));
+  }
+
+  @Test
+  void aRejectedReloadIsReportedAndRepeatedAfterTheCorrection() throws Exception {
+    var base = host.dataDir().resolve("postgresql.base.conf");
+    var good = Files.readString(base);
+    Files.writeString(base, "this is no setting\n");
+    try {
+      assertThat(configure(Map.of("work_mem", "8MB"), HBA))
+          .singleElement()
+          .asString()
+          .contains("postgresql.base.conf, line 1: syntax error");
+    } finally {
+      Files.writeString(base, good);
+    }
+    assertThat(review.problems(host.dynamic(), false)).isEmpty();
+    TestHost.eventually("the new value", () -> host.answers("SHOW work_mem", "8MB"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ALTER SYSTEM", "ALTER ROLE ALL"})
+  void anOverrideIsNamed(String command) throws Exception {
+    host.execute(command + " SET work_mem = '5MB'");
+    try {
+      assertThat(configure(Map.of(), HBA)).as("not configured").isEmpty();
+      assertThat(configure(Map.of("work_mem", "9MB"), HBA))
+          .singleElement()
+          .asString()
+          .startsWith(command + " overrides the configured work_mem");
+    } finally {
+      host.execute(command + " RESET work_mem");
+    }
+  }
+
+  @Test
+  void parametersThatDoNotReachTheServerAreNamed() throws Exception {
+    assertThat(configure(Map.of("shared_buffers", "32MB", "wrk_mem", "1MB"), HBA))
+        .containsExactly(
+            "the parameter wrk_mem is ignored: PostgreSQL rejects its name or value",
+            "postgresql.parameters in this member's configuration file overrides the changed"
+                + " shared_buffers");
+  }
+
+  @Test
+  void aMissingLibraryIsReportedBeforeTheRestart() throws Exception {
+    assertThat(configure(Map.of("shared_preload_libraries", "gone"), HBA))
+        .singleElement()
+        .asString()
+        .contains("would not start again", "\"gone\"");
+  }
+
+  private List<String> configure(Map<String, String> parameters, List<String> hba)
+      throws Exception {
+    var dynamic = dynamic(parameters, hba);
+    PgFixture.assertDone(host.postgres.configure(dynamic, RestoreLimit.NONE));
+    return review.problems(dynamic, true);
+  }
+
+  private Outcome writeForStart(List<String> hba) {
+    var role = new PgConf.ServerRole.Primary();
+    return host.postgres.withTools(
+        it -> host.postgres.files().write(it, dynamic(Map.of(), hba), role, false));
+  }
+
+  private static DynamicSettings dynamic(Map<String, String> parameters, List<String> hba) {
+    return DynamicSettingsReader.read(
+            Map.of("postgresql", Map.of("parameters", parameters, "pg_hba", hba)))
+        .settings();
+  }
+}

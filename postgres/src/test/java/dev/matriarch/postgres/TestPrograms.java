@@ -1,0 +1,42 @@
+package dev.matriarch.postgres;
+
+import dev.matriarch.config.dynamic.ServerTraits;
+import dev.matriarch.postgres.os.PgCommand;
+import dev.matriarch.postgres.process.PgBinaries;
+import dev.matriarch.protocol.postgres.Outcome;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** The PostgreSQL that the tests run. */
+public final class TestPrograms {
+  /**
+   * Those in the folder that the system property {@code tests.postgresql} names, or else of the
+   * newest version that is installed.
+   */
+  public static final PgBinaries BINARIES =
+      switch (PgBinaries.find(
+          Optional.of(System.getProperty("tests.postgresql", ""))
+              .filter(it -> !it.isEmpty())
+              .map(Path::of),
+          Optional.empty())) {
+        case PgBinaries.Search.Found(var binaries) -> binaries;
+        case PgBinaries.Search.Missing(var reason) -> throw new IllegalStateException(reason);
+      };
+
+  /** What this version cannot do is no fault, and its tests ask for what it does instead. */
+  public static final ServerTraits TRAITS = BINARIES.version().traits();
+
+  private TestPrograms() {}
+
+  /** The path that a script of {@code deploy/lib} prints for this version of a program. */
+  public static Path unpacked(String program, String version) {
+    var script = Path.of("../deploy/lib/%s.sh".formatted(program)).toAbsolutePath().toString();
+    return switch (PgCommand.of(Optional.empty(), List.of(script, version))
+        .runToSuccess(Duration.ofMinutes(10))) {
+      case Outcome.Done(var path) -> Path.of(path);
+      case Outcome.Failed(var reason) -> throw new IllegalStateException(reason);
+    };
+  }
+}

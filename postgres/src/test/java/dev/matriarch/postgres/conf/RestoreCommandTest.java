@@ -1,0 +1,63 @@
+package dev.matriarch.postgres.conf;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.postgres.TestInstance;
+import dev.matriarch.protocol.model.Lsn;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Timeline 10 may come up to 2/A5000010, and 12 up to 3/0. */
+@Tag("postgres")
+class RestoreCommandTest {
+  private static final int SEGMENT_BYTES = 16 << 20;
+  private static final int DONE = 7;
+  private static final String COMMAND =
+      RestoreCommand.limited(
+          "exit " + DONE,
+          new TreeMap<>(Map.of(10, Lsn.parse("2/A5000010"), 12, Lsn.parse("3/0"))),
+          SEGMENT_BYTES);
+
+  @ParameterizedTest
+  @CsvSource({
+    "0000000A0000000200000001, true",
+    "0000000A00000002000000A4, true",
+    "0000000A00000002000000A5, false",
+    "0000000A00000002000000A6, false",
+    "0000000A0000000300000000, false",
+    "0000000C00000002000000FF, true",
+    "0000000C0000000300000000, false",
+    "0000000B0000000300000000, true",
+    "0000000D0000000300000000, true",
+    "0000000A.history, true",
+    "0000000C.history, true"
+  })
+  void onlyFilesThatEndBeforeItComeFromTheArchive(String file, boolean comes) throws Exception {
+    var shell = new ProcessBuilder("/bin/sh", "-c", COMMAND.replace("%f", file)).start();
+    assertThat(shell.waitFor()).isEqualTo(comes ? DONE : 1);
+  }
+
+  /** What a fence or an earlier leader had the agent write does not count. */
+  @Test
+  void theOperatorsOwnCommandIsFoundBehindWhatIsManaged() throws IOException {
+    try (var instance = TestInstance.create()) {
+      var asked =
+          new AskedSetting(
+              TestInstance.BINARIES, instance.user, instance.conf(), PgConf.RESTORE_COMMAND);
+      assertThat(asked.mayBeOperators()).isFalse();
+      assertThat(asked.operators()).isEmpty();
+      Files.writeString(instance.dataDir.resolve("postgresql.base.conf"), "include 'own.conf'");
+      Files.writeString(instance.dataDir.resolve("own.conf"), "restore_command = 'cp /x/%f %p'\n");
+      instance.configure(new PgConf.ServerRole.Fenced());
+      assertThat(asked.inForce()).isEmpty();
+      assertThat(asked.mayBeOperators()).isTrue();
+      assertThat(asked.operators()).isEqualTo("cp /x/%f %p");
+    }
+  }
+}

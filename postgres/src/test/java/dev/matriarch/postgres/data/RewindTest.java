@@ -1,0 +1,241 @@
+package dev.matriarch.postgres.data;
+
+import static dev.matriarch.postgres.PgFixture.BIN;
+import static dev.matriarch.postgres.PgFixture.OS_USER;
+import static dev.matriarch.postgres.PgFixture.awaitStreaming;
+import static dev.matriarch.postgres.PgFixture.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.postgres.PgFixture;
+import dev.matriarch.postgres.PgFixture.Node;
+import dev.matriarch.postgres.TestPrograms;
+import dev.matriarch.postgres.data.Rewind.Result;
+import dev.matriarch.postgres.file.IncarnationFile;
+import dev.matriarch.postgres.file.PidFile;
+import dev.matriarch.postgres.os.PosixCalls;
+import dev.matriarch.protocol.model.NodeId;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@Tag("postgres")
+class RewindTest {
+  private PgFixture fixture;
+  private Node a;
+  private Node b;
+
+  @BeforeEach
+  void open() throws Exception {
+    fixture = new PgFixture();
+    a = fixture.primary("a");
+    b = fixture.standby("b", a);
+    a.execute("CREATE TABLE t (n int)");
+    eventually(() -> b.query("SELECT count(*) FROM pg_class WHERE relname = 't'").equals("1"));
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    fixture.close();
+  }
+
+  /** As its agent does it, whose checkpoint others wait for who may not make one. */
+  private void promote(int timeline) throws SQLException {
+    assertThat(b.promote(1, timeline)).isInstanceOf(Promote.Result.Promoted.class);
+    if (!TestPrograms.TRAITS.hasCheckpointRole()) {
+      b.execute("CHECKPOINT");
+    }
+  }
+
+  /** As after a restart of the host: the number of the killed server is another one's by now. */
+  private static void giveNumberTo(Node running, Node killed) throws IOException {
+    var lines = new ArrayList<>(Files.readAllLines(killed.dataDir().resolve(PidFile.NAME)));
+    lines.set(0, Files.readAllLines(running.dataDir().resolve(PidFile.NAME)).getFirst());
+    Files.write(killed.dataDir().resolve(PidFile.NAME), lines);
+  }
+
+  @Tag("server")
+  @Test
+  void crashedAndDivergedPrimaryIsRewoundAndFollows() throws Exception {
+    promote(4);
+    a.execute("INSERT INTO t SELECT 7 FROM generate_series(1, 1000)");
+    b.execute("INSERT INTO t VALUES (1)");
+    b.execute("CREATE ROLE powerless; GRANT powerless TO rewinder");
+    b.execute("ALTER ROLE rewinder SET role = powerless");
+    b.execute("ALTER ROLE rewinder SET local_preload_libraries = 'missing'");
+    a.kill();
+    giveNumberTo(b, a);
+    var own = new IncarnationFile(a.dataDir(), new NodeId("a"));
+    PgFixture.assertDone(own.write(7));
+    PgFixture.assertDone(new IncarnationFile(b.dataDir(), new NodeId("b")).write(8));
+
+    assertThat(rewind(a, BIN, false, b, 4)).isInstanceOf(Result.Done.class);
+    assertThat(own.read()).isEqualTo(new IncarnationFile.Reading.Found(7));
+    assertThat(a.mark().isSet()).isTrue();
+    a.configure();
+    a.follow(b);
+    a.start();
+    awaitStreaming(a, b);
+    a.mark().clear();
+    eventually(() -> a.query("SELECT count(*) FROM t").equals("1"));
+    assertThat(a.query("SELECT sum(n) FROM t")).isEqualTo("1");
+  }
+
+  @Test
+  void primaryThatStoppedInOrderNeedsNoRewindAndFollows() throws Exception {
+    a.stop();
+    promote(2);
+    b.execute("INSERT INTO t VALUES (1)");
+    assertThat(rewind(a, BIN, false, b, 2)).isEqualTo(new Result.NotRequired());
+    assertThat(a.mark().isSet()).isFalse();
+    a.follow(b);
+    a.start();
+    awaitStreaming(a, b);
+    eventually(() -> a.query("SELECT count(*) FROM t").equals("1"));
+  }
+
+  @Test
+  void sourceThatIsNotReadyLeavesEverythingAsItIs() throws Exception {
+    a.stop();
+    assertThat(rewind(a, BIN, false, b, 2))
+        .isInstanceOfSatisfying(
+            Result.TryAgain.class, it -> assertThat(it.why()).contains("not a primary"));
+    promote(3);
+    assertThat(rewind(a, BIN, false, b, 4))
+        .isInstanceOfSatisfying(
+            Result.TryAgain.class, it -> assertThat(it.why()).contains("timeline 3, expected 4"));
+    b.execute("ALTER ROLE rewinder NOLOGIN");
+    assertThat(rewind(a, BIN, false, b, 3)).isInstanceOf(Result.Refused.class);
+    b.kill();
+    assertThat(rewind(a, BIN, false, b, 3)).isInstanceOf(Result.TryAgain.class);
+    assertThat(a.mark().isSet()).isFalse();
+  }
+
+  @Test
+  void sourceThatIsLeftBeforeTheFirstChangeLeavesEverythingAsItIs() throws Exception {
+    a.stop();
+    promote(2);
+    b.signalAll(PosixCalls.SIGSTOP);
+    try {
+      var watch =
+          new SourceWatch("rewind to b", b.endpoint(), _ -> Optional.of("c leads now"), _ -> {});
+      assertThat(rewind(a, BIN, false, b, 2, watch)).isEqualTo(new Result.TryAgain("c leads now"));
+    } finally {
+      b.signalAll(PosixCalls.SIGCONT);
+    }
+    assertThat(a.mark().isSet()).isFalse();
+    a.start();
+    assertThat(a.query("SELECT count(*) FROM t")).isEqualTo("0");
+  }
+
+  @Test
+  void runningPostgresIsNeverRewound() throws Exception {
+    promote(2);
+    assertThat(rewind(a, BIN, false, b, 2))
+        .isInstanceOfSatisfying(
+            Result.TryAgain.class, it -> assertThat(it.why()).contains("PostgreSQL is running"));
+  }
+
+  @Test
+  void otherClusterCannotBeRewound() throws Exception {
+    var other = fixture.primary("other");
+    other.execute("CREATE TABLE mine (n int)");
+    other.stop();
+    promote(2);
+    assertThat(rewind(other, BIN, false, b, 2))
+        .isInstanceOfSatisfying(
+            Result.Cannot.class, it -> assertThat(it.why()).contains("different systems"));
+    assertThat(other.mark().isSet()).isFalse();
+    other.start();
+    assertThat(other.query("SELECT count(*) FROM mine")).isEqualTo("0");
+  }
+
+  @Test
+  void missingLogIsFetchedFromTheArchive() throws Exception {
+    var archive = Files.createDirectory(a.home().resolve("archive"));
+    PgFixture.own(archive);
+    a.stop();
+    a.configure(
+        "wal_keep_size = 0",
+        "archive_mode = on",
+        "archive_command = 'cp %%p %s/%%f'".formatted(archive),
+        "restore_command = 'cp %s/%%f %%p'".formatted(archive));
+    a.start();
+    promote(2);
+    var fork = a.query("SELECT pg_walfile_name(pg_current_wal_lsn())");
+    eventually(() -> {
+      a.execute("INSERT INTO t SELECT 7 FROM generate_series(1, 1000)");
+      a.execute("SELECT pg_switch_wal()");
+      a.execute("CHECKPOINT");
+      return Files.notExists(a.dataDir().resolve("pg_wal").resolve(fork));
+    });
+    a.stop();
+    assertThat(rewind(a, BIN, false, b, 2)).isInstanceOf(Result.Cannot.class);
+    assertThat(rewind(a, BIN, true, b, 2)).isInstanceOf(Result.Done.class);
+  }
+
+  /** As pg_rewind leaves it where a long checkpoint was the last common one. */
+  @Test
+  void aDirectoryWithoutTheLogThatReplayBeginsWithIsNotUsable() throws Exception {
+    promote(2);
+    a.execute("INSERT INTO t VALUES (7)");
+    a.kill();
+    var bin =
+        program(
+            """
+            #!/bin/sh
+            cd %s && %s/pg_rewind "$@" && rm pg_wal/$(sed -n 's/.*(file \\(.*\\))/\\1/p' backup_label)
+            """
+                .formatted(a.dataDir(), BIN));
+    assertThat(rewind(a, bin, false, b, 2))
+        .isInstanceOfSatisfying(
+            Result.Broken.class,
+            it -> assertThat(it.why()).contains("has removed the WAL segment 0000000"));
+    assertThat(a.mark().isSet()).isTrue();
+  }
+
+  @Test
+  void rewindThatEndsHalfWayLeavesTheDirectoryMarked() throws Exception {
+    a.stop();
+    promote(2);
+    var dying =
+        program(
+            """
+            #!/bin/sh
+            echo 'pg_rewind: need to copy 79 MB (total source directory size is 98 MB)' >&2
+            echo 'pg_rewind: error: could not write file: No space left on device' >&2
+            exit 1
+            """);
+    assertThat(rewind(a, dying, false, b, 2)).isInstanceOf(Result.Broken.class);
+    assertThat(a.mark().isSet()).isTrue();
+    assertThat(a.mark().describe()).contains("rewind of " + a.dataDir());
+    // Not even a good pg_rewind repairs that.
+    assertThat(rewind(a, BIN, false, b, 2)).isInstanceOf(Result.Broken.class);
+  }
+
+  /** A folder with this as pg_rewind. */
+  private Path program(String text) throws IOException {
+    var bin = Files.createDirectory(a.home().resolve("bin"));
+    var script = Files.writeString(bin.resolve("pg_rewind"), text);
+    Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxr-xr-x"));
+    return bin;
+  }
+
+  private static Result rewind(Node target, Path bin, boolean restore, Node source, int timeline) {
+    return rewind(target, bin, restore, source, timeline, PgFixture.watch(source.endpoint()));
+  }
+
+  private static Result rewind(
+      Node target, Path bin, boolean restore, Node source, int timeline, SourceWatch watch) {
+    return new Rewind(
+            bin, OS_USER, target.dataDir(), target.home(), target.mark(), Optional.empty(), restore)
+        .from(new Rewind.Source(source.endpoint(), PgFixture.REWIND, timeline, false), watch);
+  }
+}

@@ -1,0 +1,67 @@
+package dev.matriarch.postgres.file;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.protocol.status.ArchiveBacklog;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A standby on timeline 2 has received three segments, and marked them as archived. */
+class ArchiveTakeOverTest {
+  @ParameterizedTest
+  @CsvSource({
+    "000000020000000000000002, 2",
+    "000000020000000000000004, 0",
+    // That primary forked before the end of this standby's WAL.
+    "000000030000000000000002, 3",
+    ", 3"
+  })
+  void theBacklogCountsOnlyOnATimelineThatTheStandbyHasFollowed(
+      String first, long queued, @TempDir Path data) throws IOException {
+    var status = Files.createDirectories(data.resolve("pg_wal/archive_status"));
+    for (var number = 1; number <= 3; number++) {
+      var segment = "00000002%016X".formatted(number);
+      Files.createFile(status.resolveSibling(segment));
+      Files.createFile(status.resolve(segment + ".done"));
+    }
+
+    var missing =
+        new ArchiveQueue(data)
+            .takeOver(
+                Optional.ofNullable(first).map(it -> new ArchiveBacklog(it, List.of())),
+                2,
+                16 << 20,
+                false);
+
+    assertThat(missing).isEmpty();
+    try (var files = Files.list(status)) {
+      assertThat(files.filter(it -> it.toString().endsWith(".ready")).count()).isEqualTo(queued);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1/2000000", "1/20000A0", "1/2FFFFF8"})
+  void segmentsFromTheEndOfAnEarlierTimelineOnAreNotQueued(String fork, @TempDir Path data)
+      throws IOException {
+    var status = Files.createDirectories(data.resolve("pg_wal/archive_status"));
+    Files.writeString(status.resolveSibling("00000002.history"), "1\t" + fork + "\tpromoted\n");
+    var complete = List.of("000000010000000100000001", "000000020000000100000002");
+    var abandoned = List.of("000000010000000100000002", "000000010000000100000003");
+    for (var segment : Stream.concat(complete.stream(), abandoned.stream()).toList()) {
+      Files.createFile(status.resolveSibling(segment));
+      Files.createFile(status.resolve(segment + ".done"));
+    }
+
+    var _ = new ArchiveQueue(data).takeOver(Optional.empty(), 2, 16 << 20, false);
+
+    assertThat(complete).allMatch(it -> Files.exists(status.resolve(it + ".ready")));
+    assertThat(abandoned).allMatch(it -> Files.exists(status.resolve(it + ".done")));
+  }
+}

@@ -1,0 +1,61 @@
+package dev.matriarch.postgres.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.postgres.TestPrograms;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class AcceptedParametersTest {
+  private static final Map<String, String> WRONG = Map.of("work_mem", "8M", "port", "5433");
+
+  @TempDir private Path directory;
+  private final AcceptedParameters accepted = new AcceptedParameters();
+
+  /** PostgreSQL's own program behind one that counts how often it runs. */
+  private PgBinaries counted() throws IOException {
+    var real = TestPrograms.BINARIES;
+    var program = directory.resolve("postgres");
+    Files.writeString(
+        program,
+        "#!/bin/sh\necho run >> %s/runs\nexec %s \"$@\"\n"
+            .formatted(directory, real.program("postgres")));
+    Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxr-xr-x"));
+    return new PgBinaries(directory, real.version());
+  }
+
+  private long runs() throws IOException {
+    return Files.readAllLines(directory.resolve("runs")).size();
+  }
+
+  @Test
+  void theProgramIsAskedAgainOnlyWhenTheSettingsOrTheProgramAreNew() throws IOException {
+    var binaries = counted();
+
+    assertThat(accepted.of(binaries, new TreeMap<>(WRONG))).containsOnly(Map.entry("port", "5433"));
+    var first = runs();
+    assertThat(accepted.of(binaries, new TreeMap<>(WRONG))).hasSize(1);
+    assertThat(runs()).as("a start after a crash does not wait").isEqualTo(first);
+
+    Files.setLastModifiedTime(directory.resolve("postgres"), FileTime.fromMillis(1));
+    assertThat(accepted.of(binaries, new TreeMap<>(WRONG))).hasSize(1);
+    assertThat(runs()).as("another version may know it").isEqualTo(2 * first);
+
+    var program = directory.resolve("postgres");
+    Files.move(program, directory.resolve("aside"));
+    assertThat(accepted.of(binaries, new TreeMap<>(Map.of("work_mem", "8M", "port", "5434"))))
+        .as("it does not answer, and has refused that before")
+        .containsOnlyKeys("port");
+    Files.move(directory.resolve("aside"), program);
+
+    var right = Map.of("work_mem", "8MB", "port", "5433");
+    assertThat(accepted.of(binaries, new TreeMap<>(right))).isEqualTo(right);
+  }
+}

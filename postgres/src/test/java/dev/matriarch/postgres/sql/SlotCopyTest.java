@@ -1,0 +1,52 @@
+package dev.matriarch.postgres.sql;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.matriarch.postgres.PgFixture;
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.file.SlotFiles;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@Tag("postgres")
+class SlotCopyTest {
+  private static final int SLOTS_MAX = 10;
+
+  @Test
+  void walThatTheShutdownWouldRemoveIsAnObstacleBeforeTheRestartAndAfterIt() throws Exception {
+    try (var fixture = new PgFixture()) {
+      var primary = fixture.copy("a");
+      primary.configure("wal_level = logical");
+      primary.start();
+      var standby = fixture.standby("b", primary);
+      standby.execute("ALTER SYSTEM SET wal_keep_size = 0");
+      standby.execute("SELECT pg_reload_conf()");
+      primary.execute("SELECT pg_create_logical_replication_slot('cdc', 'pgoutput')");
+      var copy = slots(primary).read(List.of("cdc")).getFirst();
+      var files = new SlotFiles(standby.dataDir());
+      assertThat(slots(standby).obstacle(files, copy, SLOTS_MAX)).isEmpty();
+
+      for (var i = 0; i < 2; i++) {
+        primary.execute("SELECT pg_switch_wal()");
+        primary.execute("CHECKPOINT");
+      }
+      var replayed =
+          "SELECT pg_last_wal_replay_lsn() >= '%s'"
+              .formatted(primary.query("SELECT pg_current_wal_flush_lsn()"));
+      PgFixture.eventually(() -> standby.query(replayed).equals("t"));
+      var obstacle = slots(standby).obstacle(files, copy, SLOTS_MAX);
+      assertThat(obstacle.orElse("")).contains("slot cdc", "WAL that this standby does not have");
+
+      files.schedule(new SlotFiles.Change(List.of(copy), Set.of(), SLOTS_MAX));
+      standby.stop();
+      files.apply();
+      assertThat(files.skipped()).containsExactly(obstacle.orElseThrow());
+    }
+  }
+
+  private static LogicalSlots slots(PgFixture.Node node) {
+    return new LogicalSlots(PgConnection.local(node.settings()));
+  }
+}

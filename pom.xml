@@ -25,6 +25,7 @@
     <module>actors</module>
     <module>http</module>
     <module>testkit</module>
+    <module>app</module>
     <module>deploy</module>
     <module>multi-jvm-tests</module>
   </modules>

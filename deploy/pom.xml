@@ -18,71 +18,8 @@
   <dependencies>
     <dependency>
       <groupId>dev.matriarch</groupId>
-      <artifactId>matriarch-protocol</artifactId>
+      <artifactId>matriarch-app</artifactId>
       <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>dev.matriarch</groupId>
-      <artifactId>matriarch-simulator</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>dev.matriarch</groupId>
-      <artifactId>matriarch-config</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>dev.matriarch</groupId>
-      <artifactId>matriarch-persistence</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>dev.matriarch</groupId>
-      <artifactId>matriarch-actors</artifactId>
-      <version>${project.version}</version>
-      <exclusions>
-        <!-- For maps of Distributed Data that are kept on disk: there are none. Brings 13 jars with native code. -->
-        <exclusion>
-          <groupId>org.lmdbjava</groupId>
-          <artifactId>lmdbjava</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>dev.matriarch</groupId>
-      <artifactId>matriarch-http</artifactId>
-      <version>${project.version}</version>
-      <exclusions>
-        <exclusion>
-          <groupId>org.lmdbjava</groupId>
-          <artifactId>lmdbjava</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>dev.matriarch</groupId>
-      <artifactId>matriarch-testkit</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>info.picocli</groupId>
-      <artifactId>picocli</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
-      <artifactId>jackson-databind</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.dataformat</groupId>
-      <artifactId>jackson-dataformat-yaml</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.yaml</groupId>
-      <artifactId>snakeyaml</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.postgresql</groupId>
-      <artifactId>postgresql</artifactId>
       <exclusions>
         <!-- Annotations for a checker that runs at compile time. -->
         <exclusion>
@@ -92,16 +29,6 @@
       </exclusions>
     </dependency>
     <dependency>
-      <!-- The driver's packages are annotated with it: without it the compiler warns. -->
-      <groupId>org.checkerframework</groupId>
-      <artifactId>checker-qual</artifactId>
-      <scope>provided</scope>
-    </dependency>
-    <dependency>
-      <groupId>ch.qos.logback</groupId>
-      <artifactId>logback-classic</artifactId>
-    </dependency>
-    <dependency>
       <groupId>com.tngtech.archunit</groupId>
       <artifactId>archunit-junit5</artifactId>
       <scope>test</scope>
@@ -109,13 +36,14 @@
   </dependencies>
 
   <build>
+    <!-- The launcher runs this module's jar, whose manifest names the main class and the class path. -->
     <resources>
       <resource>
-        <directory>src/main/resources</directory>
-      </resource>
-      <resource>
-        <directory>src/main/version</directory>
-        <filtering>true</filtering>
+        <directory>${project.basedir}/..</directory>
+        <targetPath>META-INF</targetPath>
+        <includes>
+          <include>LICENSE</include>
+        </includes>
       </resource>
     </resources>
     <plugins>
@@ -127,7 +55,7 @@
             <manifest>
               <!-- The class path in a fixed order: the AOT cache depends on it. -->
               <addClasspath>true</addClasspath>
-              <mainClass>dev.matriarch.deploy.Matriarch</mainClass>
+              <mainClass>dev.matriarch.app.Matriarch</mainClass>
             </manifest>
           </archive>
         </configuration>

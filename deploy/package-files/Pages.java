@@ -1,5 +1,5 @@
-import dev.matriarch.deploy.Matriarch;
-import dev.matriarch.deploy.cli.Version;
+import dev.matriarch.app.Matriarch;
+import dev.matriarch.app.cli.Version;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -22,7 +22,15 @@ class ArchitectureTest {
   /** Each module may use those before it. */
   private static final List<String> MODULES =
       List.of(
-          "protocol", "simulator", "config", "persistence", "postgres", "actors", "http", "testkit", "deploy");
+          "protocol",
+          "simulator",
+          "config",
+          "persistence",
+          "postgres",
+          "actors",
+          "http",
+          "testkit",
+          "app");
 
   /** The words that say nothing about what a class is. */
   static final List<String> EMPTY_WORDS =
@@ -76,7 +84,7 @@ class ArchitectureTest {
   void onlyItsCommandUsesTheSimulator() {
     noClasses()
         .that()
-        .resideOutsideOfPackages(SIMULATOR, "dev.matriarch.deploy.simulate")
+        .resideOutsideOfPackages(SIMULATOR, "dev.matriarch.app.simulate")
         .should()
         .dependOnClassesThat()
         .resideInAPackage(SIMULATOR)
@@ -219,7 +227,7 @@ class ArchitectureTest {
   void onlyTheProgramPrintsToTheStandardError() {
     noClasses()
         .that()
-        .resideOutsideOfPackage("dev.matriarch.deploy")
+        .resideOutsideOfPackage("dev.matriarch.app")
         .should()
         .accessField(System.class, "err")
         .orShould()

@@ -20,7 +20,7 @@ class PlantedBugTest {
   private static final Path MODULE = Path.of(System.getProperty("basedir", "")).toAbsolutePath();
 
   private static final Pattern PRODUCT =
-      Pattern.compile("(protocol|config|persistence|postgres|actors|http|deploy)/src/main/.*");
+      Pattern.compile("(protocol|config|persistence|postgres|actors|http|app|deploy)/src/main/.*");
 
   private static final List<String> HEAD =
       List.of(

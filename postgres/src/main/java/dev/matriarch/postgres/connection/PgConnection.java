@@ -157,8 +157,8 @@ public record PgConnection(
    *
    * @param statementTimeout the server ends a statement after it; the client stops waiting a second
    *     later
-   * @throws SQLException if it cannot be opened; {@link
-   *     dev.matriarch.postgres.sql.StatusQuery} tells the reasons apart
+   * @throws SQLException if it cannot be opened; {@link dev.matriarch.postgres.sql.StatusQuery}
+   *     tells the reasons apart
    */
   public Connection open(String applicationName, Duration statementTimeout) throws SQLException {
     var properties = properties(applicationName, statementTimeout.plus(NETWORK_GRACE));

@@ -14,8 +14,7 @@ import java.util.TreeMap;
  * @param argv the server program and its arguments
  * @param environment added to what the server gets of the agent's
  * @param firstDeadlineBootMillis the end of the lease, by {@link
- *     dev.matriarch.postgres.os.HostClock}, when it may become a primary; empty for a
- *     standby
+ *     dev.matriarch.postgres.os.HostClock}, when it may become a primary; empty for a standby
  */
 public record PostmasterLaunch(
     GuardianHome home,

@@ -77,8 +77,8 @@ public record PgStart(
   /**
    * Starts a primary, or a server that recovers to a target and then becomes one.
    *
-   * @param deadlineBootMillis the end of the lease by {@link
-   *     dev.matriarch.postgres.os.HostClock}; too near: nothing is started
+   * @param deadlineBootMillis the end of the lease by {@link dev.matriarch.postgres.os.HostClock};
+   *     too near: nothing is started
    */
   public Guardian.Start asPrimary(long deadlineBootMillis) {
     return exists(STANDBY_SIGNAL)

@@ -1,0 +1,347 @@
+package dev.matriarch.app;
+
+import dev.matriarch.actors.LeadershipSource;
+import dev.matriarch.actors.Node;
+import dev.matriarch.actors.store.FailsafeEndpoint;
+import dev.matriarch.app.callback.Callbacks;
+import dev.matriarch.app.cli.Version;
+import dev.matriarch.app.tls.AgentTls;
+import dev.matriarch.app.tls.Expiry;
+import dev.matriarch.app.tls.ServedExpiry;
+import dev.matriarch.config.dynamic.DynamicSettingsReader;
+import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.config.source.ConfigurationSource;
+import dev.matriarch.config.takeover.Takeover;
+import dev.matriarch.http.RestServer;
+import dev.matriarch.http.exchange.AgentAccess;
+import dev.matriarch.http.exchange.Identity;
+import dev.matriarch.persistence.file.StateFile;
+import dev.matriarch.postgres.connection.PgConnection;
+import dev.matriarch.postgres.file.AgentDirectory;
+import dev.matriarch.postgres.guardian.LogRotation;
+import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.postgres.os.Latest;
+import dev.matriarch.postgres.os.Priority;
+import dev.matriarch.postgres.process.CpuReserve;
+import dev.matriarch.postgres.process.RunningPostmaster;
+import dev.matriarch.postgres.sql.ProgressQuery;
+import dev.matriarch.protocol.operator.OperatorAnswer;
+import dev.matriarch.protocol.operator.request.OperatorRequest;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.status.NodeView;
+import dev.matriarch.protocol.status.Progress;
+import java.net.URI;
+import java.nio.file.Path;
+import java.security.CodeSource;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.AskPattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The agent as a process: starts it from its file and stays until it has stopped in order. */
+final class Agent {
+  private static final Logger LOG = LoggerFactory.getLogger(Agent.class);
+  private static final String SYSTEM = "matriarch";
+
+  /** The cluster answers long before, if only that it does not know. */
+  private static final Duration ANSWER_TIMEOUT = Duration.ofMinutes(10);
+
+  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration LOOK_AGAIN = Duration.ofMillis(10);
+
+  private final MemberFile file;
+  private final Optional<AgentTls> tls;
+  private final Latest<Optional<NodeView>> view = new Latest<>(Optional.empty());
+  private final Latest<Node.Ending> ending = new Latest<>(Node.Ending.STOPPED);
+  private final Latest<Optional<ActorSystem<Node.Command>>> running =
+      new Latest<>(Optional.empty());
+  private final Latest<Boolean> stopping = new Latest<>(false);
+  private final FailsafeEndpoint failsafe = new FailsafeEndpoint();
+
+  private final Callbacks callbacks;
+  private final Reloader reloader;
+  private final ServedExpiry servedExpiry = new ServedExpiry();
+  private final AgentRestart restart;
+  private final Instant started = Instant.now();
+
+  /** The exit status. */
+  private final CompletableFuture<Integer> over = new CompletableFuture<>();
+
+  private final Supplier<CompletionStage<Optional<Progress>>> progress;
+
+  /** Until the settings of the cluster are known. */
+  private final DynamicSettings founding;
+
+  private Agent(MemberFile file, Optional<AgentTls> tls, Optional<Launcher> launcher) {
+    this.file = file;
+    var settings = file.get();
+    this.tls = tls;
+    callbacks = new Callbacks(file, view::get);
+    reloader = new Reloader(file, tls, this::awaitFirstLook, this::applyReloaded);
+    restart =
+        new AgentRestart(
+            launcher,
+            settings.cluster().dataDir(),
+            view::get,
+            this::ask,
+            this::isIdle,
+            this::fileSwitchesTls);
+    founding = DynamicSettingsReader.read(settings.bootstrap().dcs()).settings();
+    var query =
+        settings
+            .postgresql()
+            .map(_ ->
+                new ProgressQuery(() -> PgConnection.local(file.get().postgresql().orElseThrow())));
+    progress =
+        () ->
+            query
+                .map(ProgressQuery::ask)
+                .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()));
+  }
+
+  /**
+   * Runs the agent in the foreground.
+   *
+   * @return the exit status of the process: 0 after an orderly stop, 1 when it could not run
+   */
+  static int run(ConfigurationSource source, Optional<Launcher> launcher) {
+    Launcher.reapInheritedChildren();
+    return switch (AgentFile.read(source)) {
+      case AgentFile.Refused(var problems, var warnings) -> {
+        var toJournal = JournalEncoder.isStandardErrorTheJournal();
+        var error = toJournal ? "<3>" : "";
+        warnings.forEach(it -> System.err.println((toJournal ? "<4>" : "") + "warning: " + it));
+        problems.forEach(it -> System.err.println(error + it.format()));
+        System.err.println(error + "Error: %s has %d problems".formatted(source, problems.size()));
+        yield 1;
+      }
+      case AgentFile.Usable(var settings, var tls, var rest, var warnings) -> {
+        Logging.apply(settings.log());
+        // A lease may be running out. Otherwise the start is not urgent, and gets no priority.
+        if (settings.postgresql().flatMap(it -> RunningPostmaster.find(it.dataDir())).isPresent()) {
+          raisePriority(settings.postgresql().map(it -> it.dataDir()));
+        }
+        warnings.forEach(it -> LOG.warn("{}: {}", source, it));
+        settings.postgresql().ifPresent(it -> it.withoutPassword().forEach(LOG::warn));
+        var missingFiles = MemberMarker.of(settings).flatMap(MemberMarker::obstacle);
+        if (missingFiles.isPresent()) {
+          yield cannotStart(missingFiles.get());
+        }
+        var exit = LeftStore.of(settings);
+        exit.warning().ifPresent(it -> LOG.warn("{}: {}", source, it));
+        var obstacle =
+            settings
+                .store()
+                .filter(_ -> !exit.isOver())
+                .flatMap(it -> EtcdLease.obstacle(it, settings));
+        if (obstacle.isPresent()) {
+          yield cannotStart(obstacle.get());
+        }
+        yield switch (takeover(settings)) {
+          case Takeover.Begin(var inForce, var notes) -> {
+            // With a store they count only if that has lost the cluster's settings.
+            notes.stream().filter(_ -> settings.store().isEmpty()).forEach(LOG::warn);
+            yield new Agent(new MemberFile(source, inForce, rest), tls, launcher).live();
+          }
+          case Takeover.Unreadable(var reason) -> cannotStart(reason);
+          case Takeover.Unusable(var reason) -> cannotStart(reason);
+        };
+      }
+    };
+  }
+
+  /** What Patroni left counts until the node knows its cluster. */
+  static Takeover takeover(AgentSettings settings) {
+    return StateFile.knowsCluster(voterFile(settings), settings.scope(), settings.name())
+        ? new Takeover.Begin(settings, List.of())
+        : Takeover.of(settings);
+  }
+
+  private static int cannotStart(String reason) {
+    LOG.error("could not start the agent: {}", reason);
+    return 1;
+  }
+
+  static Path voterFile(AgentSettings settings) {
+    return settings.cluster().dataDir().resolve("voter.json");
+  }
+
+  /**
+   * One actor system after the other. A signal may come before the first is there, or between two;
+   * it ends the one that comes next.
+   */
+  private int live() {
+    Runtime.getRuntime().addShutdownHook(new Thread(this::stopInOrder, "stop"));
+    HangUp.handle(reloader::request);
+    var settings = file.get();
+    LOG.info(
+        "starting matriarch {} as member {} of cluster {}",
+        Version.current(),
+        settings.name(),
+        settings.scope());
+    var status = 1;
+    try {
+      Thread.ofVirtual().name("java-files").start(JavaFiles::load);
+      Thread.ofPlatform().name("heap").daemon().start(new HeapTarget()::maintain);
+      var rotation = new LogRotation(AgentDirectory.control(settings.cluster().dataDir()));
+      Thread.ofPlatform().name("log-rotation").daemon().start(rotation::maintain);
+      callbacks.start();
+      boolean hasRun;
+      do {
+        hasRun = oneLife();
+      } while (hasRun && ending.get() == Node.Ending.RENEWED);
+      callbacks.close();
+      status = hasRun ? 0 : 1;
+    } catch (RuntimeException | Error e) {
+      LOG.error("the agent has failed", e);
+    } finally {
+      over.complete(status);
+    }
+    return status;
+  }
+
+  /** One actor system, from its start to its end; false if it could not run. */
+  private boolean oneLife() {
+    ending.set(Node.Ending.FAILED);
+    file.beginLife();
+    var store = file.get().store().<LeadershipSource>map(it -> new EtcdLease(it, failsafe, file));
+    var parts = new Node.Parts(file, guardian(), Version.current(), view, ending, store);
+    ActorSystem<Node.Command> system;
+    try {
+      system = ActorSystem.create(Node.create(parts), SYSTEM, PekkoSetup.of(file, tls));
+    } catch (Exception e) {
+      // Pekko throws checked exceptions without declaring them.
+      LOG.error("could not start the agent: {}", PekkoSetup.explain(e, file.get().cluster()));
+      return false;
+    }
+    running.set(Optional.of(system));
+    if (stopping.get()) {
+      system.tell(new Node.Shutdown());
+    }
+    var listening = true;
+    try {
+      RestServer.start(system, file::restPort, sources()).toCompletableFuture().join();
+      Thread.ofVirtual().name("ready").start(this::tellReady);
+    } catch (CompletionException e) {
+      LOG.error("{}", Optional.ofNullable(e.getCause()).orElse(e).getMessage());
+      listening = false;
+      system.terminate();
+    }
+    system.getWhenTerminated().toCompletableFuture().join();
+    running.set(Optional.empty());
+    return listening && ending.get() != Node.Ending.FAILED;
+  }
+
+  private static void raisePriority(Optional<Path> dataDir) {
+    Priority.raise(() -> dataDir.ifPresent(CpuReserve::maintain));
+  }
+
+  /** The agent works once it has looked at its PostgreSQL, in whatever state it found that. */
+  private void tellReady() {
+    awaitFirstLook();
+    try {
+      raisePriority(file.get().postgresql().map(it -> it.dataDir()));
+    } finally {
+      ServiceNotice.tell(ServiceNotice.READY);
+      MemberMarker.of(file.get()).ifPresent(MemberMarker::write);
+      restart.resumeAfterStart();
+    }
+  }
+
+  private void awaitFirstLook() {
+    while (view.get().isEmpty()) {
+      LockSupport.parkNanos(LOOK_AGAIN.toNanos());
+    }
+  }
+
+  private void applyReloaded() {
+    running.get().ifPresent(system -> system.tell(new Node.Reloaded()));
+    callbacks.reloaded();
+  }
+
+  private AgentAccess sources() {
+    var settings = file.get();
+    return new AgentAccess(
+        new Identity(Version.current(), settings.scope(), settings.name(), Optional.of(started)),
+        view::get,
+        HostClock::now,
+        progress,
+        this::dynamic,
+        this::ask,
+        reloader::request,
+        restart::request,
+        settings.store().map(_ -> failsafe),
+        this::certificates,
+        new AgentDoctor(file, tls, view::get, this::dynamic, guardian())::request);
+  }
+
+  private Map<String, Instant> certificates() {
+    return Stream.concat(
+            tls.stream().flatMap(it -> it.credentials().expiries().stream()),
+            Stream.concat(file.restExpiries().stream(), servedExpiry.get(file.get()).stream()))
+        .collect(Collectors.toMap(Expiry::key, Expiry::at));
+  }
+
+  private CompletionStage<OperatorAnswer> ask(OperatorRequest request) {
+    return ask(replyTo -> new Node.Ask(request, replyTo), ANSWER_TIMEOUT);
+  }
+
+  private <T> CompletionStage<T> ask(
+      Function<ActorRef<T>, Node.Command> message, Duration timeout) {
+    return running
+        .get()
+        .map(system -> AskPattern.ask(system, message::apply, timeout, system.scheduler()))
+        .orElseGet(() ->
+            CompletableFuture.failedStage(
+                new IllegalStateException("the agent is starting or stopping")));
+  }
+
+  private boolean fileSwitchesTls() {
+    return AgentFile.read(file.source()) instanceof AgentFile.Usable next
+        && next.tls().isPresent() != tls.isPresent();
+  }
+
+  private boolean isIdle() {
+    var idle = this.<Boolean>ask(Node.IsIdle::new, IDLE_TIMEOUT).exceptionally(_ -> false);
+    return idle.toCompletableFuture().join() && !stopping.get();
+  }
+
+  /** At SIGTERM or SIGINT: PostgreSQL first, then the agent; the exit status is that of success. */
+  private void stopInOrder() {
+    stopping.set(true);
+    running.get().ifPresent(system -> system.tell(new Node.Shutdown()));
+    Runtime.getRuntime().halt(over.join());
+  }
+
+  private DynamicSettings dynamic() {
+    return view.get().map(NodeView::settings).orElse(founding);
+  }
+
+  /**
+   * In the distribution. The launcher says where that is: classes from an AOT cache that was made
+   * in another place do not know their jar.
+   */
+  private static Path guardian() {
+    var configured = Optional.ofNullable(System.getProperty("matriarch.home")).map(Path::of);
+    var jar =
+        Optional.ofNullable(Agent.class.getProtectionDomain().getCodeSource())
+            .map(CodeSource::getLocation)
+            .map(it -> Path.of(URI.create(it.toString())));
+    var home = configured.or(() -> jar.map(it -> it.resolve("../..").normalize()));
+    return home.orElse(Path.of("")).resolve("libexec").resolve("guardian");
+  }
+}

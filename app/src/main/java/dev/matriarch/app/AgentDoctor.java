@@ -1,0 +1,157 @@
+package dev.matriarch.app;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.matriarch.app.cli.Version;
+import dev.matriarch.app.cli.client.ClusterReport.Member;
+import dev.matriarch.app.doctor.Check;
+import dev.matriarch.app.doctor.ClusterChecks;
+import dev.matriarch.app.doctor.Finding;
+import dev.matriarch.app.doctor.HostChecks;
+import dev.matriarch.app.doctor.MemberReport;
+import dev.matriarch.app.tls.AgentTls;
+import dev.matriarch.app.tls.Expiry;
+import dev.matriarch.config.settings.ReloadedSettings;
+import dev.matriarch.http.exchange.Answer;
+import dev.matriarch.http.exchange.Identity;
+import dev.matriarch.http.exchange.Json;
+import dev.matriarch.http.status.Overview;
+import dev.matriarch.postgres.HostResources;
+import dev.matriarch.postgres.PostgresHost;
+import dev.matriarch.postgres.StartCheck;
+import dev.matriarch.postgres.os.HostClock;
+import dev.matriarch.postgres.process.RunningPostmaster;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.protocol.status.NodeView;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** {@code POST /doctor}: the agent checks its host, as its own user and from its own network. */
+final class AgentDoctor {
+  private static final Logger LOG = LoggerFactory.getLogger(AgentDoctor.class);
+
+  private final MemberFile file;
+  private final Optional<AgentTls> tls;
+  private final Supplier<Optional<NodeView>> view;
+  private final Supplier<DynamicSettings> dynamic;
+  private final Path guardian;
+  private Optional<CompletableFuture<Answer>> last = Optional.empty();
+
+  AgentDoctor(
+      MemberFile file,
+      Optional<AgentTls> tls,
+      Supplier<Optional<NodeView>> view,
+      Supplier<DynamicSettings> dynamic,
+      Path guardian) {
+    this.file = file;
+    this.tls = tls;
+    this.view = view;
+    this.dynamic = dynamic;
+    this.guardian = guardian;
+  }
+
+  /** Returns at once. Requests that overlap share one run, which bounds the agent's load. */
+  synchronized CompletionStage<Answer> request() {
+    var run =
+        last.filter(it -> !it.isDone())
+            .orElseGet(() ->
+                CompletableFuture.supplyAsync(
+                        () -> Answer.json(200, report().json()),
+                        it -> Thread.ofPlatform().name("doctor").daemon().start(it))
+                    .exceptionally(failure -> {
+                      LOG.warn("could not check the host", failure);
+                      return Answer.text(500, "could not check the host: " + failure.getMessage());
+                    }));
+    last = Optional.of(run);
+    return run;
+  }
+
+  private MemberReport report() {
+    var overview = view.get().map(this::overview);
+    var own = new ArrayList<>(ConfigurationFindings.of(file.source()));
+    var report = MemberReport.of(List.of());
+    if (AgentFile.read(file.source()) instanceof AgentFile.Usable next) {
+      var members =
+          overview.stream()
+              .flatMap(it -> it.at("/cluster/members").valueStream())
+              .map(it -> new Member((ObjectNode) it))
+              .toList();
+      var credentials = next.tls().map(AgentTls::credentials);
+      report =
+          new HostChecks(file.source().path(), next.settings(), credentials, dynamic.get(), members)
+              .inAgent(tls.isPresent());
+      own.addAll(notInEffect(next));
+    } else {
+      own.add(
+          Check.AGENT.unknown(
+              "the host was not checked: its configuration is invalid", "Correct it first."));
+    }
+    restart().ifPresent(own::add);
+    return report
+        .and(own.stream().map(it -> it.about(file.get().name().value())).toList())
+        .and(overview.map(it -> ClusterChecks.concerns(it.path("wellbeing"))).orElse(List.of()));
+  }
+
+  private JsonNode overview(NodeView known) {
+    var identity = new Identity(Version.current(), file.get().scope(), file.get().name());
+    var now = HostClock.now();
+    try {
+      return new ObjectMapper().readTree(Json.write(Overview.of(identity, known, now)));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** The other checks read the files, which the agent may not have loaded. */
+  private List<Finding> notInEffect(AgentFile.Usable next) {
+    var findings = new ArrayList<Finding>();
+    var reloaded = ReloadedSettings.of(file.asLoaded(), next.settings());
+    var switchesTls = next.tls().isPresent() != tls.isPresent();
+    for (var key : reloaded.forNextStart()) {
+      findings.add(
+          Check.CONFIGURATION.warning(
+              key + " has changed in the file, and takes effect when the agent restarts",
+              "Run `matriarch %s`, or undo the change."
+                  .formatted(switchesTls ? "apply-tls" : "restart-agent")));
+    }
+    if (!reloaded.inForce().equals(file.asLoaded())) {
+      findings.add(
+          Check.CONFIGURATION.warning(
+              "the configuration file has changed since the agent loaded it",
+              "Run `matriarch reload`."));
+    }
+    var hasNewAgentFiles =
+        !reloaded.forNextStart().contains("cluster.tls")
+            && !next.tls().map(AgentTls::credentials).equals(tls.map(AgentTls::credentials));
+    if (hasNewAgentFiles || !Expiry.of(next.settings().restApi()).equals(file.restExpiries())) {
+      findings.add(
+          Check.CERTIFICATES.warning(
+              "the agent has not loaded the current certificate files", "Run `matriarch reload`."));
+    }
+    return findings;
+  }
+
+  private Optional<Finding> restart() {
+    return file.get()
+        .postgresql()
+        .filter(it -> RunningPostmaster.find(it.dataDir()).isPresent())
+        .map(_ ->
+            new StartCheck(new PostgresHost(file, HostResources.of(file, guardian)))
+                .ofRestart(dynamic.get())
+                .map(why ->
+                    Check.RESTART.error(
+                        "PostgreSQL would fail to restart: " + why,
+                        "Correct that before the next restart or failover."))
+                .orElseGet(() -> Check.RESTART.ok("a trial start of PostgreSQL found no problem")));
+  }
+}

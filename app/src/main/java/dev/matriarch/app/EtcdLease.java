@@ -1,0 +1,62 @@
+package dev.matriarch.app;
+
+import dev.matriarch.actors.LeadershipSource;
+import dev.matriarch.actors.Node;
+import dev.matriarch.actors.StoreElection;
+import dev.matriarch.actors.store.FailsafeEndpoint;
+import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.config.settings.EtcdSettings;
+import dev.matriarch.http.ApiClient;
+import dev.matriarch.http.PeerCalls;
+import dev.matriarch.persistence.store.EtcdStore;
+import dev.matriarch.persistence.store.StoreException;
+import dev.matriarch.protocol.record.BootstrapConfig;
+import dev.matriarch.protocol.store.StoreMachine;
+import dev.matriarch.protocol.store.state.StoreState;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+
+/** Leadership of a cluster whose lease etcd keeps. */
+record EtcdLease(EtcdSettings etcd, FailsafeEndpoint failsafe, MemberFile file)
+    implements LeadershipSource {
+  @Override
+  public Behavior<Object> begin(
+      AgentSettings settings, Node.Listeners listeners, ActorRef<StoreState> exit) {
+    var founding = settings.bootstrap().dcs();
+    var timing = StoreElection.timing(founding);
+    var machine =
+        new StoreMachine(
+            settings.name(), timing, new BootstrapConfig(timing.ttl().toMillis(), founding));
+    return StoreElection.create(
+        machine,
+        new EtcdStore(etcd),
+        new PeerCalls(new ApiClient(file::memberTls), () -> file.get().restApi().authentication()),
+        failsafe,
+        listeners,
+        exit);
+  }
+
+  /**
+   * Why an agent must not begin: two of one name would take each other's keys for their own. Etcd
+   * that does not answer keeps nobody from beginning.
+   */
+  static Optional<String> obstacle(EtcdSettings etcd, AgentSettings settings) {
+    var name = settings.name();
+    var tls = MemberTls.of(settings);
+    try (var store = new EtcdStore(etcd);
+        var client = new ApiClient(tls::context)) {
+      return Optional.ofNullable(store.read().members().get(name))
+          .map(it -> it.status().apiUrl())
+          .filter(it -> !it.equals(settings.restApi().url()))
+          .filter(it -> !new PeerCalls(client).ask(Map.of(name, it)).isEmpty())
+          .map(it ->
+              ("an agent named '%s' is already running at %s. Give each member a unique name, or"
+                      + " stop that agent first.")
+                  .formatted(name, it));
+    } catch (StoreException _) {
+      return Optional.empty();
+    }
+  }
+}

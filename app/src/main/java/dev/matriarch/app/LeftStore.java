@@ -1,0 +1,28 @@
+package dev.matriarch.app;
+
+import dev.matriarch.actors.store.LeavingFile;
+import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.protocol.store.leaving.LeavingNote;
+import java.util.Optional;
+
+/** Whether the cluster has left the store that an agent's file names. */
+record LeftStore(Optional<LeavingNote> note) {
+
+  static LeftStore of(AgentSettings file) {
+    return new LeftStore(
+        file.store().flatMap(_ -> new LeavingFile(file.cluster().dataDir()).atStart()));
+  }
+
+  boolean isOver() {
+    return note.filter(LeavingNote::left).isPresent();
+  }
+
+  /** What the operator has to write. */
+  Optional<String> warning() {
+    return note.filter(LeavingNote::left)
+        .map(it ->
+            ("the cluster no longer uses etcd, so etcd3 has no effect. Remove that section, and"
+                    + " add '%s' to the 'cluster' section.")
+                .formatted(it.section()));
+  }
+}

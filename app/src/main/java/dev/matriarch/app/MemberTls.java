@@ -1,0 +1,56 @@
+package dev.matriarch.app;
+
+import dev.matriarch.config.pem.ClientTls;
+import dev.matriarch.config.pem.PemContext;
+import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.config.settings.RestApiSettings;
+import dev.matriarch.config.settings.RestApiSettings.VerifyClient;
+import java.util.List;
+import java.util.Optional;
+import javax.net.ssl.SSLContext;
+
+/**
+ * The TLS context with which an agent calls the REST APIs of other members where etcd holds the
+ * leader lease.
+ *
+ * @param context absent: Java's defaults
+ * @param warnings about files that cannot be used. They do not keep the agent from starting: the
+ *     section {@code ctl} may name files that only an administrator can read
+ */
+record MemberTls(Optional<SSLContext> context, List<String> warnings) {
+
+  /** Reads the files. */
+  static MemberTls of(AgentSettings settings) {
+    var configured = settings.restApi().client();
+    var server = settings.restApi().tls();
+    // Members that require a client certificate accept their own ones.
+    var fallback = server.filter(it -> it.verifyClient() != VerifyClient.NONE).map(MemberTls::own);
+    var wanted = with(configured, configured.own().or(() -> fallback));
+    if (settings.store().isEmpty() || wanted.equals(ClientTls.DEFAULT)) {
+      return new MemberTls(Optional.empty(), List.of());
+    }
+    return switch (wanted.read()) {
+      case PemContext.Usable(var context) -> new MemberTls(Optional.of(context), List.of());
+      case PemContext.Unusable(var problems) ->
+          new MemberTls(
+              with(configured, fallback).read() instanceof PemContext.Usable(var context)
+                  ? Optional.of(context)
+                  : Optional.empty(),
+              problems.stream()
+                  .map(it -> "calls to other members over HTTPS may fail: " + it.format())
+                  .toList());
+    };
+  }
+
+  private static ClientTls with(ClientTls configured, Optional<PemContext.Own> own) {
+    return new ClientTls(own, configured.authority(), configured.insecure());
+  }
+
+  /** The certificate of the REST API itself. */
+  static PemContext.Own own(RestApiSettings.Tls files) {
+    return new PemContext.Own(
+        new PemContext.Named("restapi.certfile", files.certFile()),
+        new PemContext.Named("restapi.keyfile", files.keyFile()),
+        files.keyPassword());
+  }
+}

@@ -1,0 +1,118 @@
+package dev.matriarch.app;
+
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.ClusterCommand;
+import dev.matriarch.app.cli.client.Prompt;
+import dev.matriarch.app.cli.client.TargetCluster;
+import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.persistence.file.FileDisk;
+import dev.matriarch.persistence.file.FileInUseException;
+import dev.matriarch.persistence.file.StateFile;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.model.Position;
+import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.record.MajorityRecovery;
+import dev.matriarch.protocol.record.VoterState;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code recover-majority}: one survivor goes on alone after most members were lost for good. */
+@Command(
+    name = "recover-majority",
+    description = {
+      "Recover the cluster from this member after a majority of the members was lost permanently.",
+      "Commits that exist only on the lost members are lost. This member's agent must be stopped."
+    })
+final class RecoverMajorityCommand extends ClusterCommand {
+
+  @Option(
+      names = "--show",
+      description = "Only show this member's last known state; change nothing.")
+  private boolean shows;
+
+  @Option(
+      names = "--cluster",
+      paramLabel = "NAME",
+      description = "Confirm with the cluster name instead of being prompted.")
+  private Optional<String> given = Optional.empty();
+
+  @Override
+  public Integer call() throws IOException {
+    var settings = AgentFile.settingsIn(TargetCluster.agentFile(connection, spec));
+    var path = Agent.voterFile(settings);
+    if (!Files.exists(path)) {
+      throw new CliFailure(
+          "voter state file %s does not exist: this member has not joined a cluster"
+              .formatted(path));
+    }
+    var owner = Files.getOwner(path).getName();
+    if (!owner.equals(System.getProperty("user.name"))) {
+      throw new CliFailure(
+          "%s is owned by %s. Run the command as that user, for example with `sudo -u %s`."
+              .formatted(path, owner, owner));
+    }
+    try (var store = StateFile.open(new FileDisk(), path, settings.scope(), settings.name())) {
+      recover(settings, path, store);
+      return 0;
+    } catch (FileInUseException running) {
+      throw new CliFailure("the agent is running. Stop it first with `systemctl stop matriarch`.");
+    }
+  }
+
+  private void recover(AgentSettings settings, Path path, StateFile store) throws IOException {
+    var survivor = store.stored().state();
+    var record =
+        survivor
+            .record()
+            .filter(it -> it.systemIdentifier().isPresent())
+            .orElseThrow(() -> new CliFailure(path + " contains no cluster state"));
+    show(out(), survivor, record);
+    if (shows) {
+      return;
+    }
+    var name =
+        given.orElseGet(() ->
+            new Prompt(out())
+                .text("To continue without the other members, type the cluster name", "-"));
+    if (!name.equals(settings.scope())) {
+      throw new CliFailure(
+          "Aborting, nothing was changed: the cluster name is " + settings.scope());
+    }
+    var kept = path.resolveSibling(path.getFileName() + "." + Instant.now().getEpochSecond());
+    Files.copy(path, kept);
+    store.save(store.stored().revision() + 1, MajorityRecovery.of(survivor));
+    out()
+        .println(
+            ("Success: %s is the only voting member. Start its agent; the other members will follow"
+                    + " it. The previous voter state file is saved as %s")
+                .formatted(settings.name(), kept));
+  }
+
+  private static void show(PrintWriter out, VoterState survivor, ClusterRecord record) {
+    var others = new TreeSet<>(record.voterNodes());
+    others.remove(survivor.node());
+    out.println(
+        "Member: %s (system identifier %s)"
+            .formatted(survivor.node(), record.systemIdentifier().orElseThrow()));
+    out.println(
+        "Last known leader: %s, on timeline %d"
+            .formatted(record.elected().map(NodeId::value).orElse("none"), record.timeline()));
+    out.println(
+        "Last reported WAL position: "
+            + survivor.reported().map(Position::toString).orElse("unknown"));
+    out.println(
+        "Commits are lost if they exist only on: "
+            + others.stream().map(NodeId::value).collect(Collectors.joining(", ")));
+    out.println(
+        "If several members survived, recover from the one with the highest WAL position (see"
+            + " `matriarch list`).");
+  }
+}

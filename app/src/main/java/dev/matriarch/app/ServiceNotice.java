@@ -1,0 +1,115 @@
+package dev.matriarch.app;
+
+import static dev.matriarch.postgres.os.PosixCalls.call;
+import static dev.matriarch.postgres.os.PosixCalls.function;
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+import static java.lang.foreign.ValueLayout.JAVA_SHORT;
+
+import dev.matriarch.postgres.os.PosixCalls;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.MemorySegment;
+import java.lang.invoke.MethodHandle;
+import java.nio.charset.StandardCharsets;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What the agent tells systemd, which started it: sd_notify(3). Java has no datagrams to a path,
+ * and systemd listens to the agent's own process alone, so that no other program can send them for
+ * it.
+ */
+final class ServiceNotice {
+  /** The agent works; {@code systemctl start} waits for that. */
+  static final String READY = "READY=1";
+
+  /**
+   * Begins a reload, which ends with {@link #READY}; by the clock that systemd compares it with.
+   */
+  static String reloading() {
+    return "RELOADING=1\nMONOTONIC_USEC=" + System.nanoTime() / 1000;
+  }
+
+  private static final Logger LOG = LoggerFactory.getLogger(ServiceNotice.class);
+  private static final short AF_UNIX = 1;
+  private static final int SOCK_DGRAM = 2;
+  private static final int SOCK_CLOEXEC = 0x80000;
+  private static final int MSG_NOSIGNAL = 0x4000;
+  private static final int PATH_MAX = 108;
+
+  private static final MethodHandle SOCKET =
+      function("socket", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT));
+  private static final MethodHandle SENDTO =
+      function(
+          "sendto",
+          FunctionDescriptor.of(
+              JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT));
+
+  private ServiceNotice() {}
+
+  /** Sends a notice if systemd has started the agent, and logs a failure. */
+  static void tell(String notice) {
+    var socket = System.getProperty("matriarch.notify", "");
+    if (socket.isEmpty()) {
+      return;
+    }
+    try {
+      send(socket, notice);
+    } catch (IOException e) {
+      LOG.warn(
+          "could not notify systemd of the agent's state, so systemd keeps waiting: {}",
+          e.getMessage());
+    }
+  }
+
+  /**
+   * Sends one datagram.
+   *
+   * @param socket the value of {@code NOTIFY_SOCKET}: a path, or an abstract name after an @
+   * @throws IOException if it was not delivered
+   */
+  static void send(String socket, String text) throws IOException {
+    try (var arena = Arena.ofConfined()) {
+      var to = address(socket, arena);
+      var toSize = (int) to.byteSize();
+      var message = arena.allocateFrom(text, StandardCharsets.UTF_8);
+      var size = message.byteSize() - 1;
+      var type = SOCK_DGRAM | SOCK_CLOEXEC;
+      var fd = (int) call(state -> (int) SOCKET.invokeExact(state, (int) AF_UNIX, type, 0));
+      check(fd, socket);
+      try {
+        check(
+            call(state ->
+                (long) SENDTO.invokeExact(state, fd, message, size, MSG_NOSIGNAL, to, toSize)),
+            socket);
+      } finally {
+        PosixCalls.close(fd);
+      }
+    }
+  }
+
+  private static void check(long result, String socket) throws IOException {
+    if (result < 0) {
+      throw new IOException("%s: errno %d".formatted(socket, -result));
+    }
+  }
+
+  /** struct sockaddr_un, as long as the name is. */
+  static MemorySegment address(String socket, Arena arena) throws IOException {
+    var name = socket.getBytes(StandardCharsets.UTF_8);
+    if (name.length < 2 || name.length >= PATH_MAX || (name[0] != '/' && name[0] != '@')) {
+      throw new IOException("\"%s\" is not a valid socket address".formatted(socket));
+    }
+    if (name[0] == '@') {
+      name[0] = 0;
+    }
+    var address = arena.allocate(JAVA_SHORT.byteSize() + name.length, JAVA_SHORT.byteAlignment());
+    address.set(JAVA_SHORT, 0, AF_UNIX);
+    MemorySegment.copy(name, 0, address, JAVA_BYTE, JAVA_SHORT.byteSize(), name.length);
+    return address;
+  }
+}

@@ -1,0 +1,69 @@
+package dev.matriarch.app.callback;
+
+import dev.matriarch.postgres.os.PgCommand;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs scripts one at a time, on threads of their own. A newer one ends the one that still runs,
+ * with all that it has started: an address must not be added after it was to be taken away.
+ */
+final class ScriptLane {
+  private static final Logger LOG = LoggerFactory.getLogger(ScriptLane.class);
+  private static final Duration NO_LIMIT = Duration.ofDays(1);
+
+  private Optional<Thread> latest = Optional.empty();
+
+  /** Returns at once; the script begins when the one before has gone. */
+  synchronized void run(Optional<String> osUser, List<String> argv) {
+    var before = latest;
+    latest =
+        Optional.of(Thread.ofVirtual().name("callback").start(() -> after(before, osUser, argv)));
+  }
+
+  private static void after(Optional<Thread> before, Optional<String> osUser, List<String> argv) {
+    try {
+      if (before.isPresent()) {
+        before.get().interrupt();
+        before.get().join();
+      }
+    } catch (InterruptedException e) {
+      return; // an even newer one waits for the same
+    }
+    var name = String.join(" ", argv.subList(argv.size() - 3, argv.size()));
+    switch (new PgCommand(osUser, argv, Map.of()).run(NO_LIMIT)) {
+      case PgCommand.Result.Exited(var code, _, _) when code == 0 ->
+          LOG.info("callback {}: {} succeeded", name, argv.getFirst());
+      case PgCommand.Result.Exited(var code, _, var said) ->
+          LOG.warn("callback {}: {} exited with status {}: {}", name, argv.getFirst(), code, said);
+      case PgCommand.Result.TimedOut(var limit, _) ->
+          LOG.warn("callback {}: {} timed out after {}", name, argv.getFirst(), limit);
+      case PgCommand.Result.NotRun(var reason) when Thread.currentThread().isInterrupted() ->
+          LOG.info(
+              "callback {}: {} (superseded by a newer callback, or the agent is stopping)",
+              name,
+              reason);
+      case PgCommand.Result.NotRun(var reason) -> LOG.warn("callback {}: {}", name, reason);
+    }
+  }
+
+  /** Waits for the last one, and ends it if it takes longer. */
+  void finish(Duration patience) {
+    Optional<Thread> last;
+    synchronized (this) {
+      last = latest;
+    }
+    try {
+      if (last.isPresent() && !last.get().join(patience)) {
+        last.get().interrupt();
+        last.get().join();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

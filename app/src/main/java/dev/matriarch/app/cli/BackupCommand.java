@@ -1,0 +1,151 @@
+package dev.matriarch.app.cli;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.matriarch.app.cli.client.AgentClient;
+import dev.matriarch.app.cli.client.ChangeCommand;
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.protocol.operator.request.BackupRequest;
+import java.net.URI;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+
+/** {@code backup}: the leader's agent runs pgBackRest, and this command follows the job. */
+@Command(
+    name = "backup",
+    description = {
+      "Take a backup with pgBackRest on the leader.",
+      "The backup continues if this command is interrupted. Run the command again to follow it."
+    })
+public final class BackupCommand extends ChangeCommand {
+  private static final Duration POLL_EVERY = Duration.ofMillis(500);
+
+  /** How long the job may be missing from the member's status. */
+  private static final Duration LOST_AFTER = Duration.ofSeconds(15);
+
+  @Option(
+      names = "--type",
+      paramLabel = "TYPE",
+      description = "full, diff or incr (default: incr, or full for the first backup).")
+  private Optional<String> type = Optional.empty();
+
+  @Option(
+      names = "--repo",
+      paramLabel = "NUMBER",
+      description = "The pgBackRest repository to write to (default: the first).")
+  private Optional<Integer> repository = Optional.empty();
+
+  @Option(
+      names = "--if-leader",
+      description = "Do nothing unless this host's member is the leader; for timers and cron.")
+  private boolean ifLeader;
+
+  @Option(
+      names = "--stanza-upgrade",
+      description =
+          "If the stanza does not match the data, as after a major upgrade, upgrade the stanza and"
+              + " take a full backup.")
+  private boolean stanzaUpgrade;
+
+  @Override
+  public Integer call() throws InterruptedException, JsonProcessingException {
+    var body = new HashMap<String, Object>();
+    if (type.filter(it -> !BackupRequest.TYPES.contains(it)).isPresent()) {
+      throw new ParameterException(spec.commandLine(), "--type must be full, diff or incr");
+    }
+    type.ifPresent(it -> body.put("type", it));
+    repository.ifPresent(it -> body.put("repo", it));
+    body.put("if_leader", ifLeader);
+    body.put("stanza_upgrade", stanzaUpgrade);
+    try (var agents = agents()) {
+      // Another host's agent must not answer in place of this one: two timers would both run.
+      var agent = ifLeader ? agents.addresses().getFirst() : leader(agents);
+      var reply = agents.post(Optional.of(agent), "/backup", body);
+      switch (reply.status()) {
+        case 200 -> out().println(reply.text());
+        case 202 -> {
+          var job = new ObjectMapper().readTree(reply.text());
+          if (repository.isPresent() && !job.has("repo")) {
+            throw new CliFailure(
+                "the agent at %s does not know --repo, and is writing to the first repository. Upgrade it."
+                    .formatted(agent));
+          }
+          agents.prefer(agent);
+          follow(agents, job.path("member").asText(), job.path("id").asLong());
+        }
+        case 501 ->
+            throw new CliFailure(
+                "the agent at %s cannot take backups. Upgrade it.".formatted(agent));
+        default ->
+            throw new CliFailure(
+                "could not start a backup (status %d): %s".formatted(reply.status(), reply.text()));
+      }
+    }
+    return 0;
+  }
+
+  private static URI leader(AgentClient agents) {
+    return agents
+        .cluster()
+        .leader()
+        .orElseThrow(() ->
+            new CliFailure("the cluster has no leader. Run `matriarch explain` for the reason."))
+        .agent();
+  }
+
+  private void follow(AgentClient agents, String member, long id) throws InterruptedException {
+    print(
+        "A backup is running on %s. It continues if you interrupt this command.".formatted(member));
+    var seen = System.nanoTime();
+    var shown = 0;
+    while (System.nanoTime() - seen < LOST_AFTER.toNanos()) {
+      Thread.sleep(POLL_EVERY);
+      var found = job(agents, member).filter(it -> it.path("id").asLong() == id);
+      if (found.isEmpty()) {
+        continue;
+      }
+      seen = System.nanoTime();
+      var job = found.get();
+      if (job.has("error")) {
+        throw new CliFailure("the backup failed: " + job.path("error").asText());
+      }
+      if (job.has("label")) {
+        print("Success: backup %s is complete".formatted(job.path("label").asText()));
+        return;
+      }
+      var percent = job.path("percent").asInt();
+      if (percent / 5 > shown / 5) {
+        shown = percent;
+        print("%d%% copied".formatted(percent));
+      }
+    }
+    throw new CliFailure(
+        ("the outcome of the backup is unknown: the agent of %s is unreachable or was restarted."
+                + " Check the last good backup with `matriarch list`.")
+            .formatted(member));
+  }
+
+  private static Optional<JsonNode> job(AgentClient agents, String member) {
+    try {
+      return agents
+          .members()
+          .path("members")
+          .valueStream()
+          .filter(it -> it.path("name").asText().equals(member))
+          .map(it -> it.at("/backup/job"))
+          .findFirst();
+    } catch (CliFailure _) {
+      return Optional.empty();
+    }
+  }
+
+  private void print(String line) {
+    out().println(line);
+    out().flush();
+  }
+}

@@ -1,0 +1,81 @@
+package dev.matriarch.app.cli;
+
+import dev.matriarch.app.cli.client.AgentClient.Reply;
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.ClusterReport.Member;
+import dev.matriarch.app.cli.client.Dialect;
+import dev.matriarch.app.cli.restart.ChosenMembers;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import picocli.CommandLine;
+
+/** One order for several members, one after the other, in {@code patronictl}'s words. */
+final class EachMember {
+  private EachMember() {}
+
+  /** Prints each answer, and continues after a failure; returns the members that succeeded. */
+  static List<Member> order(
+      String action, List<Member> members, Function<Member, Reply> order, CommandLine command) {
+    return order(
+        action,
+        members,
+        order,
+        (member, reply) ->
+            "Success: %s%s for member %s"
+                .formatted(action, reply.status() == 202 ? " scheduled" : "", member.name()),
+        command);
+  }
+
+  /**
+   * As above, with another line for a success.
+   *
+   * @throws CliFailure in {@code patronictl}, when an agent does not answer
+   */
+  static List<Member> order(
+      String action,
+      List<Member> members,
+      Function<Member, Reply> order,
+      BiFunction<Member, Reply, String> success,
+      CommandLine command) {
+    var isPatroni = Dialect.of(command.getCommandSpec()).isPatroni();
+    var failures = isPatroni ? command.getOut() : command.getErr();
+    var done = new ArrayList<Member>();
+    for (var member : members) {
+      try {
+        var reply = order.apply(member);
+        if (reply.status() == 200 || reply.status() == 202) {
+          command.getOut().println(success.apply(member, reply));
+          done.add(member);
+        } else {
+          failures.println(failure(action, member, reply));
+        }
+      } catch (CliFailure silent) {
+        if (isPatroni) {
+          throw silent;
+        }
+        failures.println(
+            "Failed: %s for member %s, %s".formatted(action, member.name(), silent.getMessage()));
+      }
+    }
+    return done;
+  }
+
+  static String failure(String action, Member member, Reply reply) {
+    return "Failed: %s for member %s, status code=%d, (%s)"
+        .formatted(action, member.name(), reply.status(), reply.text());
+  }
+
+  /**
+   * For the exit status.
+   *
+   * @throws CliFailure that names those that did not do it
+   */
+  static void requireAll(String participle, List<Member> members, List<Member> done) {
+    var failed = members.stream().filter(it -> !done.contains(it)).toList();
+    if (!failed.isEmpty()) {
+      throw new CliFailure("not %s: %s".formatted(participle, ChosenMembers.names(failed)));
+    }
+  }
+}

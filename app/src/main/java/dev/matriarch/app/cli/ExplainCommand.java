@@ -1,0 +1,87 @@
+package dev.matriarch.app.cli;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.ClusterCommand;
+import dev.matriarch.app.cli.table.FormatOption;
+import dev.matriarch.app.cli.table.Table;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.SequencedMap;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code explain}: why each member is what it is. */
+@Command(
+    name = "explain",
+    description =
+        "Explain why each member is or is not the leader, a failover candidate and a synchronous"
+            + " standby.")
+public final class ExplainCommand extends ClusterCommand {
+  private static final List<String> QUESTIONS = List.of("leader", "candidate", "synchronous");
+  private static final List<String> COLUMNS = List.of("Member", "Question", "Answer", "Because");
+
+  @Mixin private final FormatOption format = new FormatOption();
+
+  @Parameters(arity = "0..1", paramLabel = "MEMBER", description = "Show only this member.")
+  private Optional<String> node = Optional.empty();
+
+  @Override
+  public Integer call() {
+    try (var agents = agents()) {
+      var explanation = agents.explanation();
+      var title =
+          " Cluster: %s, as seen by %s, term %d "
+              .formatted(
+                  explanation.path("scope").asText(),
+                  explanation.path("seen_by").asText(),
+                  explanation.path("term").asLong());
+      out().println(rows(explanation, node).render(format.get(), title));
+    }
+    return 0;
+  }
+
+  /**
+   * The rows of each member, and one for each site.
+   *
+   * @throws CliFailure when {@code node} is given and is no member
+   */
+  static Table rows(JsonNode explanation, Optional<String> node) {
+    var rows = new ArrayList<SequencedMap<String, JsonNode>>();
+    var names = new ArrayList<String>();
+    for (var member : explanation.path("members")) {
+      var name = member.path("name").asText();
+      names.add(name);
+      if (node.isEmpty() || node.get().equals(name)) {
+        QUESTIONS.forEach(it -> rows.add(row(name, it, member.path(it))));
+        member.optional("source").ifPresent(it -> rows.add(row(name, "source", it)));
+      }
+    }
+    if (node.isEmpty()) {
+      for (var site : explanation.path("sites")) {
+        rows.add(
+            row("site " + site.path("name").asText(), "may be lost", site.path("may_be_lost")));
+      }
+    }
+    if (rows.isEmpty() && node.isPresent()) {
+      throw new CliFailure(
+          "member \"%s\" does not exist. Members: %s."
+              .formatted(node.get(), String.join(", ", names)));
+    }
+    return new Table(COLUMNS, rows);
+  }
+
+  private static SequencedMap<String, JsonNode> row(
+      String member, String question, JsonNode verdict) {
+    var row = new LinkedHashMap<String, JsonNode>();
+    row.put("Member", TextNode.valueOf(member));
+    row.put("Question", TextNode.valueOf(question));
+    row.put("Answer", TextNode.valueOf(verdict.path("holds").asBoolean() ? "yes" : "no"));
+    row.put("Because", verdict.path("because"));
+    return row;
+  }
+}

@@ -1,0 +1,119 @@
+package dev.matriarch.app.cli;
+
+import dev.matriarch.app.cli.client.AgentClient;
+import dev.matriarch.app.cli.client.ChangeCommand;
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.ClusterReport;
+import dev.matriarch.app.cli.client.ClusterReport.Member;
+import dev.matriarch.app.cli.client.Consent;
+import dev.matriarch.app.cli.table.MemberListing;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.concurrent.locks.LockSupport;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code leave-etcd}: the members elect their leader, and etcd is not needed any more. */
+@Command(
+    name = "leave-etcd",
+    aliases = "leave-store",
+    description = {
+      "Switch the cluster from etcd to the built-in leader election.",
+      "PostgreSQL keeps running. The cluster stays on etcd unless the members elect the current"
+          + " primary."
+    })
+public final class LeaveStoreCommand extends ChangeCommand {
+  private static final String PATH = "/leave-store";
+  private static final Duration LOOK_EVERY = Duration.ofMillis(500);
+  private static final Duration ANSWER = Duration.ofSeconds(3);
+
+  /** The leader calls it off before. */
+  private static final Duration PATIENCE = Duration.ofSeconds(90);
+
+  /** Nobody may have heard of the invitation yet. */
+  private static final Duration BEGINS_WITHIN = Duration.ofSeconds(5);
+
+  private static final int DONE = 200;
+  private static final int UNDER_WAY = 409;
+
+  @Mixin private final Consent consent = new Consent();
+
+  @Override
+  public Integer call() {
+    try (var agents = agents()) {
+      var cluster = agents.cluster();
+      MemberListing.print(cluster, out());
+      var silent = cluster.members().stream().filter(Member::isSilent).map(Member::name).toList();
+      if (!silent.isEmpty()) {
+        throw new CliFailure(
+            "unreachable members: %s. All members must be running to leave etcd."
+                .formatted(String.join(", ", silent)));
+      }
+      var leader = cluster.leader().orElseThrow(() -> new CliFailure("the cluster has no leader"));
+      consent.require(
+          "Is this member list complete, and do you want to switch from etcd to the"
+              + " built-in leader election?",
+          "Aborting, nothing was changed",
+          out());
+      var reply = agents.post(Optional.of(leader.agent()), PATH, Map.of());
+      if (reply.status() != DONE) {
+        throw new CliFailure(reply.text());
+      }
+      out().println(reply.text());
+      out().flush();
+      follow(agents, cluster, out());
+    }
+    return 0;
+  }
+
+  private static void follow(AgentClient agents, ClusterReport cluster, PrintWriter out) {
+    var began = System.nanoTime();
+    var last = new HashMap<String, String>();
+    var awaited = new TreeSet<>(cluster.members().stream().map(Member::name).toList());
+    var isBegun = false;
+    while (!awaited.isEmpty()) {
+      LockSupport.parkNanos(LOOK_EVERY.toNanos());
+      var isUnderWay = false;
+      for (var member : cluster.members()) {
+        var said = progress(agents, member);
+        isUnderWay |= said.filter(it -> it.status() != UNDER_WAY).isEmpty();
+        said.filter(it -> it.status() == DONE).ifPresent(_ -> awaited.remove(member.name()));
+        said.filter(it -> it.status() == DONE || it.status() == UNDER_WAY)
+            .map(AgentClient.Reply::text)
+            .filter(it -> !it.equals(last.put(member.name(), it)))
+            .ifPresent(it -> out.println(member.name() + ": " + it));
+      }
+      out.flush();
+      isBegun |= isUnderWay;
+      var time = Duration.ofNanos(System.nanoTime() - began);
+      var nobodyHasLeft = awaited.size() == cluster.members().size();
+      if (nobodyHasLeft && !isUnderWay && (isBegun || time.compareTo(BEGINS_WITHIN) > 0)) {
+        throw new CliFailure(
+            "the switch was canceled, and the cluster still uses etcd. See the leader's log for the"
+                + " reason.");
+      }
+      if (time.compareTo(PATIENCE) > 0) {
+        throw new CliFailure(
+            "could not confirm that these members have left etcd: %s. Keep etcd running until they have."
+                .formatted(String.join(", ", awaited)));
+      }
+    }
+    out.println(
+        "Success: the cluster uses the built-in leader election. In each configuration file,"
+            + " add cluster.members and remove etcd3. Each agent logs the member list at its next"
+            + " start.");
+  }
+
+  /** Empty: no answer, as while an agent begins a new life. */
+  private static Optional<AgentClient.Reply> progress(AgentClient agents, Member member) {
+    try {
+      return Optional.of(agents.post(member.agent(), PATH, Map.of("progress", true), ANSWER));
+    } catch (CliFailure _) {
+      return Optional.empty();
+    }
+  }
+}

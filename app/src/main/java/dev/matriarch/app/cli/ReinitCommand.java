@@ -1,0 +1,161 @@
+package dev.matriarch.app.cli;
+
+import dev.matriarch.app.cli.client.AgentClient;
+import dev.matriarch.app.cli.client.AgentClient.Reply;
+import dev.matriarch.app.cli.client.ChangeCommand;
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.ClusterReport;
+import dev.matriarch.app.cli.client.ClusterReport.Member;
+import dev.matriarch.app.cli.client.Consent;
+import dev.matriarch.app.cli.client.Dialect;
+import dev.matriarch.app.cli.client.Prompt;
+import dev.matriarch.app.cli.restart.ChosenMembers;
+import dev.matriarch.app.cli.restart.ServerStart;
+import dev.matriarch.app.cli.restart.Waiting;
+import dev.matriarch.app.cli.table.MemberListing;
+import dev.matriarch.protocol.operator.RestartPolicy;
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+
+/** {@code reinit}: a member's data directory is renamed, and replaced by a copy of the leader's. */
+@Command(
+    name = "reinit",
+    description =
+        "Reinitialize members from the leader. The old data directory is kept under another name,"
+            + " so the disk needs room for both.")
+public final class ReinitCommand extends ChangeCommand {
+  private static final String ACTION = "reinitialize";
+
+  @Option(
+      names = "--force",
+      description = "Do not ask for confirmation, and cancel a base backup that is in progress.")
+  private boolean force;
+
+  @Option(
+      names = "--from-leader",
+      hidden = true,
+      description =
+          "Accepted for compatibility with Patroni; the base backup is always taken from the"
+              + " leader.")
+  void fromLeader(boolean given) {}
+
+  @Option(names = "--wait", description = "Wait until the members are streaming again.")
+  private boolean waits;
+
+  @Parameters(
+      arity = "0..*",
+      paramLabel = "MEMBER",
+      description = "The members to reinitialize, optionally after the cluster name.")
+  private List<String> names = new ArrayList<>();
+
+  @Override
+  public Integer call() {
+    if (names.isEmpty() && !dialect().isPatroni()) {
+      throw new ParameterException(spec.commandLine(), "Missing required parameter: 'MEMBER'");
+    }
+    try (var agents = agents()) {
+      var cluster = agents.cluster();
+      var chosen = dialect().isPatroni() ? chosenAsPatroni(cluster) : chosen(cluster);
+      new Consent(force).requireFor(ACTION, chosen, out());
+      var before = new ArrayList<ServerStart>();
+      var done =
+          EachMember.order(
+              ACTION,
+              chosen,
+              it -> {
+                before.add(ServerStart.of(agents, it));
+                return start(agents, it);
+              },
+              spec.commandLine());
+      if (waits && !done.isEmpty()) {
+        await(before.stream().filter(it -> done.contains(it.member())).toList(), dialect(), out());
+      }
+      if (!dialect().isPatroni()) {
+        EachMember.requireAll("reinitialized", chosen, done);
+      }
+    }
+    return 0;
+  }
+
+  private List<Member> chosen(ClusterReport cluster) {
+    var chosen = ChosenMembers.named(cluster, names);
+    if (chosen.getLast().leads()) {
+      throw new CliFailure(
+          "%s is the leader and cannot be reinitialized. Run `matriarch switchover` first."
+              .formatted(chosen.getLast().name()));
+    }
+    MemberListing.print(cluster, out());
+    return chosen;
+  }
+
+  /** Without a name it asks for one, or with {@code --force} chooses none. */
+  private List<Member> chosenAsPatroni(ClusterReport cluster) {
+    MemberListing.print(cluster, Dialect.PATRONICTL, out());
+    var replicas = replicas(cluster, names);
+    if (!names.isEmpty() && !names.equals(List.of(cluster.scope()))) {
+      return replicas;
+    }
+    if (force) {
+      err().println("warning: no member was specified, so nothing is reinitialized");
+      return List.of();
+    }
+    var question =
+        "Which member do you want to reinitialize [%s]?".formatted(ChosenMembers.names(replicas));
+    return replicas(cluster, List.of(cluster.scope(), new Prompt(out()).text(question, "")));
+  }
+
+  private List<Member> replicas(ClusterReport cluster, List<String> words) {
+    return ChosenMembers.asPatroni(
+        cluster, words, ChosenMembers.Role.REPLICA, it -> !it.isWitness(), err());
+  }
+
+  private Reply start(AgentClient agents, Member member) {
+
+    var isPatroni = dialect().isPatroni();
+    var reply = post(agents, member, force);
+    if (isPatroni && !force && reply.text().equals(RestartPolicy.COPYING)) {
+      out().println(EachMember.failure(ACTION, member, reply));
+      if (new Prompt(out()).confirm("Do you want to cancel it and reinitialize anyway?")) {
+        reply = post(agents, member, true);
+      }
+    }
+    if (reply.status() == 200) {
+      var notes = isPatroni ? err() : out();
+      reply.text().lines().skip(1).forEach(it -> notes.println(member.name() + ": " + it));
+    }
+    return reply;
+  }
+
+  private static Reply post(AgentClient agents, Member member, boolean force) {
+    var body = new TreeMap<>(Map.of("details", true));
+    if (force) {
+      body.put("force", true);
+    }
+    return agents.post(Optional.of(member.agent()), "/reinitialize", body);
+  }
+
+  /** A copy may take hours: there is no time limit. */
+  private static void await(List<ServerStart> starts, Dialect dialect, PrintWriter out) {
+    if (dialect.isPatroni()) {
+      out.println(
+          "Waiting for reinitialize to complete on: "
+              + ChosenMembers.names(starts.stream().map(ServerStart::member).toList()));
+    }
+    for (var start : starts) {
+      new Waiting(out, Optional.empty()).until(start::notStreaming);
+      var name = start.member().name();
+      out.println(
+          dialect.isPatroni()
+              ? "Reinitialize is completed on: " + name
+              : name + " is streaming again");
+    }
+  }
+}

@@ -1,0 +1,383 @@
+package dev.matriarch.app.cli.client;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.net.http.HttpClient;
+import java.net.http.HttpConnectTimeoutException;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpTimeoutException;
+import java.nio.channels.UnresolvedAddressException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SequencedSet;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLHandshakeException;
+
+/**
+ * Asks the agents of one cluster. Any agent will do: the one that answered last is asked first, the
+ * others in the order in which they became known, from the start or from an answer.
+ */
+public final class AgentClient implements AutoCloseable {
+  /** After this the next agent is asked. */
+  private static final Duration ANSWER = Duration.ofSeconds(5);
+
+  /** For a second attempt: on a busy host the first TLS handshake of a new JVM takes seconds. */
+  private static final Duration PATIENT = Duration.ofSeconds(20);
+
+  /** Longer than agents wait for each other. */
+  private static final Duration OUTCOME = Duration.ofMinutes(2);
+
+  private final HttpClient http;
+  private final ObjectMapper json = new ObjectMapper();
+  private final SequencedSet<URI> known;
+  private final Access access;
+  private final Supplier<List<URI>> registered;
+
+  public AgentClient(List<URI> addresses) {
+    this(addresses, new Access(Optional.empty(), Optional.empty(), Optional.empty()));
+  }
+
+  /**
+   * What an agent may want to know of whoever changes something.
+   *
+   * @param authorization value of the header of that name
+   * @param tls absent: as Java does it
+   * @param reason of all orders
+   */
+  public record Access(
+      Optional<String> authorization, Optional<SSLContext> tls, Optional<String> reason) {}
+
+  public AgentClient(List<URI> addresses, Access access) {
+    this(addresses, access, List::of);
+  }
+
+  /**
+   * With a source of further addresses.
+   *
+   * @param registered is asked only when no known agent answers
+   */
+  AgentClient(List<URI> addresses, Access access, Supplier<List<URI>> registered) {
+    this.registered = registered;
+    this.access = access;
+    this.known = new LinkedHashSet<>(addresses);
+    var builder =
+        HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(PATIENT);
+    access.tls().ifPresent(builder::sslContext);
+    http = builder.build();
+  }
+
+  /** The answer to an order. */
+  public record Reply(int status, String text) {}
+
+  /** What one agent said, or why it said nothing. */
+  private sealed interface Answer {
+    record Said(JsonNode body) implements Answer {}
+
+    record Silent(String why, boolean timedOut) implements Answer {}
+  }
+
+  /**
+   * The cluster as one agent sees it now.
+   *
+   * @throws CliFailure when no agent answers, naming each one and its reason
+   */
+  public ClusterReport cluster() {
+    var cluster = members();
+    return ClusterReport.parse(cluster, systemIdentifier());
+  }
+
+  /** The body of {@code /cluster}. Afterwards all members are known. */
+  public JsonNode members() {
+    var cluster = first("/cluster");
+    for (var member : cluster.path("members")) {
+      var url = member.path("api_url").asText("");
+      if (!url.isEmpty() && !member.path("state").asText().equals(ClusterReport.SILENT)) {
+        known.add(Connection.address(url));
+      }
+    }
+    return cluster;
+  }
+
+  /** The timelines that ended, oldest first. */
+  public JsonNode history() {
+    return first("/history");
+  }
+
+  /** The cluster's replication slots. An agent that is too old to tell answers with its status. */
+  public JsonNode slots() {
+    members();
+    return List.copyOf(known).stream()
+        .flatMap(agent -> said(agent, "/slots").stream())
+        .filter(JsonNode::isArray)
+        .findFirst()
+        .orElseThrow(
+            () -> new CliFailure("no agent reports replication slots. Upgrade the agents."));
+  }
+
+  /**
+   * What each member tells of the fail-overs, since a winner may know more than the others. One
+   * that does not answer is left out, and so is one that is too old to tell: it answers with its
+   * status.
+   */
+  public List<JsonNode> failovers() {
+    members();
+    return List.copyOf(known).stream()
+        .flatMap(agent -> said(agent, "/failovers").stream())
+        .filter(JsonNode::isArray)
+        .toList();
+  }
+
+  /** Why each member is what it is, as one agent sees it. */
+  public JsonNode explanation() {
+    return first("/explain");
+  }
+
+  /** The dynamic configuration; empty when the cluster has none yet. */
+  public Optional<JsonNode> config() {
+    return known.stream().flatMap(agent -> said(agent, "/config").stream()).findFirst();
+  }
+
+  /** What the agent at an address says of itself. */
+  public Optional<JsonNode> status(URI agent) {
+    return said(agent, "/patroni");
+  }
+
+  /**
+   * Gives an order to one agent, and waits for the outcome.
+   *
+   * @param agent empty: the one that answered last
+   * @throws CliFailure when no answer comes; the order may have been carried out all the same
+   */
+  public Reply post(Optional<URI> agent, String path, Map<String, ?> body) {
+    return order("POST", agent.orElseGet(known::getFirst).resolve(path), body, OUTCOME);
+  }
+
+  /** As {@link #post(Optional, String, Map)}, to take something back. */
+  public Reply delete(Optional<URI> agent, String path) {
+    return order("DELETE", agent.orElseGet(known::getFirst).resolve(path), Map.of(), OUTCOME);
+  }
+
+  /** As {@link #post(Optional, String, Map)}, for what may take longer than a switchover. */
+  public Reply post(URI agent, String path, Map<String, ?> body, Duration patience) {
+    return order("POST", agent.resolve(path), body, patience);
+  }
+
+  /**
+   * Replaces the settings of the cluster; any agent takes them.
+   *
+   * @param version of the settings that they are made from
+   */
+  public Reply configure(Map<String, ?> settings, String version) {
+    var to = known.getFirst().resolve("/config?expected=" + version);
+    return order("PUT", to, settings, OUTCOME);
+  }
+
+  /**
+   * Asks an agent to restart itself, and returns its answer as a line of output.
+   *
+   * @throws CliFailure if it refuses
+   */
+  public String restartAgent(String name, URI agent) {
+    var reply = post(Optional.of(agent), "/restart-agent", Map.of());
+    if (reply.status() != 202) {
+      throw new CliFailure(
+          "the agent of %s was not restarted (status %d): %s"
+              .formatted(name, reply.status(), reply.text()));
+    }
+    return "%s: %s".formatted(name, reply.text());
+  }
+
+  private Reply order(String method, URI to, Map<String, ?> body, Duration patience) {
+    try {
+      var request =
+          HttpRequest.newBuilder(withReason(to))
+              .timeout(patience)
+              .header("Content-Type", "application/json")
+              .method(method, BodyPublishers.ofString(json.writeValueAsString(body)));
+      access.authorization().ifPresent(it -> request.header("Authorization", it));
+      var response = http.send(request.build(), BodyHandlers.ofString());
+      return new Reply(response.statusCode(), response.body());
+    } catch (IOException failure) {
+      throw new CliFailure(
+          "%s: %s. The outcome is unknown; check `matriarch list`."
+              .formatted(to, reason(failure, patience)));
+    } catch (InterruptedException stop) {
+      throw CliFailure.interrupted();
+    }
+  }
+
+  private URI withReason(URI to) {
+    return access
+        .reason()
+        .map(it -> URLEncoder.encode(it, StandardCharsets.UTF_8))
+        .map(it -> URI.create(to + (to.getRawQuery() == null ? "?" : "&") + "reason=" + it))
+        .orElse(to);
+  }
+
+  private Optional<String> systemIdentifier() {
+    return List.copyOf(known).stream()
+        .flatMap(agent -> status(agent).stream())
+        .map(status -> status.path("database_system_identifier").asText(""))
+        .filter(identifier -> !identifier.isEmpty())
+        .findFirst();
+  }
+
+  /**
+   * The events of the first agent that sends some. Reading them blocks; closing the stream ends
+   * that.
+   *
+   * @throws CliFailure when none does
+   */
+  public Stream<String> events() {
+    var silent = new ArrayList<String>();
+    for (var agent : List.copyOf(known)) {
+      var request = HttpRequest.newBuilder(agent.resolve("/events")).timeout(ANSWER).build();
+      try {
+        var response = http.send(request, BodyHandlers.ofLines());
+        if (response.statusCode() == 200) {
+          known.addFirst(agent);
+          return response.body();
+        }
+        response.body().close();
+        silent.add("  %s: HTTP status %d".formatted(request.uri(), response.statusCode()));
+      } catch (IOException failure) {
+        silent.add("  %s: %s".formatted(request.uri(), reason(failure, ANSWER)));
+      } catch (InterruptedException stop) {
+        throw CliFailure.interrupted();
+      }
+    }
+    if (known.addAll(registered.get())) {
+      return events();
+    }
+    throw nobody(silent);
+  }
+
+  /** All addresses that were given or learned. */
+  public List<URI> addresses() {
+    return List.copyOf(known);
+  }
+
+  /** Asks this agent first from here on. */
+  public void prefer(URI agent) {
+    known.addFirst(agent);
+  }
+
+  /** Another agent that can be asked. */
+  public void learn(URI agent) {
+    known.add(agent);
+  }
+
+  private static CliFailure nobody(List<String> silent) {
+    return new CliFailure(
+        silent.stream()
+            .collect(
+                Collectors.joining(
+                    "\n",
+                    "could not reach any agent:\n",
+                    "\nUse --url http://HOST:PORT to connect to the agent of another member.")));
+  }
+
+  private JsonNode first(String path) {
+    var silent = new LinkedHashMap<URI, Answer.Silent>();
+    return firstOf(List.copyOf(known), path, ANSWER, silent)
+        .or(() ->
+            firstOf(
+                registered.get().stream().filter(it -> !known.contains(it)).toList(),
+                path,
+                ANSWER,
+                silent))
+        .or(() -> firstOf(timedOut(silent), path, PATIENT, silent))
+        .orElseThrow(() ->
+            nobody(
+                silent.entrySet().stream()
+                    .map(it -> "  %s: %s".formatted(it.getKey().resolve(path), it.getValue().why()))
+                    .toList()));
+  }
+
+  private static List<URI> timedOut(Map<URI, Answer.Silent> silent) {
+    return silent.entrySet().stream()
+        .filter(it -> it.getValue().timedOut())
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  /** Adds those that do not answer to {@code silent}. */
+  private Optional<JsonNode> firstOf(
+      List<URI> agents, String path, Duration timeout, Map<URI, Answer.Silent> silent) {
+    for (var agent : agents) {
+      switch (ask(agent, path, timeout)) {
+        case Answer.Said(var body) -> {
+          known.addFirst(agent);
+          return Optional.of(body);
+        }
+        case Answer.Silent why -> silent.put(agent, why);
+      }
+    }
+    return Optional.empty();
+  }
+
+  private Optional<JsonNode> said(URI agent, String path) {
+    return switch (ask(agent, path, ANSWER)) {
+      case Answer.Said(var body) -> Optional.of(body);
+      case Answer.Silent _ -> Optional.empty();
+    };
+  }
+
+  private Answer ask(URI agent, String path, Duration timeout) {
+    var request = HttpRequest.newBuilder(agent.resolve(path)).timeout(timeout).build();
+    try {
+      var response = http.send(request, BodyHandlers.ofString());
+      return response.statusCode() == 200
+          ? new Answer.Said(json.readTree(response.body()))
+          : new Answer.Silent("HTTP status " + response.statusCode(), false);
+    } catch (JsonProcessingException noJson) {
+      return new Answer.Silent(
+          "the response is not valid JSON. Check that this is the address of an agent.", false);
+    } catch (IOException failure) {
+      return new Answer.Silent(reason(failure, timeout), failure instanceof HttpTimeoutException);
+    } catch (InterruptedException stop) {
+      throw CliFailure.interrupted();
+    }
+  }
+
+  private static String reason(IOException failure, Duration patience) {
+    if (failure instanceof HttpConnectTimeoutException) {
+      return "connection timed out after %d s"
+          .formatted(Math.min(PATIENT.toSeconds(), patience.toSeconds()));
+    }
+    if (failure instanceof HttpTimeoutException) {
+      return "no response within " + patience.toSeconds() + " s";
+    }
+    if (failure.getCause() instanceof UnresolvedAddressException
+        || (failure.getCause() != null
+            && failure.getCause().getCause() instanceof UnresolvedAddressException)) {
+      return "unknown host";
+    }
+    if (failure instanceof SSLHandshakeException) {
+      return "TLS handshake failed: %s. Set ctl.cacert to the CA certificate, or use --insecure"
+          .formatted(failure.getMessage());
+    }
+    return failure instanceof ConnectException ? "connection refused" : failure.toString();
+  }
+
+  @Override
+  public void close() {
+    http.shutdownNow();
+  }
+}

@@ -1,0 +1,163 @@
+package dev.matriarch.app.cli.client;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.matriarch.protocol.status.MemberStatus;
+import java.net.URI;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.StreamSupport;
+
+/**
+ * What {@code GET /cluster} says.
+ *
+ * @param systemId PostgreSQL's identifier of the cluster; absent until it is initialized
+ * @param ifLeaderLost a sentence: who would lead then, and what would be lost; absent without a
+ *     leader, or from an agent of an earlier version
+ * @param siteWarning why commits are not on two sites although they should be
+ */
+public record ClusterReport(
+    String scope,
+    Optional<String> systemId,
+    List<Member> members,
+    boolean paused,
+    Optional<PlannedSwitchover> switchover,
+    Optional<String> ifLeaderLost,
+    Optional<String> siteWarning) {
+
+  /**
+   * One member.
+   *
+   * @param json the whole entry, for the columns that show it as it is
+   */
+  public record Member(ObjectNode json) {
+    public String name() {
+      return text("name");
+    }
+
+    public String role() {
+      return text("role");
+    }
+
+    public String state() {
+      return text("state");
+    }
+
+    public boolean leads() {
+      return role().equals("leader") || role().equals("standby_leader");
+    }
+
+    /** Whether commits wait for it. */
+    public boolean isSynchronous() {
+      return role().equals("sync_standby") || role().equals("quorum_standby");
+    }
+
+    public boolean isSilent() {
+      return state().equals(SILENT);
+    }
+
+    /** It votes, and has no PostgreSQL. */
+    public boolean isWitness() {
+      return !isSilent() && !json.has("host");
+    }
+
+    /**
+     * Where its own agent answers.
+     *
+     * @throws CliFailure when the others do not hear it
+     */
+    public URI agent() {
+      if (isSilent()) {
+        throw new CliFailure(name() + " is unreachable. Check that its agent is running.");
+      }
+      return Connection.address(text("api_url"));
+    }
+
+    /** The member that it streams from or, if that is not known, the one that its tags name. */
+    public Optional<String> source() {
+      return ClusterReport.name(json, "upstream")
+          .or(() -> ClusterReport.name(json.path("tags"), "replicatefrom"));
+    }
+
+    public boolean replicates() {
+      return ClusterReport.replicates(state(), json.path("tags"))
+          || (leads() && state().equals(MemberStatus.FROM_ARCHIVE));
+    }
+
+    public String text(String key) {
+      return json.path(key).asText("");
+    }
+  }
+
+  /** Whether a replica in this state streams, or does not on purpose. */
+  public static boolean replicates(String state, JsonNode tags) {
+    return state.equals("streaming")
+        || state.equals(MemberStatus.WAITING)
+        || (state.equals(MemberStatus.FROM_ARCHIVE) && tags.path("nostream").asBoolean());
+  }
+
+  /**
+   * With the members of one site only.
+   *
+   * @throws CliFailure if it has none
+   */
+  public ClusterReport onSite(String site) {
+    var there = members.stream().filter(it -> it.text("site").equals(site)).toList();
+    if (there.isEmpty()) {
+      var sites =
+          members.stream()
+              .flatMap(it -> name(it.json(), "site").stream())
+              .distinct()
+              .sorted()
+              .toList();
+      throw new CliFailure(
+          "no member is on site \"%s\". %s"
+              .formatted(
+                  site,
+                  sites.isEmpty()
+                      ? "Set site in the members' configuration files."
+                      : "Sites: " + String.join(", ", sites) + "."));
+    }
+    return new ClusterReport(scope, systemId, there, paused, switchover, ifLeaderLost, siteWarning);
+  }
+
+  public Optional<Member> leader() {
+    return members.stream().filter(Member::leads).findFirst();
+  }
+
+  public Optional<Member> member(String name) {
+    return members.stream().filter(it -> it.name().equals(name)).findFirst();
+  }
+
+  /** The state of a member that the agent knows and does not hear. */
+  static final String SILENT = "not heard";
+
+  /** A switchover that waits for its time. */
+  public record PlannedSwitchover(String at, Optional<String> from, Optional<String> to) {}
+
+  static ClusterReport parse(JsonNode cluster, Optional<String> systemId) {
+    var members =
+        StreamSupport.stream(cluster.path("members").spliterator(), false)
+            .filter(ObjectNode.class::isInstance)
+            .map(member -> new Member((ObjectNode) member))
+            .toList();
+    var planned = cluster.path("scheduled_switchover");
+    return new ClusterReport(
+        cluster.path("scope").asText(""),
+        systemId,
+        members,
+        cluster.path("pause").asBoolean(),
+        planned.isObject()
+            ? Optional.of(
+                new PlannedSwitchover(
+                    planned.path("at").asText(""), name(planned, "from"), name(planned, "to")))
+            : Optional.empty(),
+        name(cluster.path("if_leader_lost"), "text"),
+        name(cluster.path("cross_site"), "because")
+            .filter(_ -> !cluster.at("/cross_site/holds").asBoolean()));
+  }
+
+  private static Optional<String> name(JsonNode planned, String key) {
+    return Optional.of(planned.path(key).asText("")).filter(name -> !name.isEmpty());
+  }
+}

@@ -1,0 +1,18 @@
+package dev.matriarch.app.cli.client;
+
+import java.util.Optional;
+import picocli.CommandLine.Option;
+
+/** For commands that change something. */
+public final class OrderConnection extends Connection {
+  @Option(
+      names = "--reason",
+      paramLabel = "TEXT",
+      description = "The reason for the request, which is written to the agents' logs.")
+  private Optional<String> reason = Optional.empty();
+
+  @Override
+  Optional<String> reason() {
+    return reason;
+  }
+}

@@ -1,0 +1,95 @@
+package dev.matriarch.app.cli.client;
+
+import com.fasterxml.jackson.core.type.TypeReference;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.matriarch.config.source.ConfigurationSource;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** What every command starts with: the agents that the operator named, and their cluster. */
+public final class TargetCluster {
+  private TargetCluster() {}
+
+  /** A copy of the dynamic configuration with the pause turned on or off. */
+  public static Map<String, Object> withPause(Map<String, Object> settings, boolean on) {
+    var wanted = new LinkedHashMap<>(settings);
+    if (on) {
+      wanted.put("pause", true);
+    } else {
+      wanted.remove("pause");
+    }
+    return wanted;
+  }
+
+  /** Options behind the command win over those before it. */
+  public static AgentClient agents(Connection own, CommandSpec command) {
+    var given = own.isGiven() ? own : global(command);
+    Stream.of(own, global(command))
+        .flatMap(it -> it.notice().stream())
+        .forEach(command.commandLine().getErr()::println);
+    var environment = System.getenv();
+    var access =
+        new AgentClient.Access(
+            given.authorization(environment),
+            given.tls(environment, own.isInsecure() || global(command).isInsecure()),
+            own.reason());
+    return new AgentClient(
+        given.addresses(environment), access, () -> given.registered(environment));
+  }
+
+  /**
+   * The configuration of this host's agent.
+   *
+   * @throws CliFailure when none is named, and none is in its usual place
+   */
+  public static ConfigurationSource agentFile(Connection own, CommandSpec command) {
+    var given = own.isGiven() ? own : global(command);
+    return given
+        .agentFile(System.getenv())
+        .orElseThrow(() ->
+            new CliFailure("no configuration file was found. Specify this member's file with -c."));
+  }
+
+  public static Connection global(CommandSpec command) {
+    var mixin = command.root().mixins().get(Connection.GLOBAL);
+    if (mixin != null && mixin.userObject() instanceof Connection connection) {
+      return connection;
+    }
+    throw new IllegalStateException("the root command has no mixin " + Connection.GLOBAL);
+  }
+
+  /**
+   * The cluster, if it is the one that was asked for.
+   *
+   * @throws CliFailure when the agents are of a cluster with another name
+   */
+  public static ClusterReport cluster(AgentClient agents, List<String> scopes) {
+    var cluster = agents.cluster();
+    if (!scopes.isEmpty() && !scopes.contains(cluster.scope())) {
+      throw new CliFailure(
+          "the agents belong to cluster %s, not %s"
+              .formatted(cluster.scope(), String.join(", ", scopes)));
+    }
+    return cluster;
+  }
+
+  /**
+   * The settings that are equal for all members.
+   *
+   * @throws CliFailure as {@link #cluster}, and when there are none yet
+   */
+  public static Map<String, Object> settings(AgentClient agents, List<String> scopes) {
+    var scope = cluster(agents, scopes).scope();
+    return agents
+        .config()
+        .map(it -> new ObjectMapper().convertValue(it, new TypeReference<Map<String, Object>>() {}))
+        .orElseThrow(() ->
+            new CliFailure(
+                ("could not read the dynamic configuration of cluster %s from any agent. The"
+                        + " cluster may not be bootstrapped yet.")
+                    .formatted(scope)));
+  }
+}

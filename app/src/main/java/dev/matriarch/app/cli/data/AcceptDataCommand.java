@@ -1,0 +1,249 @@
+package dev.matriarch.app.cli.data;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.matriarch.app.cli.client.AgentClient;
+import dev.matriarch.app.cli.client.ChangeCommand;
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.ClusterReport;
+import dev.matriarch.app.cli.client.ClusterReport.Member;
+import dev.matriarch.app.cli.client.Consent;
+import dev.matriarch.app.cli.restart.Waiting;
+import dev.matriarch.app.cli.table.MemberListing;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.operator.AcceptDataPolicy;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code accept-data}: a member's upgraded or restored data replaces that of the whole cluster. */
+@Command(
+    name = "accept-data",
+    description = {
+      "Make a member's upgraded or restored data the data of the cluster.",
+      "The cluster must be paused, and the primary stopped. The pause ends, the member becomes the"
+          + " leader, and the other members move their data aside and are cloned."
+    })
+public final class AcceptDataCommand extends ChangeCommand {
+  private static final String PATH = "/accept-data";
+  private static final Duration ELECTION = Duration.ofMinutes(5);
+  private static final int DONE = 200;
+  private static final int BUSY = 409;
+
+  @Mixin private final Consent consent = new Consent();
+
+  @Parameters(
+      paramLabel = "MEMBER",
+      arity = "1..*",
+      description = "The member with the new data, and any others that have an identical copy.")
+  private List<String> names = new ArrayList<>();
+
+  @Option(
+      names = "--directory",
+      paramLabel = "DIR",
+      description =
+          "Take the data from this directory beside the member's data directory, which is moved"
+              + " aside.")
+  private Optional<String> directory = Optional.empty();
+
+  @Option(
+      names = "--ignore-unreachable",
+      description =
+          "Continue although members are unreachable. Their agents must be newer than 0.2.")
+  private boolean ignoresUnreachable;
+
+  @Override
+  public Integer call() {
+    try (var agents = agents()) {
+      var cluster = agents.cluster();
+      var holders = names.stream().distinct().map(it -> member(cluster, it)).toList();
+      var first = holders.getFirst();
+      var check = check(agents, cluster, holders);
+      if (check.path("accepted").asBoolean()) {
+        out().printf("The data of %s has already been accepted.%n", first.name());
+        begin(agents, List.of(first), check);
+      } else {
+        confirm(cluster, holders, check);
+        begin(agents, holders, check);
+      }
+      out().flush();
+      new Waiting(out(), Optional.empty()).until(() -> proposal(agents, first));
+      agents.prefer(first.agent());
+      new Waiting(out(), Optional.of(ELECTION)).until(() -> promotion(agents));
+      MemberListing.print(agents.cluster(), out());
+      out()
+          .println(
+              "Success: the cluster runs on the new data, and is no longer paused. `matriarch list`"
+                  + " shows the progress of the clones. Take a new backup.");
+    }
+    return 0;
+  }
+
+  static Member member(ClusterReport cluster, String name) {
+    return cluster
+        .member(name)
+        .orElseThrow(() -> new CliFailure("%s is not a member of the cluster".formatted(name)));
+  }
+
+  /**
+   * Returns the first holder's check.
+   *
+   * @throws CliFailure with the problems of all members
+   */
+  private JsonNode check(AgentClient agents, ClusterReport cluster, List<Member> holders) {
+    var checks = holders.stream().map(it -> check(agents, it)).toList();
+    var first = checks.getFirst();
+    if (first.path("accepted").asBoolean()) {
+      return first;
+    }
+    var problems = new LinkedHashSet<String>();
+    var fingerprints = new LinkedHashMap<NodeId, String>();
+    for (var i = 0; i < holders.size(); i++) {
+      checks.get(i).path("problems").forEach(it -> problems.add(it.asText()));
+      if (checks.get(i).has("new")) {
+        fingerprints.put(
+            new NodeId(holders.get(i).name()), checks.get(i).at("/new/fingerprint").asText());
+      }
+    }
+    problems.addAll(AcceptDataPolicy.differences(fingerprints));
+    if (first.has("new")) {
+      var major = first.at("/new/major").asInt();
+      for (var member : others(cluster, holders).filter(it -> !it.isSilent()).toList()) {
+        var reply = post(agents, member, Map.of("step", "binaries", "major", major));
+        if (reply.status() != DONE) {
+          problems.add(refusal(member, reply));
+        }
+      }
+    }
+    if (!problems.isEmpty()) {
+      throw new CliFailure(
+          "could not accept the data; nothing was changed:\n  - "
+              + String.join("\n  - ", problems));
+    }
+    return first;
+  }
+
+  private JsonNode check(AgentClient agents, Member holder) {
+    var reply = require(holder, post(agents, holder, body("check")));
+    try {
+      return new ObjectMapper().readTree(reply);
+    } catch (JsonProcessingException _) {
+      throw new CliFailure("the response of %s is not valid JSON".formatted(holder.name()));
+    }
+  }
+
+  private static Stream<Member> others(ClusterReport cluster, List<Member> holders) {
+    return cluster.members().stream().filter(it -> !holders.contains(it) && !it.isWitness());
+  }
+
+  private void confirm(ClusterReport cluster, List<Member> holders, JsonNode check) {
+    out().println("Current data: " + describe(check.path("current")));
+    out().println("New data:     " + describe(check.path("new")));
+    out().println("Every commit in the current data that the new data lacks will be lost.");
+    var others = others(cluster, holders).map(Member::name).toList();
+    if (!others.isEmpty()) {
+      out()
+          .printf(
+              "These members move their data aside and are cloned: %s.%n",
+              String.join(", ", others));
+    }
+    consent.require(
+        "Are you sure you want to replace the data of cluster %s with that of %s?"
+            .formatted(cluster.scope(), holders.getFirst().name()),
+        "Aborting, nothing was changed",
+        out());
+  }
+
+  private static String describe(JsonNode data) {
+    return "system identifier %s, PostgreSQL %s, timeline %s, position %s"
+        .formatted(
+            Stream.of("system_identifier", "major", "timeline", "lsn")
+                .map(it -> data.path(it).asText("unknown"))
+                .toArray());
+  }
+
+  /** The further holders are prepared first, and pass their ID on to the one that proposes. */
+  private void begin(AgentClient agents, List<Member> holders, JsonNode check) {
+    var body = body("prepare");
+    body.put("fingerprint", check.at("/new/fingerprint").asText());
+    var first = holders.getFirst();
+    if (post(agents, first, Map.of("step", "progress")).status() == BUSY) {
+      out()
+          .printf(
+              "%s is still working on an earlier request; waiting for that one.%n", first.name());
+      return;
+    }
+    var further = holders.subList(1, holders.size());
+    for (var holder : further) {
+      body.put("id", require(holder, post(agents, holder, body)));
+    }
+    body.put("step", "accept");
+    body.put("others", further.stream().map(Member::name).toList());
+    require(first, post(agents, first, body));
+  }
+
+  private static Optional<String> proposal(AgentClient agents, Member holder) {
+    var reply = post(agents, holder, Map.of("step", "progress"));
+    if (reply.status() == BUSY) {
+      return Optional.of("waiting for the members to agree, which can take as long as ttl");
+    }
+    if (reply.status() != DONE) {
+      throw new CliFailure(
+          refusal(holder, reply)
+              + "\n"
+              + "The new data is in the data directory. Do not resume the cluster; run this command"
+              + " again.");
+    }
+    return Optional.empty();
+  }
+
+  private static Optional<String> promotion(AgentClient agents) {
+    var leader = agents.cluster().leader().filter(it -> !it.isSilent());
+    if (leader.isEmpty()) {
+      return Optional.of("waiting for the election of a leader");
+    }
+    return agents
+            .status(leader.get().agent())
+            .filter(it -> it.path("role").asText().equals("primary"))
+            .isPresent()
+        ? Optional.empty()
+        : Optional.of("waiting for the promotion of " + leader.get().name());
+  }
+
+  private Map<String, Object> body(String step) {
+    var body = new LinkedHashMap<String, Object>();
+    body.put("step", step);
+    body.put("ignore_unreachable", ignoresUnreachable);
+    directory.ifPresent(it -> body.put("directory", it));
+    return body;
+  }
+
+  private static AgentClient.Reply post(AgentClient agents, Member member, Map<String, ?> body) {
+    return agents.post(Optional.of(member.agent()), PATH, body);
+  }
+
+  private static String require(Member member, AgentClient.Reply reply) {
+    if (reply.status() != DONE) {
+      throw new CliFailure(refusal(member, reply));
+    }
+    return reply.text();
+  }
+
+  private static String refusal(Member member, AgentClient.Reply reply) {
+    return switch (reply.status()) {
+      case 404, 405, 501 ->
+          "the agent of %s is too old for accept-data. Upgrade it first.".formatted(member.name());
+      default -> "%s: %s".formatted(member.name(), reply.text());
+    };
+  }
+}

@@ -1,0 +1,150 @@
+package dev.matriarch.app.cli.data;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.ClusterReport;
+import dev.matriarch.app.cli.client.ClusterReport.Member;
+import dev.matriarch.app.cli.restart.Waiting;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Calls {@code POST /restore}, and describes the status of a restore. */
+record RestoreClient(StepClient steps, PrintWriter out) {
+  /** An agent that restarts continues the restore. */
+  private static final Duration LOST_AFTER = Duration.ofMinutes(1);
+
+  static boolean isDone(JsonNode status) {
+    return status.path("step").asText().equals("done");
+  }
+
+  static boolean awaitsConfirmation(JsonNode status) {
+    return !isDone(status) && !status.path("step").asText().equals("failed");
+  }
+
+  /** The reachable member that has a restore; one that is not done comes first. */
+  Optional<Member> owner(ClusterReport cluster) {
+    var done = Optional.<Member>empty();
+    for (var member : StepClient.withData(cluster).stream().filter(it -> !it.isSilent()).toList()) {
+      var reply = steps.post(member, "status", Map.of());
+      if (reply.status() == StepClient.OK && StepClient.json(member, reply).has("step")) {
+        if (!isDone(StepClient.json(member, reply))) {
+          return Optional.of(member);
+        }
+        done = Optional.of(member);
+      }
+    }
+    return done;
+  }
+
+  JsonNode status(Member member) {
+    return steps.require(member, "status", Map.of(), "could not read the status of the restore");
+  }
+
+  /** An earlier target can be reached without it, so a failure is only a warning. */
+  void archive(Member leader) {
+    out.printf("Waiting for %s to archive its WAL.%n", leader.name());
+    out.flush();
+    var reply = steps.post(leader, "archive", Map.of());
+    if (reply.status() != StepClient.OK) {
+      out.printf(
+          "Warning: %s. Recent times may be out of reach.%n", StepClient.refusal(leader, reply));
+    }
+  }
+
+  /** Prints the progress, and returns the status once the restore needs the operator. */
+  JsonNode follow(Member owner) {
+
+    var heard = new AtomicLong(System.nanoTime());
+    out.flush();
+    new Waiting(out, Optional.empty())
+        .until(() -> {
+          try {
+            var status = status(owner);
+            heard.set(System.nanoTime());
+            return status.optional("activity").map(JsonNode::asText);
+          } catch (CliFailure e) {
+            if (System.nanoTime() - heard.get() > LOST_AFTER.toNanos()) {
+              throw new CliFailure(
+                  "%s\nThe restore continues with the agent of %s. Follow it with `matriarch restore`."
+                      .formatted(e.getMessage(), owner.name()),
+                  e);
+            }
+            return Optional.of("waiting for the agent of " + owner.name());
+          }
+        });
+    return status(owner);
+  }
+
+  static String describe(Member owner, JsonNode status) {
+    return "%s has restored the data to %s. %s"
+            .formatted(
+                owner.name(),
+                status.path("to").asText(),
+                status
+                    .optional("last_commit")
+                    .map(it -> "The last commit in it was at %s.".formatted(it.asText()))
+                    .orElse(
+                        "It has no commit after backup %s."
+                            .formatted(status.path("backup").asText())))
+        + subscriptions(status);
+  }
+
+  private static String subscriptions(JsonNode status) {
+    var names = status.path("subscriptions").valueStream().map(JsonNode::asText).toList();
+    return names.isEmpty()
+        ? ""
+        : "\nWarning: the publishers do not send the changes since then again, so these subscriptions skip them: %s. Copy their tables again."
+            .formatted(String.join(", ", names));
+  }
+
+  /** Says what the operator can do next, and fails if the restore has. */
+  void report(Member owner, JsonNode status) {
+    var error = status.optional("error").map(JsonNode::asText);
+    switch (status.path("step").asText()) {
+      case "" -> throw new CliFailure("the restore was aborted");
+      case "done" -> {
+        out.println(describe(owner, status));
+        if (error.isPresent()) {
+          throw new CliFailure(
+              "the cluster has accepted the restored data, but the last step has failed: %s\nCheck `matriarch list`, and then run `matriarch backup`."
+                  .formatted(error.get()));
+        }
+        out.println(
+            """
+            Success: the cluster runs on the restored data. `matriarch list` shows the progress of \
+            the clones and of a new backup.
+            When you no longer need the replaced data, run `matriarch restore --finish`.\
+            """);
+      }
+      case "ready" -> {
+        if (error.isPresent()) {
+          throw new CliFailure(
+              "the data was not replaced: %s\nRun `matriarch restore --confirm` again, or --abort."
+                  .formatted(error.get()));
+        }
+        out.println(describe(owner, status));
+        out.printf(
+            """
+            The cluster is unchanged. To query the restored data, run on %s, as the owner of the data:
+              psql -h %s -p %s -U %s -d postgres
+            Then run `matriarch restore --confirm` or `matriarch restore --abort`.
+            """,
+            owner.name(),
+            status.path("directory").asText(),
+            status.path("port").asText(),
+            status.path("user").asText());
+      }
+      case "stopping", "replacing" ->
+          throw new CliFailure(
+              "the restore has stopped: %s\nThe cluster is paused. Do not resume it; run `matriarch restore --confirm` again."
+                  .formatted(error.orElse("")));
+      default ->
+          throw new CliFailure(
+              "the restore on %s has failed: %s\nRun `matriarch restore --abort` to delete its files."
+                  .formatted(owner.name(), error.orElse("")));
+    }
+  }
+}

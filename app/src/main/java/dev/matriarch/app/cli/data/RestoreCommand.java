@@ -1,0 +1,174 @@
+package dev.matriarch.app.cli.data;
+
+import dev.matriarch.app.cli.client.ChangeCommand;
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.ClusterReport;
+import dev.matriarch.app.cli.client.ClusterReport.Member;
+import dev.matriarch.app.cli.client.Consent;
+import dev.matriarch.protocol.operator.request.RestoreTarget;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+
+/** {@code restore}: a member's agent does the work, and this command follows it. */
+@Command(
+    name = "restore",
+    description = {
+      "Restore the cluster to a point in time with pgBackRest.",
+      "One member recovers a backup beside the running cluster. You can query the result, and"
+          + " nothing is replaced until you confirm. Without options, the command follows the"
+          + " current restore."
+    })
+public final class RestoreCommand extends ChangeCommand {
+  @Option(
+      names = "--to",
+      paramLabel = "TIME",
+      description =
+          "Begin a restore to this time, such as '2027-03-14 02:00:00+01'; latest replays the whole"
+              + " WAL archive.")
+  private Optional<String> to = Optional.empty();
+
+  @Option(
+      names = "--on",
+      paramLabel = "MEMBER",
+      description = "The member that restores (default: the leader).")
+  private Optional<String> on = Optional.empty();
+
+  @Option(names = "--confirm", description = "Replace the cluster's data with the restored data.")
+  private boolean confirms;
+
+  @Option(names = "--abort", description = "End the restore, and delete the restored data.")
+  private boolean aborts;
+
+  @Option(names = "--finish", description = "Delete the data that restores have replaced.")
+  private boolean finishes;
+
+  @Option(
+      names = "--force",
+      description =
+          "Do not ask for confirmation. With --to, replace the data as soon as it is restored.")
+  private boolean force;
+
+  @Option(
+      names = "--ignore-unreachable",
+      description =
+          "Replace the data although members are unreachable. Their agents must be newer than 0.2.")
+  private boolean ignoresUnreachable;
+
+  @Override
+  public Integer call() {
+    if (Stream.of(to.isPresent(), confirms, aborts, finishes).filter(it -> it).count() > 1) {
+      throw new ParameterException(
+          spec.commandLine(), "use only one of --to, --confirm, --abort and --finish");
+    }
+    var target = to.map(this::target);
+    try (var agents = agents()) {
+      var client = new RestoreClient(new StepClient(agents, "/restore"), out());
+      var cluster = agents.cluster();
+      var named = on.map(it -> AcceptDataCommand.member(cluster, it));
+      if (target.isPresent()) {
+        begin(client, cluster, named, target.get());
+      } else if (finishes) {
+        var members = named.map(List::of).orElseGet(() -> StepClient.withData(cluster));
+        client
+            .steps()
+            .finish(
+                members,
+                "These directories have the data that a restore has replaced:",
+                new Consent(force),
+                out());
+      } else {
+        var owner = named.or(() -> client.owner(cluster));
+        if (owner.isPresent() && client.status(owner.get()).has("step")) {
+          proceed(client, cluster, owner.get());
+        } else if (confirms || aborts) {
+          throw new CliFailure("no restore is in progress. Begin one with --to.");
+        } else {
+          out().println("No restore is in progress.");
+        }
+      }
+    }
+    return 0;
+  }
+
+  private RestoreTarget target(String text) {
+    try {
+      return RestoreTarget.parse(text);
+    } catch (IllegalArgumentException e) {
+      throw new ParameterException(spec.commandLine(), "--to: " + e.getMessage(), e);
+    }
+  }
+
+  private void begin(
+      RestoreClient client, ClusterReport cluster, Optional<Member> named, RestoreTarget target) {
+    var earlier = client.owner(cluster).filter(it -> !RestoreClient.isDone(client.status(it)));
+    if (earlier.isPresent()) {
+      var status = client.status(earlier.get());
+      if (!status.path("to").asText().equals(target.text())) {
+        throw new CliFailure(
+            "%s has a restore to %s. Run `matriarch restore --abort` first."
+                .formatted(earlier.get().name(), status.path("to").asText()));
+      }
+      var followed = client.follow(earlier.get());
+      if (force && RestoreClient.awaitsConfirmation(followed)) {
+        confirm(client, cluster, earlier.get());
+      } else {
+        client.report(earlier.get(), followed);
+      }
+      return;
+    }
+    var owner =
+        named
+            .or(cluster::leader)
+            .orElseThrow(
+                () -> new CliFailure("the cluster has no leader. Choose a member with --on."));
+    cluster.leader().filter(it -> it.state().equals("running")).ifPresent(client::archive);
+    var body =
+        Map.of("to", target.text(), "confirm", force, "ignore_unreachable", ignoresUnreachable);
+    var status =
+        client.steps().require(owner, "begin", body, "could not restore; nothing was changed");
+    out()
+        .printf(
+            "%s restores backup %s, and follows timeline %s. It continues if you interrupt this"
+                + " command.%n",
+            owner.name(), status.path("backup").asText(), status.path("timeline").asText());
+    client.report(owner, client.follow(owner));
+  }
+
+  private void proceed(RestoreClient client, ClusterReport cluster, Member owner) {
+    if (aborts) {
+      var directory = client.status(owner).path("directory").asText();
+      client.steps().require(owner, "abort", Map.of(), "could not abort the restore");
+      out().printf("Success: the restore is aborted, and %s is deleted.%n", directory);
+    } else if (confirms) {
+      confirm(client, cluster, owner);
+    } else {
+      client.report(owner, client.follow(owner));
+    }
+  }
+
+  private void confirm(RestoreClient client, ClusterReport cluster, Member owner) {
+    var status = client.follow(owner);
+    if (RestoreClient.awaitsConfirmation(status)) {
+      out().println(RestoreClient.describe(owner, status));
+      out()
+          .println(
+              "Every later commit will be lost, and all sessions end. Each member keeps its current"
+                  + " data in another directory.");
+      new Consent(force)
+          .require(
+              "Are you sure you want to replace the data of cluster %s?".formatted(cluster.scope()),
+              "Aborting, nothing was changed",
+              out());
+      var directory = status.path("directory").asText();
+      var body = Map.of("directory", directory, "ignore_unreachable", ignoresUnreachable);
+      client.steps().require(owner, "confirm", body, "could not confirm the restore");
+      status = client.follow(owner);
+    }
+    client.report(owner, status);
+  }
+}

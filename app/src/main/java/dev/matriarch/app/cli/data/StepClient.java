@@ -1,0 +1,87 @@
+package dev.matriarch.app.cli.data;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.matriarch.app.cli.client.AgentClient;
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.ClusterReport;
+import dev.matriarch.app.cli.client.ClusterReport.Member;
+import dev.matriarch.app.cli.client.Consent;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Calls the steps of {@code POST /restore} or {@code POST /upgrade}. */
+record StepClient(AgentClient agents, String path) {
+  static final int OK = 200;
+
+  /** Reading a large repository, or deleting a large directory, takes minutes. */
+  private static final Duration PATIENCE = Duration.ofMinutes(10);
+
+  static List<Member> withData(ClusterReport cluster) {
+    return cluster.members().stream().filter(it -> !it.isWitness()).toList();
+  }
+
+  /** Returns the response; {@code failure} begins the message if the agent refuses. */
+  JsonNode require(Member member, String step, Map<String, ?> fields, String failure) {
+    var reply = post(member, step, fields);
+    if (reply.status() != OK) {
+      throw new CliFailure(
+          "%s:\n  - %s".formatted(failure, refusal(member, reply).replace("\n", "\n  - ")));
+    }
+    return json(member, reply);
+  }
+
+  AgentClient.Reply post(Member member, String step, Map<String, ?> fields) {
+    var body = new HashMap<String, Object>(fields);
+    body.put("step", step);
+    return agents.post(
+        member.agent(), path, body, step.equals("status") ? Duration.ofSeconds(10) : PATIENCE);
+  }
+
+  /** Lists the replaced data of the members, and deletes it once the operator agrees. */
+  void finish(List<Member> members, String heading, Consent consent, PrintWriter out) {
+    var failure = "could not delete the replaced data";
+    var found = new LinkedHashMap<Member, List<String>>();
+    var kept = new ArrayList<String>();
+    for (var member : members) {
+      var listed = require(member, "replaced", Map.of(), failure);
+      found.put(member, listed.path("directories").valueStream().map(JsonNode::asText).toList());
+      listed.path("kept").forEach(it -> kept.add("  %s: %s".formatted(member.name(), it.asText())));
+    }
+    var count = found.values().stream().mapToInt(List::size).sum();
+    if (count > 0) {
+      out.println(heading);
+      found.forEach(
+          (member, all) -> all.forEach(it -> out.printf("  %s: %s%n", member.name(), it)));
+      if (!kept.isEmpty()) {
+        out.println("These files do not belong to the cluster, and are kept:");
+        kept.forEach(out::println);
+      }
+      consent.require(
+          "Are you sure you want to delete them?", "Aborting, nothing was deleted", out);
+    }
+    found.forEach((member, all) -> require(member, "finish", Map.of("directories", all), failure));
+    out.printf("Success: deleted %d %s.%n", count, count == 1 ? "directory" : "directories");
+  }
+
+  static String refusal(Member member, AgentClient.Reply reply) {
+    return switch (reply.status()) {
+      case 404, 405, 501 -> "the agent of %s is too old. Upgrade it".formatted(member.name());
+      default -> "%s: %s".formatted(member.name(), reply.text());
+    };
+  }
+
+  static JsonNode json(Member member, AgentClient.Reply reply) {
+    try {
+      return new ObjectMapper().readTree(reply.text());
+    } catch (JsonProcessingException _) {
+      throw new CliFailure("the response of %s is not valid JSON".formatted(member.name()));
+    }
+  }
+}

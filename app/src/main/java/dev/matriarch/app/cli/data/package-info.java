@@ -1,0 +1,5 @@
+/** Commands that replace the data of the whole cluster. */
+@NullMarked
+package dev.matriarch.app.cli.data;
+
+import org.jspecify.annotations.NullMarked;

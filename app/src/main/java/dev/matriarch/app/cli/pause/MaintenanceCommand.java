@@ -1,0 +1,111 @@
+package dev.matriarch.app.cli.pause;
+
+import dev.matriarch.app.cli.client.AgentClient;
+import dev.matriarch.app.cli.client.ChangeCommand;
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.ClusterReport.Member;
+import dev.matriarch.app.cli.client.TargetCluster;
+import dev.matriarch.app.cli.restart.Waiting;
+import dev.matriarch.config.dynamic.SettingsChange;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code maintenance}: one member's PostgreSQL is left to its operator; the others go on. */
+@Command(
+    name = "maintenance",
+    description =
+        "Turn maintenance mode on or off for one member. The other members keep automatic"
+            + " failover.")
+public final class MaintenanceCommand extends ChangeCommand {
+  private static final String KEY = "maintenance";
+
+  enum Wish {
+    on,
+    off
+  }
+
+  @Option(
+      names = "--no-wait",
+      description = "Do not wait until the member has stopped being a synchronous standby.")
+  private boolean atOnce;
+
+  @Parameters(index = "0", paramLabel = "MEMBER", description = "The member name.")
+  private String name = "";
+
+  @Parameters(
+      index = "1",
+      paramLabel = "on|off",
+      description =
+          "on: the agent stops managing PostgreSQL on this member. off: the agent manages it"
+              + " again.")
+  private Wish wish = Wish.on;
+
+  @Override
+  public Integer call() {
+    try (var agents = agents()) {
+      var member = member(agents);
+      if (wish == Wish.on && member.leads()) {
+        throw new CliFailure("%s is the leader. Run `matriarch switchover` first.".formatted(name));
+      }
+      change(agents);
+      if (wish == Wish.on && !atOnce) {
+        new Waiting(out(), Optional.empty()).until(() -> stillUsed(agents));
+      }
+      out()
+          .println(
+              wish == Wish.on
+                  ? ("Success: %s is in maintenance mode, and is neither a failover candidate nor a"
+                          + " synchronous standby. To end it, run `matriarch maintenance %s off`.")
+                      .formatted(name, name)
+                  : "Success: the agent of %s manages PostgreSQL again".formatted(name));
+    }
+    return 0;
+  }
+
+  private Member member(AgentClient agents) {
+    var all = agents.cluster().members();
+    return all.stream()
+        .filter(it -> it.name().equals(name))
+        .findFirst()
+        .orElseThrow(() ->
+            new CliFailure(
+                "member \"%s\" does not exist. Members: %s."
+                    .formatted(name, String.join(", ", all.stream().map(Member::name).toList()))));
+  }
+
+  private void change(AgentClient agents) {
+    var current = TargetCluster.settings(agents, List.of());
+    var members = new TreeSet<String>();
+    if (current.get(KEY) instanceof List<?> before) {
+      before.forEach(it -> members.add(String.valueOf(it)));
+    }
+    if (wish == Wish.on ? !members.add(name) : !members.remove(name)) {
+      return;
+    }
+    var wanted = new LinkedHashMap<>(current);
+    wanted.put(KEY, List.copyOf(members));
+    if (members.isEmpty()) {
+      wanted.remove(KEY);
+    }
+    var reply = agents.configure(wanted, SettingsChange.version(current));
+    if (reply.status() != 200) {
+      throw new CliFailure("%s (status %d)".formatted(reply.text(), reply.status()));
+    }
+  }
+
+  private Optional<String> stillUsed(AgentClient agents) {
+    var now = member(agents);
+    if (now.isSilent()) {
+      return Optional.empty();
+    }
+    if (!now.json().path("tags").path(KEY).asBoolean()) {
+      return Optional.of(name + " has not applied the change yet");
+    }
+    return now.isSynchronous() ? Optional.of("commits still wait for " + name) : Optional.empty();
+  }
+}

@@ -1,0 +1,72 @@
+package dev.matriarch.app.cli.pause;
+
+import dev.matriarch.app.cli.client.AgentClient;
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.ClusterReport.Member;
+import dev.matriarch.app.cli.client.Dialect;
+import dev.matriarch.app.cli.client.TargetCluster;
+import dev.matriarch.app.cli.restart.Waiting;
+import dev.matriarch.config.dynamic.SettingsChange;
+import java.io.PrintWriter;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Turns the cluster's pause on or off.
+ *
+ * @param on what it is to be
+ */
+record PauseSwitch(AgentClient agents, Dialect dialect, PrintWriter out, boolean on) {
+
+  /**
+   * Turns it.
+   *
+   * @param waits until all members that answer know it
+   * @throws CliFailure when it is so already, or the agents do not want it
+   */
+  void turn(List<String> scopes, boolean waits) {
+    var current = TargetCluster.settings(agents, scopes);
+    if (agents.cluster().paused() == on) {
+      throw new CliFailure("the cluster is %s paused".formatted(on ? "already" : "not"));
+    }
+    var wanted = TargetCluster.withPause(current, on);
+    var reply = agents.configure(wanted, SettingsChange.version(current));
+    if (reply.status() != 200) {
+      throw new CliFailure("%s (status %d)".formatted(reply.text(), reply.status()));
+    }
+    if (waits && dialect.isPatroni()) {
+      out.println(
+          "'%s' request sent, waiting until it is recognized by all nodes"
+              .formatted(on ? "pause" : "resume"));
+    }
+    if (waits) {
+      var waiting = new Waiting(out, Optional.empty());
+      for (var member : agents.cluster().members()) {
+        if (member.isSilent()) {
+          out.println(
+              "  %s is unreachable, and will apply the change when it reconnects"
+                  .formatted(member.name()));
+        } else {
+          waiting.until(() -> notKnownTo(member));
+        }
+      }
+    }
+    out.println(
+        switch (dialect) {
+          case PATRONICTL -> "Success: cluster management is " + (on ? "paused" : "resumed");
+          case MATRIARCH ->
+              on
+                  ? "Success: the cluster is paused, and automatic failover is disabled. To"
+                      + " enable it, run `matriarch resume`."
+                  : "Success: the cluster is resumed, and automatic failover is enabled";
+        });
+  }
+
+  private Optional<String> notKnownTo(Member member) {
+    var knows =
+        agents.status(member.agent()).filter(it -> it.path("pause").asBoolean() == on).isPresent();
+    return knows
+        ? Optional.empty()
+        : Optional.of(member.name() + " has not applied the change yet");
+  }
+}

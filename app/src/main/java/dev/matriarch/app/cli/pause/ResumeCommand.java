@@ -1,0 +1,15 @@
+package dev.matriarch.app.cli.pause;
+
+import picocli.CommandLine.Command;
+
+/** {@code resume}: the agents care for PostgreSQL again. */
+@Command(
+    name = "resume",
+    description =
+        "Resume a paused cluster: enable automatic failover, and manage PostgreSQL again.",
+    mixinStandardHelpOptions = true)
+public final class ResumeCommand extends PauseOrder {
+  public ResumeCommand() {
+    super(false);
+  }
+}

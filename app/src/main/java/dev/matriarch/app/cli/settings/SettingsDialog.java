@@ -1,0 +1,110 @@
+package dev.matriarch.app.cli.settings;
+
+import dev.matriarch.app.cli.client.AgentClient;
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.Dialect;
+import dev.matriarch.app.cli.client.Prompt;
+import dev.matriarch.config.dynamic.MergePatch;
+import dev.matriarch.config.dynamic.SettingsChange;
+import dev.matriarch.config.dynamic.SettingsReview;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+
+/**
+ * Shows what a change of the settings is, asks, and has it made.
+ *
+ * @param current the settings that the change is made from
+ * @param quiet shows nothing
+ * @param force asks nothing
+ */
+public record SettingsDialog(
+    AgentClient agents,
+    Dialect dialect,
+    PrintWriter out,
+    Map<String, Object> current,
+    boolean quiet,
+    boolean force) {
+
+  /**
+   * In an editor. What was written is never lost: it stays in its file until it is in force.
+   *
+   * @throws CliFailure when the settings are not changed though the text is
+   */
+  public void edit(Editor editor) {
+    var text = SettingsText.write(current);
+    try {
+      var file = Files.createTempFile("matriarch-settings-", ".yml");
+      Files.writeString(file, text);
+      try {
+        editor.edit(file);
+        var written = SettingsText.read("the edited configuration", Files.readString(file));
+        change(MergePatch.apply(Map.of(), written));
+      } catch (CliFailure failure) {
+        if (!Files.readString(file).equals(text)) {
+          throw keeping(file, failure);
+        }
+        Files.delete(file);
+        throw failure;
+      }
+      Files.delete(file);
+    } catch (IOException failure) {
+      throw new CliFailure("could not edit the temporary file: " + failure);
+    }
+  }
+
+  private static CliFailure keeping(Path file, CliFailure failure) {
+    return new CliFailure(
+        "%s%nYour changes were saved. To apply them, run `matriarch edit-config --replace %s`"
+            .formatted(failure.getMessage(), file));
+  }
+
+  /**
+   * To other settings.
+   *
+   * @throws CliFailure when the operator or the agents do not want them
+   */
+  public void change(Map<String, Object> wanted) {
+    if (!show(wanted)) {
+      return;
+    }
+    if (!dialect.isPatroni()) {
+      SettingsReview.withoutEffect(current, wanted, this::usesEtcd)
+          .forEach(it -> out.println("warning: " + it));
+    }
+    if (!force && !new Prompt(out).confirm("Apply these changes?")) {
+      if (dialect.isPatroni()) {
+        return;
+      }
+      throw new CliFailure("Aborting, nothing was changed");
+    }
+    var reply = agents.configure(wanted, SettingsChange.version(current));
+    switch (reply.status()) {
+      case 200 -> out.println("Configuration changed");
+      case 400 -> throw new CliFailure("the configuration was rejected:\n" + reply.text());
+      default -> throw new CliFailure("%s (status %d)".formatted(reply.text(), reply.status()));
+    }
+  }
+
+  /** Prints the difference; false if there is none. */
+  boolean show(Map<String, Object> wanted) {
+    var differences = LineDiff.of(SettingsText.write(current), SettingsText.write(wanted));
+    if (differences.isEmpty() && !(quiet && dialect.isPatroni())) {
+      out.println("Not changed");
+    }
+    if (!quiet) {
+      differences.forEach(out::println);
+    }
+    return !differences.isEmpty();
+  }
+
+  /** Only an agent whose lease is in etcd has this field. */
+  private boolean usesEtcd() {
+    return agents.cluster().members().stream()
+        .filter(it -> !it.isSilent())
+        .flatMap(it -> agents.status(it.agent()).stream())
+        .anyMatch(it -> it.has("matriarch"));
+  }
+}

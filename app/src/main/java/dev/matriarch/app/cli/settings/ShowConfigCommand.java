@@ -1,0 +1,23 @@
+package dev.matriarch.app.cli.settings;
+
+import dev.matriarch.app.cli.client.ClusterCommand;
+import dev.matriarch.app.cli.client.ClusterName;
+import dev.matriarch.app.cli.client.TargetCluster;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code show-config}: the settings that are equal for all members. */
+@Command(name = "show-config", description = "Show the dynamic configuration.")
+public final class ShowConfigCommand extends ClusterCommand {
+
+  @Mixin private final ClusterName clusterName = new ClusterName();
+
+  @Override
+  public Integer call() {
+    try (var agents = agents()) {
+      out().print(SettingsText.write(TargetCluster.settings(agents, clusterName.scopes())));
+      out().flush();
+    }
+    return 0;
+  }
+}

@@ -1,0 +1,98 @@
+package dev.matriarch.app.cli.sql;
+
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.ClusterReport.Member;
+import dev.matriarch.app.cli.table.Table;
+import dev.matriarch.protocol.model.Endpoint;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.stream.Collectors;
+import org.postgresql.Driver;
+import org.postgresql.PGProperty;
+
+/**
+ * As whom an operator connects to PostgreSQL.
+ *
+ * @param password empty: that of {@code ~/.pgpass}, or none
+ */
+public record SqlLogin(String user, String database, Optional<String> password) {
+  private static final Duration CONNECT = Duration.ofSeconds(5);
+
+  /** What is not given is as for {@code psql}; the password is never part of a command. */
+  public static SqlLogin of(
+      Optional<String> user,
+      Optional<String> database,
+      Optional<String> password,
+      Map<String, String> environment) {
+    var who =
+        user.or(() -> in(environment, "PGUSER"))
+            .orElseGet(() -> System.getProperty("user.name", "postgres"));
+    return new SqlLogin(
+        who,
+        database.or(() -> in(environment, "PGDATABASE")).orElse(who),
+        password.or(() -> in(environment, "PGPASSWORD")));
+  }
+
+  private static Optional<String> in(Map<String, String> environment, String name) {
+    return Optional.ofNullable(environment.get(name)).filter(it -> !it.isEmpty());
+  }
+
+  /**
+   * Runs SQL on the first member that answers and has the role.
+   *
+   * @param role {@code primary}, {@code secondary} or {@code any}
+   * @return the rows of the last statement that has any; empty: none has
+   * @throws CliFailure with what PostgreSQL says
+   */
+  public Optional<Table> run(List<Member> members, String role, String sql) {
+    try (var connection = connect(members, role);
+        var statement = connection.createStatement()) {
+      statement.setEscapeProcessing(false);
+      var rows = Optional.<Table>empty();
+      var hasRows = statement.execute(sql);
+      while (hasRows || statement.getUpdateCount() >= 0) {
+        if (hasRows) {
+          rows = Optional.of(Rows.read(statement.getResultSet()));
+        }
+        hasRows = statement.getMoreResults();
+      }
+      return rows;
+    } catch (SQLException failure) {
+      throw new CliFailure(failure.getMessage() + hint(failure), failure);
+    }
+  }
+
+  private Connection connect(List<Member> members, String role) throws SQLException {
+    var servers =
+        members.stream()
+            .map(it -> new Endpoint(it.text("host"), it.json().path("port").asInt()).format())
+            .collect(Collectors.joining(","));
+    var properties = new Properties();
+    PGProperty.USER.set(properties, user);
+    password.ifPresent(it -> PGProperty.PASSWORD.set(properties, it));
+    PGProperty.TARGET_SERVER_TYPE.set(properties, role);
+    PGProperty.CONNECT_TIMEOUT.set(properties, Math.toIntExact(CONNECT.toSeconds()));
+    PGProperty.APPLICATION_NAME.set(properties, "matriarch query");
+    var name = URLEncoder.encode(database, StandardCharsets.UTF_8);
+    var connection =
+        new Driver().connect("jdbc:postgresql://%s/%s".formatted(servers, name), properties);
+    if (connection == null) {
+      throw new SQLException("could not connect to " + servers);
+    }
+    return connection;
+  }
+
+  private String hint(SQLException failure) {
+    var message = String.valueOf(failure.getMessage());
+    return password.isEmpty() && message.contains("password")
+        ? "\nUse --password to be prompted for the password, or put it in PGPASSWORD or ~/.pgpass."
+        : "";
+  }
+}

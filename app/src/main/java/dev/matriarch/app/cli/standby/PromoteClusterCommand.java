@@ -1,0 +1,48 @@
+package dev.matriarch.app.cli.standby;
+
+import dev.matriarch.app.cli.client.ChangeCommand;
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.ClusterName;
+import dev.matriarch.app.cli.client.Consent;
+import dev.matriarch.protocol.model.StandbyCluster;
+import java.util.Map;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code promote-cluster}: gives a standby cluster its own primary. */
+@Command(
+    name = "promote-cluster",
+    description =
+        "Promote a standby cluster: leave the source, and accept writes. The source is not"
+            + " stopped.",
+    mixinStandardHelpOptions = true)
+public final class PromoteClusterCommand extends ChangeCommand {
+  @Mixin private final ClusterName clusterName = new ClusterName();
+  @Mixin private final Consent consent = new Consent();
+
+  @Override
+  public Integer call() {
+    try (var agents = agents()) {
+      var change = new ClusterRoleChange(agents, clusterName.scopes(), out());
+      var settings = change.settings();
+      if (!StandbyCluster.isIn(settings)) {
+        throw new CliFailure("the cluster is not a standby cluster");
+      }
+      var leader = change.leader();
+      var source = agents.post(Optional.of(leader.agent()), "/check-source", Map.of());
+      out()
+          .println(
+              source.status() == 200
+                  ? source.text()
+                  : "The source was not checked (status %d).".formatted(source.status()));
+      consent.require(
+          "Promote %s to primary?".formatted(leader.name()), "Aborting promotion", out());
+      out()
+          .printf(
+              "Success: the cluster is promoted, and %s is its primary%n",
+              change.apply(settings, Optional.empty()));
+    }
+    return 0;
+  }
+}

@@ -1,0 +1,35 @@
+package dev.matriarch.app.cli.switchover;
+
+import dev.matriarch.app.cli.client.ChangeCommand;
+import dev.matriarch.app.cli.client.ClusterName;
+import dev.matriarch.app.cli.client.Consent;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/**
+ * {@code failover}: a certain member leads, also one that is not synchronous, also without a
+ * leader.
+ */
+@Command(
+    name = "failover",
+    description =
+        "Fail over to a specific member. If the cluster has no leader, commits may be lost.")
+public final class FailoverCommand extends ChangeCommand {
+
+  @Mixin private final Consent consent = new Consent();
+  @Mixin private final ClusterName clusterName = new ClusterName();
+
+  @Option(names = "--candidate", paramLabel = "MEMBER", description = "The member to promote.")
+  private Optional<String> candidate = Optional.empty();
+
+  @Override
+  public Integer call() {
+    try (var agents = agents()) {
+      new SwitchoverDialog(SwitchoverDialog.Action.FAILOVER, agents, dialect(), out(), consent)
+          .run(clusterName.scopes(), Optional.empty(), candidate, _ -> Optional.empty());
+    }
+    return 0;
+  }
+}

@@ -1,0 +1,49 @@
+package dev.matriarch.app.cli.switchover;
+
+import dev.matriarch.app.cli.client.ChangeCommand;
+import dev.matriarch.app.cli.client.ClusterName;
+import dev.matriarch.app.cli.client.ClusterReport;
+import dev.matriarch.app.cli.client.Consent;
+import dev.matriarch.app.cli.client.Later;
+import java.util.Optional;
+import java.util.function.Function;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code switchover}: another member leads, and nothing is lost. */
+@Command(name = "switchover", description = "Switch over to another member without data loss.")
+public final class SwitchoverCommand extends ChangeCommand {
+
+  @Mixin private final Later schedule = new Later();
+  @Mixin private final Consent consent = new Consent();
+  @Mixin private final ClusterName clusterName = new ClusterName();
+
+  @Option(
+      names = {"--leader", "--primary", "--master"},
+      paramLabel = "MEMBER",
+      description = "The current leader.")
+  private Optional<String> leader = Optional.empty();
+
+  @Option(
+      names = "--candidate",
+      paramLabel = "MEMBER",
+      description = "The member to promote (default: the best candidate).")
+  private Optional<String> candidate = Optional.empty();
+
+  @Override
+  public Integer call() {
+    var given = dialect().isPatroni() ? Optional.<String>empty() : schedule.at();
+    var question = "When should the switchover take place (e.g. %s ) ";
+    Function<ClusterReport, Optional<String>> later =
+        cluster ->
+            dialect().isPatroni()
+                ? schedule.asked(question, consent.isForced(), cluster, out())
+                : given;
+    try (var agents = agents()) {
+      new SwitchoverDialog(SwitchoverDialog.Action.SWITCHOVER, agents, dialect(), out(), consent)
+          .run(clusterName.scopes(), leader, candidate, later);
+    }
+    return 0;
+  }
+}

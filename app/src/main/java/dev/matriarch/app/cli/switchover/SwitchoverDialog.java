@@ -1,0 +1,174 @@
+package dev.matriarch.app.cli.switchover;
+
+import dev.matriarch.app.cli.client.AgentClient;
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.ClusterReport;
+import dev.matriarch.app.cli.client.Connection;
+import dev.matriarch.app.cli.client.Consent;
+import dev.matriarch.app.cli.client.Dialect;
+import dev.matriarch.app.cli.client.Prompt;
+import dev.matriarch.app.cli.client.TargetCluster;
+import dev.matriarch.app.cli.table.MemberListing;
+import java.io.PrintWriter;
+import java.net.URI;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * What {@code switchover} and {@code failover} have in common: the questions, the order, and the
+ * members before and after.
+ */
+record SwitchoverDialog(
+    Action action, AgentClient agents, Dialect dialect, PrintWriter out, Consent consent) {
+  private static final DateTimeFormatter TIME =
+      DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSSSS", Locale.ROOT);
+
+  /** Which of the two. */
+  enum Action {
+    SWITCHOVER,
+    FAILOVER;
+
+    @Override
+    public String toString() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  /**
+   * Asks what is missing, has it done, and shows what has become of it.
+   *
+   * @param time gives the time, ISO 8601 with zone; empty: now. It may ask for it.
+   * @throws CliFailure when it is not done
+   */
+  void run(
+      List<String> scopes,
+      Optional<String> leader,
+      Optional<String> candidate,
+      Function<ClusterReport, Optional<String>> time) {
+    var cluster = TargetCluster.cluster(agents, scopes);
+    out.println("Current cluster topology");
+    MemberListing.print(cluster, dialect, out);
+    var leading = cluster.leader();
+    var present = leading.map(ClusterReport.Member::name);
+    var body = new LinkedHashMap<String, String>();
+    if (action == Action.SWITCHOVER) {
+      body.put("leader", leader(cluster, leader, present));
+    }
+    var chosen = candidate(cluster, candidate, present);
+    chosen.ifPresent(it -> body.put("candidate", it));
+    var later = time.apply(cluster);
+    later.ifPresent(it -> body.put("scheduled_at", it));
+    confirm(cluster, present, chosen, later);
+    var executor =
+        leading
+            .or(() -> chosen.flatMap(cluster::member))
+            .map(it -> it.text("api_url"))
+            .filter(url -> !url.isEmpty())
+            .map(Connection::address);
+    if (send(executor, body)) {
+      MemberListing.print(TargetCluster.cluster(agents, scopes), dialect, out);
+    }
+  }
+
+  private boolean send(Optional<URI> executor, Map<String, String> body) {
+    var reply = agents.post(executor, "/" + action, body);
+    if (reply.status() != 200 && reply.status() != 202) {
+      var title = action == Action.SWITCHOVER ? "Switchover" : "Failover";
+      var failure = "%s failed, details: %d, %s".formatted(title, reply.status(), reply.text());
+      if (!dialect.isPatroni()) {
+        throw new CliFailure(failure);
+      }
+      out.println(failure);
+      return false;
+    }
+    out.println(
+        "%s %s".formatted(LocalDateTime.now(ZoneId.systemDefault()).format(TIME), reply.text()));
+    return true;
+  }
+
+  private String leader(ClusterReport cluster, Optional<String> named, Optional<String> present) {
+    if (present.isEmpty()) {
+      throw new CliFailure("This cluster has no leader");
+    }
+    var leader =
+        named.orElseGet(() ->
+            consent.isForced() ? present.get() : new Prompt(out).text("Primary", present.get()));
+    if (!leader.equals(present.get())) {
+      throw new CliFailure(
+          "Member %s is not the leader of cluster %s".formatted(leader, cluster.scope()));
+    }
+    return leader;
+  }
+
+  private Optional<String> candidate(
+      ClusterReport cluster, Optional<String> named, Optional<String> leader) {
+    var names =
+        cluster.members().stream()
+            .filter(it -> !leader.equals(Optional.of(it.name())))
+            .filter(it -> !it.json().path("tags").path("nofailover").asBoolean(false))
+            .map(ClusterReport.Member::name)
+            .sorted()
+            .toList();
+    if (names.isEmpty()) {
+      throw new CliFailure("No candidates found to %s to".formatted(action));
+    }
+    var shown = names.stream().map("'%s'"::formatted).toList();
+    var chosen =
+        named
+            .or(() ->
+                consent.isForced()
+                    ? Optional.empty()
+                    : Optional.of(new Prompt(out).text("Candidate " + shown, "")))
+            .filter(it -> !it.isEmpty());
+    if (chosen.isEmpty() && action == Action.FAILOVER) {
+      throw new CliFailure("Failover could be performed only to a specific candidate");
+    }
+    if (chosen.isPresent() && chosen.equals(leader)) {
+      throw new CliFailure(
+          "Member %s is already the leader of cluster %s".formatted(chosen.get(), cluster.scope()));
+    }
+    if (chosen.filter(it -> !names.contains(it)).isPresent()) {
+      throw new CliFailure(
+          "Member %s does not exist in cluster %s or is tagged as nofailover"
+              .formatted(chosen.get(), cluster.scope()));
+    }
+    return chosen;
+  }
+
+  private void confirm(
+      ClusterReport cluster,
+      Optional<String> leader,
+      Optional<String> candidate,
+      Optional<String> later) {
+
+    if (action == Action.FAILOVER && isAsynchronousBesideOthers(cluster, candidate)) {
+      require(
+          "Are you sure you want to failover to the asynchronous node %s?"
+              .formatted(candidate.orElse("-")));
+    }
+    require(
+        "Are you sure you want to %s cluster %s%s%s?"
+            .formatted(
+                later.isPresent() && dialect.isPatroni() ? "schedule switchover of" : action,
+                cluster.scope(),
+                later.map(" at %s"::formatted).orElse(""),
+                leader.map(", demoting current leader %s"::formatted).orElse("")));
+  }
+
+  private void require(String question) {
+    consent.require(question, "Aborting " + action, out);
+  }
+
+  private static boolean isAsynchronousBesideOthers(
+      ClusterReport cluster, Optional<String> candidate) {
+    return cluster.members().stream().anyMatch(ClusterReport.Member::isSynchronous)
+        && candidate.flatMap(cluster::member).filter(ClusterReport.Member::isSynchronous).isEmpty();
+  }
+}

@@ -1,0 +1,118 @@
+package dev.matriarch.app.cli.top;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.matriarch.app.cli.client.AgentClient;
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.Connection;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+
+/** The newest picture of a cluster, of whichever member sends one. */
+final class LiveCluster implements AutoCloseable {
+  /** An agent tells something each second. */
+  private static final Duration SILENCE_MAX = Duration.ofSeconds(3);
+
+  private static final Duration BETWEEN_TRIES = Duration.ofMillis(300);
+  private static final String DATA = "data: ";
+  private static final ObjectMapper JSON = new ObjectMapper();
+
+  /**
+   * What is known.
+   *
+   * @param trouble why there is nothing newer
+   */
+  record Seen(Optional<JsonNode> picture, Optional<String> trouble) {}
+
+  private final AgentClient agents;
+  private final Thread reader = Thread.ofVirtual().name("events").unstarted(this::follow);
+  private volatile Seen seen = new Seen(Optional.empty(), Optional.empty());
+  private volatile long heardNanos = System.nanoTime();
+  private volatile boolean closed;
+
+  LiveCluster(AgentClient agents) {
+    this.agents = agents;
+  }
+
+  /**
+   * Begins, once an agent has answered.
+   *
+   * @throws CliFailure if none does
+   */
+  void start() {
+    var first = agents.events();
+    Thread.ofVirtual().name("first-events").start(() -> read(first, reader::start));
+  }
+
+  Seen seen() {
+    return seen;
+  }
+
+  private void follow() {
+    while (!closed) {
+      try {
+        read(agents.events(), () -> {});
+      } catch (CliFailure nobody) {
+        seen = new Seen(seen.picture(), Optional.of("no member is reachable"));
+        LockSupport.parkNanos(BETWEEN_TRIES.toNanos());
+      }
+    }
+  }
+
+  /** Until the agent ends it, or falls silent. */
+  private void read(Stream<String> events, Runnable then) {
+    heardNanos = System.nanoTime();
+    var over = new AtomicBoolean();
+    Thread.ofVirtual().name("silence").start(() -> endIfSilent(events, over));
+    try (events) {
+      events.forEach(this::take);
+    } catch (UncheckedIOException lost) {
+      seen = new Seen(seen.picture(), Optional.of("connecting to another member"));
+    } finally {
+      over.set(true);
+      then.run();
+    }
+  }
+
+  private void endIfSilent(Stream<String> events, AtomicBoolean over) {
+    while (!over.get()) {
+      if (closed || System.nanoTime() - heardNanos > SILENCE_MAX.toNanos()) {
+        events.close();
+        return;
+      }
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(200));
+    }
+  }
+
+  private void take(String line) {
+    heardNanos = System.nanoTime();
+    if (!line.startsWith(DATA)) {
+      return;
+    }
+    try {
+      var picture = JSON.readTree(line.substring(DATA.length()));
+      for (var member : picture.path("cluster").path("members")) {
+        if (member.has("api_url")) {
+          agents.learn(Connection.address(member.path("api_url").asText()));
+        }
+      }
+      seen = new Seen(Optional.of(picture), Optional.empty());
+    } catch (JsonProcessingException e) {
+      seen =
+          new Seen(
+              seen.picture(),
+              Optional.of("the response is not valid JSON; check the agent's address"));
+    }
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+  }
+}

@@ -1,0 +1,135 @@
+package dev.matriarch.app.cli.top;
+
+import com.fasterxml.jackson.core.type.TypeReference;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.matriarch.app.cli.client.AgentClient;
+import dev.matriarch.app.cli.client.AgentClient.Reply;
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.Connection;
+import dev.matriarch.app.cli.client.TargetCluster;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** What the keys order. Each order is asked about once more before it is sent. */
+final class TopOrders {
+  private static final Duration PATIENCE = Duration.ofMinutes(10);
+
+  private record Order(String question, Supplier<Reply> send) {}
+
+  private final AgentClient agents;
+  private Optional<Order> asked = Optional.empty();
+  private volatile Optional<String> outcome = Optional.empty();
+  private volatile boolean working;
+
+  /**
+   * Has asked for nothing yet.
+   *
+   * @param agents used by one thread at a time, and by nobody else
+   */
+  TopOrders(AgentClient agents) {
+    this.agents = agents;
+  }
+
+  /** The question that is open, or what has become of the last order. */
+  Optional<String> shown() {
+    return asked.map(it -> it.question() + " [y/N]").or(() -> outcome);
+  }
+
+  /** Takes a key; one that means nothing here takes the last message away. */
+  void press(char key, JsonNode picture, String member) {
+    if (working) {
+      return;
+    }
+    if (asked.isPresent()) {
+      var order = asked.get();
+      asked = Optional.empty();
+      outcome = Optional.empty();
+      if (key == 'y' || key == 'Y') {
+        working = true;
+        outcome = Optional.of("in progress …");
+        Thread.ofVirtual()
+            .name("order")
+            .start(() -> {
+              outcome = Optional.of(sent(order));
+              working = false;
+            });
+      }
+      return;
+    }
+    outcome = Optional.empty();
+    asked =
+        switch (key) {
+          case 'l' -> lead(picture, member);
+          case 'r' ->
+              Optional.of(
+                  new Order(
+                      "Restart PostgreSQL on %s?".formatted(member),
+                      () -> toMember(picture, member, "/restart")));
+          case 'c' ->
+              Optional.of(
+                  new Order(
+                      "Reinitialize %s from the leader?".formatted(member),
+                      () -> toMember(picture, member, "/reinitialize")));
+          case 'p' -> Optional.of(pause(picture));
+          default -> Optional.empty();
+        };
+  }
+
+  private String sent(Order order) {
+    try {
+      var _ = agents.cluster(); // whoever answers is the one who gets it
+      var reply = order.send().get();
+      return reply.status() < 300
+          ? "done: " + reply.text().lines().findFirst().orElse("")
+          : "rejected: %s (status %d)".formatted(reply.text(), reply.status());
+    } catch (CliFailure failure) {
+      return String.valueOf(failure.getMessage());
+    }
+  }
+
+  private Optional<Order> lead(JsonNode picture, String member) {
+    var leader = picture.path("lease").path("holder").asText();
+    if (leader.isEmpty() || leader.equals(member)) {
+      outcome = Optional.of("select a standby with ↑ and ↓ first");
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Order(
+            "Switch over to %s, demoting %s?".formatted(member, leader),
+            () ->
+                agents.post(
+                    Optional.empty(),
+                    "/switchover",
+                    Map.of("leader", leader, "candidate", member))));
+  }
+
+  private Reply toMember(JsonNode picture, String member, String path) {
+    for (var it : picture.path("cluster").path("members")) {
+      if (it.path("name").asText().equals(member) && it.has("api_url")) {
+        return agents.post(
+            Connection.address(it.path("api_url").asText()), path, Map.of(), PATIENCE);
+      }
+    }
+    throw new CliFailure("the REST API address of %s is unknown".formatted(member));
+  }
+
+  private Order pause(JsonNode picture) {
+    var isPaused = picture.path("cluster").path("pause").asBoolean();
+    return new Order(
+        isPaused ? "Resume the cluster?" : "Pause the cluster? This disables automatic failover.",
+        () -> {
+          var settings =
+              new ObjectMapper()
+                  .convertValue(
+                      picture.path("settings"), new TypeReference<Map<String, Object>>() {});
+          var wanted = TargetCluster.withPause(settings, !isPaused);
+          var reply = agents.configure(wanted, picture.path("settings_version").asText());
+          return reply.status() == 200
+              ? new Reply(200, isPaused ? "the cluster is resumed" : "the cluster is paused")
+              : reply;
+        });
+  }
+}

@@ -1,0 +1,255 @@
+package dev.matriarch.app.cli.top;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.matriarch.protocol.model.Endpoint;
+import dev.matriarch.protocol.status.DisplayText;
+import java.time.DateTimeException;
+import java.time.OffsetDateTime;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.StreamSupport;
+
+/** The lines of the screen. What matters most comes first, so that a small one still has it. */
+final class TopScreen {
+  private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("HH:mm:ss");
+  private static final String PLAIN = "\033[0m";
+  private static final String BOLD = "\033[1m";
+  private static final String GREEN = "\033[32m";
+  private static final String YELLOW = "\033[33m";
+  private static final String RED = "\033[31m";
+  private static final String FAINT = "\033[2m";
+  private static final String REVERSED = "\033[7m";
+  private static final String INDENT = "  ";
+  private static final int BAR = 20;
+  private static final int FAILOVERS_SHOWN = 3;
+
+  private final List<String> lines = new ArrayList<>();
+  private final Terminal.Size size;
+
+  private TopScreen(Terminal.Size size) {
+    this.size = size;
+  }
+
+  /**
+   * Draws a picture.
+   *
+   * @param trouble why it is old, if it is
+   * @param chosen the name of the member that orders are for
+   * @param below a question, or what has become of an order; empty: what the keys do
+   */
+  static List<String> lines(
+      JsonNode picture,
+      Optional<String> trouble,
+      String chosen,
+      Optional<String> below,
+      Terminal.Size size) {
+    var screen = new TopScreen(size);
+    if (picture.isMissingNode()) {
+      screen.addWrapped("", trouble.orElse("connecting to the agents …"));
+      return screen.withFoot(below);
+    }
+    screen.wellbeing(picture, trouble);
+    screen.members(picture, chosen);
+    screen.failovers(picture.path("failovers"));
+    screen.happened(picture.path("happened"));
+    return screen.withFoot(below);
+  }
+
+  private void wellbeing(JsonNode picture, Optional<String> trouble) {
+    var wellbeing = picture.path("wellbeing");
+    var color = color(wellbeing.path("weight").asText());
+    var from = trouble.orElse("live from " + picture.path("seen_by").asText());
+    addWrapped(
+        trouble.isPresent() ? RED : color + BOLD,
+        "%s: %s (%s)"
+            .formatted(
+                picture.path("cluster").path("scope").asText(),
+                wellbeing.path("headline").asText(),
+                from));
+    var forecast = picture.path("cluster").path("if_leader_lost").path("text").asText();
+    if (!forecast.isEmpty()) {
+      addWrapped("", forecast);
+    }
+    for (var member : picture.at("/cluster/members")) {
+      if (member.path("backup").has("text")) {
+        addWrapped("", member.at("/backup/text").asText());
+      }
+    }
+    for (var it : wellbeing.path("concerns")) {
+      if (!it.path("text").asText().equals(forecast)) {
+        addWrapped(
+            color(it.path("weight").asText()),
+            "! %s. %s".formatted(it.path("text").asText(), it.path("advice").asText()));
+      }
+    }
+  }
+
+  private static String color(String weight) {
+    return switch (weight) {
+      case "alarm" -> RED;
+      case "warning" -> YELLOW;
+      default -> GREEN;
+    };
+  }
+
+  private void members(JsonNode picture, String chosen) {
+    var members = elements(picture.path("cluster").path("members"));
+    var width = members.stream().mapToInt(it -> it.path("name").asText().length()).max().orElse(0);
+    var form = "%-" + Math.max(width, "MEMBER".length()) + "s  %-19s %-18s %4s %10s  %s";
+    add("", "");
+    add(FAINT, form.formatted("MEMBER", "ROLE", "STATE", "TL", "LAG", "ADDRESS"));
+    for (var it : members) {
+      var name = it.path("name").asText();
+      var isChosen = name.equals(chosen);
+      add(
+          (isChosen ? REVERSED : "") + (it.path("role").asText().endsWith("leader") ? BOLD : ""),
+          form.formatted(
+              name,
+              it.path("role").asText().replace('_', ' '),
+              DisplayText.memberState(it.path("state").asText()),
+              it.path("timeline").asText(),
+              it.path("receive_lag").isNumber() ? bytes(it.path("receive_lag").asLong()) : "",
+              it.has("port")
+                  ? new Endpoint(it.path("host").asText(), it.path("port").asInt()).format()
+                  : ""));
+      if (it.has("progress")) {
+        progress(it.path("progress"));
+      }
+    }
+  }
+
+  private void progress(JsonNode work) {
+    var percent = work.path("percent").asInt();
+    var done = percent * BAR / 100;
+    var amount =
+        work.has("percent")
+            ? "[%s%s] %d %%, %s of %s"
+                .formatted(
+                    "#".repeat(done),
+                    "-".repeat(BAR - done),
+                    percent,
+                    bytes(work.path("copied_bytes").asLong()),
+                    bytes(work.path("total_bytes").asLong()))
+            : "starting";
+    addWrapped(
+        "",
+        "  from %s: %s; %s"
+            .formatted(work.path("from").asText(), amount, work.path("because").asText()));
+  }
+
+  private void failovers(JsonNode all) {
+    var last = elements(all).reversed();
+    if (last.isEmpty()) {
+      return;
+    }
+    add("", "");
+    add(FAINT, "FAILOVERS (phases in ms)");
+    for (var it : last.subList(0, Math.min(FAILOVERS_SHOWN, last.size()))) {
+      var took =
+          it.has("until_writable_ms")
+              ? " after %d ms".formatted(it.path("until_writable_ms").asLong())
+              : "";
+      var phases =
+          it.path("phases_ms").properties().stream()
+              .map(phase -> DisplayText.phase(phase.getKey()) + " " + phase.getValue().asText())
+              .collect(Collectors.joining(", "));
+      add(
+          "",
+          "%s  %s took over from %s%s: %s"
+              .formatted(
+                  time(it.path("at").asText()),
+                  it.path("to").asText(),
+                  it.path("from").asText(),
+                  took,
+                  DisplayText.cause(it.path("cause").asText())));
+      if (!phases.isEmpty()) {
+        add(FAINT, "          " + phases);
+      }
+    }
+  }
+
+  private void happened(JsonNode all) {
+    var newest = elements(all).reversed();
+    if (!newest.isEmpty()) {
+      add("", "");
+      add(FAINT, "EVENTS");
+      newest.forEach(it -> add("", time(it.path("at").asText()) + "  " + it.path("text").asText()));
+    }
+  }
+
+  private static String time(String at) {
+    try {
+      return OffsetDateTime.parse(at).atZoneSameInstant(ZoneId.systemDefault()).format(TIME);
+    } catch (DateTimeException unknown) {
+      return "        ";
+    }
+  }
+
+  private static String bytes(long number) {
+    var units = List.of("B", "kB", "MB", "GB", "TB");
+    var unit = 0;
+    double value = number;
+    while (value >= 1024 && unit < units.size() - 1) {
+      value /= 1024;
+      unit++;
+    }
+    return String.format(Locale.ROOT, unit == 0 ? "%.0f %s" : "%.1f %s", value, units.get(unit));
+  }
+
+  private static List<JsonNode> elements(JsonNode array) {
+    return StreamSupport.stream(array.spliterator(), false).toList();
+  }
+
+  /** Cut to the width; what users wrote must not steer the terminal. */
+  private void add(String style, String text) {
+    lines.add(styled(style, text));
+  }
+
+  private void addWrapped(String style, String text) {
+    lines.addAll(wrapped(style, text));
+  }
+
+  /** Broken at blanks; further lines are indented. */
+  private List<String> wrapped(String style, String text) {
+    var parts = new ArrayList<String>();
+    var rest = text.replaceAll("\\p{Cntrl}", " ");
+    while (rest.length() > size.columns()) {
+      var blank = rest.lastIndexOf(' ', size.columns());
+      if (blank <= INDENT.length()) {
+        break;
+      }
+      parts.add(styled(style, rest.substring(0, blank)));
+      rest = INDENT + rest.substring(blank).stripLeading();
+    }
+    parts.add(styled(style, rest));
+    return parts;
+  }
+
+  private String styled(String style, String text) {
+    var plain = text.replaceAll("\\p{Cntrl}", " ");
+    var shown =
+        plain.codePointCount(0, plain.length()) > size.columns()
+            ? plain.substring(0, plain.offsetByCodePoints(0, size.columns() - 1)) + "…"
+            : plain;
+    return style.isEmpty() ? shown : style + shown + PLAIN;
+  }
+
+  private List<String> withFoot(Optional<String> below) {
+    var style = below.isPresent() ? BOLD : FAINT;
+    var text =
+        below.orElse("↑↓ select  l switch over  r restart  c reinitialize  p pause/resume  q quit");
+    var wrapped = wrapped(style, text);
+    var foot = wrapped.size() <= size.rows() / 2 ? wrapped : List.of(styled(style, text));
+    var room = Math.max(0, size.rows() - foot.size());
+    var all = new ArrayList<>(lines.subList(0, Math.min(room, lines.size())));
+    IntStream.range(all.size(), room).forEach(_ -> all.add(""));
+    all.addAll(foot);
+    return all;
+  }
+}

@@ -1,0 +1,113 @@
+package dev.matriarch.app.demo;
+
+import dev.matriarch.app.cli.client.ClusterReport;
+import dev.matriarch.app.cli.client.ClusterReport.Member;
+import dev.matriarch.app.cli.table.TextTable;
+import dev.matriarch.app.cli.table.TextTable.Align;
+import dev.matriarch.app.cli.table.TextTable.Column;
+import dev.matriarch.app.demo.DemoCluster.DemoNode;
+import dev.matriarch.protocol.status.DisplayText;
+import java.net.URI;
+import java.util.List;
+import java.util.Optional;
+
+/** The text of the demo's screen: the members now, and what to try. Fits 80 columns, 24 lines. */
+final class DemoScreen {
+  private static final List<Column> COLUMNS =
+      List.of(
+          new Column("Member", Align.LEFT),
+          new Column("Role", Align.LEFT),
+          new Column("State", Align.LEFT),
+          new Column("TL", Align.RIGHT),
+          new Column("Lag", Align.RIGHT),
+          new Column("PostgreSQL", Align.RIGHT),
+          new Column("REST", Align.RIGHT));
+
+  private DemoScreen() {}
+
+  /**
+   * @param report absent while no agent answers
+   */
+  static String render(DemoCluster cluster, Optional<ClusterReport> report) {
+    var title = report.map(it -> " Matriarch demo: " + it.scope() + " ").orElse(" Matriarch demo ");
+    var rows =
+        cluster.nodes().stream()
+            .map(node -> row(node, report.flatMap(it -> member(it, node))))
+            .toList();
+    return new TextTable(title, COLUMNS, rows).render() + "\n" + advice(cluster, report);
+  }
+
+  private static Optional<Member> member(ClusterReport report, DemoNode node) {
+    return report.members().stream()
+        .filter(member -> member.name().equals(node.name()))
+        .findFirst();
+  }
+
+  private static List<String> row(DemoNode node, Optional<Member> member) {
+    return List.of(
+        node.name(),
+        member.map(Member::role).orElse(""),
+        member.map(it -> DisplayText.memberState(it.state())).orElse("unreachable"),
+        member.map(it -> it.text("timeline")).orElse(""),
+        member.map(DemoScreen::lag).orElse(""),
+        Integer.toString(node.postgresPort()),
+        Integer.toString(node.restPort()));
+  }
+
+  private static String lag(Member member) {
+    var lagBytes = member.json().path("lag");
+    return lagBytes.isNumber() ? lagBytes.asLong() + " B" : lagBytes.asText("");
+  }
+
+  /** Names the leader of this moment in the command that kills it. */
+  private static String advice(DemoCluster cluster, Optional<ClusterReport> report) {
+    var leader =
+        report
+            .flatMap(it -> it.members().stream().filter(Member::leads).findFirst())
+            .map(Member::name)
+            .orElse(cluster.nodes().getFirst().name());
+    var directory = cluster.directory();
+    var page = page(cluster, report);
+    return """
+
+    Web UI: %s
+    Try this in another terminal:
+      cd %s
+      %-16s # the primary, through HAProxy; -p %d: a replica
+      %-16s # kill -9 the leader: agent, guardian and PostgreSQL
+      %-16s # start it again
+      %-16s # monitor and control the cluster in the terminal
+    %sLogs: %s/*.log
+    Ctrl-C stops everything; the data is kept.\
+    """
+        .formatted(
+            page,
+            directory,
+            "./psql",
+            cluster.replicaPort(),
+            "./crash " + leader,
+            "./start " + leader,
+            "./matriarch top",
+            cluster.pgBouncerPort().map(DemoScreen::pgBouncerAdvice).orElse(""),
+            directory);
+  }
+
+  private static String pgBouncerAdvice(int port) {
+    return """
+    A switchover without a failed transaction, through PgBouncer on port %d:
+      ./pgbench &      # 30 s of load; the first run creates its tables
+      ./matriarch switchover --force   # once pgbench shows its progress
+    """
+        .formatted(port);
+  }
+
+  /** Of a member that runs: the page goes on by itself when it does not any more. */
+  private static URI page(DemoCluster cluster, Optional<ClusterReport> report) {
+    return cluster.nodes().stream()
+        .filter(it -> report.flatMap(all -> member(all, it)).filter(Member::isSilent).isEmpty())
+        .findFirst()
+        .orElse(cluster.nodes().getFirst())
+        .rest()
+        .resolve("/ui");
+  }
+}

@@ -1,0 +1,77 @@
+package dev.matriarch.app.doctor;
+
+import static dev.matriarch.app.doctor.Check.CERTIFICATES;
+
+import dev.matriarch.app.tls.Credentials;
+import dev.matriarch.app.tls.Expiry;
+import dev.matriarch.config.settings.AgentSettings;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Whether the certificate files are valid. An open connection hides an invalid certificate until it
+ * breaks.
+ */
+public final class CertificateChecks {
+  private CertificateChecks() {}
+
+  static List<Finding> expiry(Optional<Credentials> tls, AgentSettings settings, Instant now) {
+    var findings =
+        Stream.of(
+                tls.stream().flatMap(it -> it.expiries().stream()),
+                Expiry.of(settings.restApi()).stream(),
+                Expiry.served(settings).stream())
+            .flatMap(it -> it)
+            .map(it -> expiry(it, now))
+            .toList();
+    return findings.isEmpty() ? List.of(CERTIFICATES.ok("no certificate is configured")) : findings;
+  }
+
+  private static Finding expiry(Expiry expiry, Instant now) {
+    var subject =
+        "%s in %s".formatted(expiry.certificate().getSubjectX500Principal(), expiry.key());
+    var hint = "Replace it and run `matriarch reload`: see production/tls.md in the manual.";
+    if (expiry.at().isBefore(now)) {
+      return CERTIFICATES.error("%s expired at %s".formatted(subject, expiry.at()), hint);
+    }
+    var text = "%s expires at %s".formatted(subject, expiry.at());
+    return expiry.isDue(now) ? CERTIFICATES.warning(text, hint) : CERTIFICATES.ok(text);
+  }
+
+  /** Whether the agents would accept each other with the files that they have, by member. */
+  public static List<Finding> betweenAgents(Map<String, MemberReport.Tls> members) {
+    var findings = new ArrayList<Finding>();
+    var with = members.keySet().stream().filter(it -> has(members, it)).toList();
+    if (!with.isEmpty() && with.size() < members.size()) {
+      findings.add(
+          CERTIFICATES.error(
+              "cluster.tls is configured on %s only".formatted(String.join(", ", with)),
+              "Configure it on all members or on none, then run `matriarch apply-tls`."));
+    }
+    members.forEach((name, own) ->
+        members.forEach((otherName, other) ->
+            own.files()
+                .flatMap(files -> other.files().flatMap(files::refusalOf))
+                .map(why ->
+                    CERTIFICATES
+                        .error(
+                            "cluster.tls of %s rejects the certificate of %s: %s"
+                                .formatted(name, otherName, why),
+                            "Replace the certificate, or correct cluster.tls.cafile or"
+                                + " cluster.tls.names of %s.".formatted(name))
+                        .about(otherName))
+                .ifPresent(findings::add)));
+    if (findings.isEmpty() && with.size() > 1) {
+      findings.add(CERTIFICATES.ok(String.join(", ", with) + " accept each other's certificates"));
+    }
+    return findings;
+  }
+
+  private static boolean has(Map<String, MemberReport.Tls> members, String name) {
+    return Optional.ofNullable(members.get(name)).flatMap(MemberReport.Tls::files).isPresent();
+  }
+}

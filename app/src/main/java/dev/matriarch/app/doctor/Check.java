@@ -1,0 +1,48 @@
+package dev.matriarch.app.doctor;
+
+import dev.matriarch.app.doctor.Finding.Status;
+import java.util.Locale;
+
+/** What a finding is about. Scripts rely on the names. */
+public enum Check {
+  CONFIGURATION,
+  PORTS,
+  LOGINS,
+  VERSIONS,
+  CERTIFICATES,
+  DIRECTORIES,
+  SERVICES,
+  PRIORITY,
+  WATCHDOG,
+  VIRTUAL_IP,
+  ARCHIVE,
+  PGBOUNCER,
+  RESTART,
+  AGENT,
+  CLUSTER,
+  TAKEOVER;
+
+  public Finding ok(String text) {
+    return found(Status.OK, text, "");
+  }
+
+  public Finding note(String text, String hint) {
+    return found(Status.NOTE, text, hint);
+  }
+
+  public Finding unknown(String text, String hint) {
+    return found(Status.UNKNOWN, text, hint);
+  }
+
+  public Finding warning(String text, String hint) {
+    return found(Status.WARNING, text, hint);
+  }
+
+  public Finding error(String text, String hint) {
+    return found(Status.ERROR, text, hint);
+  }
+
+  Finding found(Status status, String text, String hint) {
+    return new Finding("", name().toLowerCase(Locale.ROOT), status, text, hint);
+  }
+}

@@ -1,0 +1,151 @@
+package dev.matriarch.app.doctor;
+
+import static dev.matriarch.app.doctor.Check.TAKEOVER;
+import static dev.matriarch.app.doctor.Check.VERSIONS;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.ClusterReport.Member;
+import dev.matriarch.app.doctor.Finding.Status;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+
+/** The checks that compare members, and those that the agents make all the time. */
+public final class ClusterChecks {
+  private static final String SEE_EXPLAIN = "See `matriarch explain` and the agent's log.";
+
+  private ClusterChecks() {}
+
+  /** The versions and certificates of these members against each other. */
+  public static List<Finding> compare(Map<String, MemberReport> reports) {
+    var postgres = new TreeMap<String, String>();
+    var tls = new TreeMap<String, MemberReport.Tls>();
+    reports.forEach((name, report) -> {
+      report.postgres().ifPresent(it -> postgres.put(name, it));
+      report.tls().ifPresent(it -> tls.put(name, it));
+    });
+    var findings = new ArrayList<>(CertificateChecks.betweenAgents(tls));
+    if (differ(postgres, it -> it.replaceFirst("\\..*", ""))) {
+      findings.add(
+          VERSIONS.error(
+              "the major versions of PostgreSQL differ: " + listed(postgres),
+              "Replication needs the same major version. Install it, or set postgresql.bin_dir."));
+    } else if (differ(postgres, it -> it)) {
+      findings.add(
+          VERSIONS.warning(
+              "the minor versions of PostgreSQL differ: " + listed(postgres),
+              "Install the same version everywhere, then run `matriarch restart --rolling`."));
+    }
+    return findings;
+  }
+
+  /**
+   * Of a running cluster.
+   *
+   * @param checkedLocally the member that the command has checked in place of its agent
+   */
+  public static List<Finding> of(MemberAgents agents, Optional<String> checkedLocally) {
+    var findings = new ArrayList<Finding>();
+    agents.missing().stream()
+        .filter(it -> !checkedLocally.equals(Optional.of(it)))
+        .map(it ->
+            Check.AGENT
+                .unknown(
+                    "the host was not checked: its REST API is unreachable",
+                    "Run `matriarch doctor` on that host.")
+                .about(it))
+        .forEach(findings::add);
+    var versions = new TreeMap<String, String>();
+    agents
+        .answering()
+        .forEach(it -> versions.put(it.name(), it.status().at("/patroni/version").asText()));
+    findings.add(
+        differ(versions, it -> it)
+            ? VERSIONS.warning(
+                "the versions of the agents differ: " + listed(versions),
+                "Install the same version everywhere, then run `matriarch restart-agent`.")
+            : VERSIONS.ok("the agents have the same version: " + listed(versions)));
+    try {
+      var explanation = agents.client().explanation();
+      agents.cluster().members().stream()
+          .filter(it -> !it.leads() && !it.isWitness())
+          .filter(it -> !checkedLocally.equals(Optional.of(it.name())))
+          .forEach(it -> findings.add(takeover(it, explanation).about(it.name())));
+    } catch (CliFailure e) {
+      findings.add(
+          TAKEOVER.unknown(
+              "the standbys were not checked: " + e.getMessage(), "Run the command again."));
+    }
+    return findings;
+  }
+
+  /** The verdict includes the member's failover rehearsal. */
+  private static Finding takeover(Member member, JsonNode explanation) {
+    var verdict =
+        explanation
+            .path("members")
+            .valueStream()
+            .filter(it -> it.path("name").asText().equals(member.name()))
+            .findFirst()
+            .flatMap(it -> it.optional("candidate"));
+    if (verdict.isEmpty()) {
+      return TAKEOVER.unknown(
+          "the queried agent does not report failover candidates", "Upgrade the agents.");
+    }
+    var because = verdict.get().path("because").asText();
+    if (verdict.get().path("holds").asBoolean()) {
+      return TAKEOVER.ok("is a failover candidate: " + because);
+    }
+    var tags = member.json().path("tags");
+    var isExcluded =
+        tags.path("nofailover").asBoolean() || tags.path("failover_priority").asInt(1) <= 0;
+    return isExcluded
+        ? TAKEOVER.note(
+            "is not a failover candidate: " + because, "Change its tags unless that is intended.")
+        : TAKEOVER.warning("is not a failover candidate: " + because, SEE_EXPLAIN);
+  }
+
+  /**
+   * What one agent would show in the web UI.
+   *
+   * @param wellbeing that part of its overview
+   */
+  public static List<Finding> concerns(JsonNode wellbeing) {
+    var findings =
+        wellbeing
+            .path("concerns")
+            .valueStream()
+            .map(it ->
+                Check.CLUSTER
+                    .found(
+                        status(it.path("weight").asText()),
+                        it.path("text").asText(),
+                        it.path("advice").asText(SEE_EXPLAIN))
+                    .about(it.path("member").asText()))
+            .toList();
+    return findings.isEmpty() ? List.of(Check.CLUSTER.ok("the cluster is healthy")) : findings;
+  }
+
+  private static Status status(String weight) {
+    return switch (weight) {
+      case "alarm" -> Status.ERROR;
+      case "warning" -> Status.WARNING;
+      default -> Status.NOTE;
+    };
+  }
+
+  private static boolean differ(Map<String, String> versions, UnaryOperator<String> part) {
+    return versions.values().stream().map(part).distinct().count() > 1;
+  }
+
+  private static String listed(Map<String, String> versions) {
+    return versions.entrySet().stream()
+        .map(it -> it.getKey() + " " + it.getValue())
+        .collect(Collectors.joining(", "));
+  }
+}

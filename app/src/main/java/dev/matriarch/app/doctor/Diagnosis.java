@@ -1,0 +1,100 @@
+package dev.matriarch.app.doctor;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import dev.matriarch.app.cli.table.OutputFormat;
+import dev.matriarch.app.cli.table.Table;
+import dev.matriarch.app.doctor.Finding.Status;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.SequencedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** All findings, as they are printed. */
+public record Diagnosis(List<Finding> findings) {
+  private static final List<String> COLUMNS =
+      List.of("Member", "Check", "Status", "Finding", "Hint");
+
+  /** Several agents report the same about the cluster. */
+  public Diagnosis {
+    findings = findings.stream().distinct().sorted(Comparator.comparing(Finding::member)).toList();
+  }
+
+  /**
+   * For the exit status.
+   *
+   * @param strict whether warnings and checks that could not be made are failures too
+   */
+  public boolean fails(boolean strict) {
+    return count(Status.ERROR) > 0 || (strict && count(Status.WARNING) + count(Status.UNKNOWN) > 0);
+  }
+
+  private long count(Status status) {
+    return findings.stream().filter(it -> it.status() == status).count();
+  }
+
+  /**
+   * Without a line end after the last line.
+   *
+   * @param verbose whether people see each check that passed; programs always do
+   */
+  public String render(OutputFormat format, boolean verbose) {
+    return format == OutputFormat.PRETTY
+        ? text(verbose)
+        : new Table(COLUMNS, findings.stream().map(Diagnosis::row).toList(), true)
+            .render(format, "");
+  }
+
+  private static SequencedMap<String, JsonNode> row(Finding it) {
+    var cells = List.of(it.member(), it.check(), it.status().text(), it.text(), it.hint());
+    var row = new LinkedHashMap<String, JsonNode>();
+    for (var i = 0; i < cells.size(); i++) {
+      row.put(COLUMNS.get(i), TextNode.valueOf(cells.get(i)));
+    }
+    return row;
+  }
+
+  /** Not a table: the findings are too long for a terminal's width. */
+  private String text(boolean verbose) {
+    var lines = new ArrayList<String>();
+    findings.stream()
+        .collect(Collectors.groupingBy(Finding::member, TreeMap::new, Collectors.toList()))
+        .forEach((member, own) -> {
+          lines.add(member.isEmpty() ? "Cluster" : "Member " + member);
+          var passed = passed(own);
+          if (!verbose && !passed.isEmpty()) {
+            lines.add("  ok       " + String.join(", ", passed));
+          }
+          own.stream()
+              .filter(it -> verbose || it.status() != Status.OK)
+              .sorted(Comparator.comparing(Finding::status))
+              .forEach(it -> {
+                lines.add("  %-8s %s: %s".formatted(it.status().text(), it.check(), it.text()));
+                if (!it.hint().isEmpty()) {
+                  lines.add("           Hint: " + it.hint());
+                }
+              });
+        });
+    lines.add(
+        "Errors: %d, warnings: %d, not checked: %d, passed: %d"
+            .formatted(
+                count(Status.ERROR),
+                count(Status.WARNING),
+                count(Status.UNKNOWN),
+                count(Status.OK)));
+    return String.join("\n", lines);
+  }
+
+  /** The checks that have no other result. */
+  private static List<String> passed(List<Finding> findings) {
+    return findings.stream()
+        .map(Finding::check)
+        .distinct()
+        .filter(check ->
+            findings.stream().allMatch(it -> !it.check().equals(check) || it.status() == Status.OK))
+        .toList();
+  }
+}

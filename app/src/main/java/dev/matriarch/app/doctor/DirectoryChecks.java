@@ -1,0 +1,177 @@
+package dev.matriarch.app.doctor;
+
+import static dev.matriarch.app.doctor.Check.DIRECTORIES;
+
+import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.postgres.NonEmpty;
+import dev.matriarch.postgres.data.MoveAside;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** Whether the agent's user can read its files and write to its directories. */
+record DirectoryChecks(AgentSettings settings, Account account) {
+  /** StateDirectory and LogsDirectory of the systemd unit. */
+  private static final List<Path> MADE_BY_SYSTEMD =
+      List.of(Path.of("/var/lib/matriarch"), Path.of("/var/log/matriarch"));
+
+  private static final Set<String> IN_MEMORY = Set.of("tmpfs", "ramfs");
+
+  /** 0700 and 0750: PostgreSQL refuses a data directory with more permissions. */
+  private static final String DATA_MODE = "rwx[r-]-[x-]---";
+
+  List<Finding> run(Optional<Path> configuration) {
+    var findings = new ArrayList<Finding>();
+    var files = new LinkedHashMap<String, Path>();
+    configuration.ifPresent(it -> files.put("the configuration file", it));
+    settings
+        .cluster()
+        .tls()
+        .ifPresent(it -> {
+          files.put("cluster.tls.certfile", it.certFile());
+          files.put("cluster.tls.keyfile", it.keyFile());
+          files.put("cluster.tls.cafile", it.caFile());
+        });
+    settings
+        .restApi()
+        .tls()
+        .ifPresent(it -> {
+          files.put("restapi.certfile", it.certFile());
+          files.put("restapi.keyfile", it.keyFile());
+          it.caFile().ifPresent(ca -> files.put("restapi.cafile", ca));
+        });
+    files.forEach((key, file) -> findings.add(readable(key, file)));
+    findings.add(writable("cluster.data_dir", settings.cluster().dataDir()));
+    durable("cluster.data_dir", settings.cluster().dataDir()).ifPresent(findings::add);
+    settings.log().dir().ifPresent(it -> findings.add(writable("log.dir", it)));
+    settings
+        .postgresql()
+        .ifPresent(it -> {
+          findings.add(data(it.dataDir()));
+          findings.addAll(movedAside(it.dataDir()));
+          durable("postgresql.data_dir", it.dataDir()).ifPresent(findings::add);
+          if (!it.pgpass().startsWith(settings.cluster().dataDir())) {
+            findings.add(writable("the directory of postgresql.pgpass", parent(it.pgpass())));
+          }
+        });
+    return findings;
+  }
+
+  private Finding readable(String key, Path file) {
+    return account.canRead(file)
+        ? DIRECTORIES.ok("%s %s is readable".formatted(key, file))
+        : DIRECTORIES.error(
+            "user %s cannot read %s %s".formatted(account.name(), key, file),
+            "Give that user read access to the file, and search access to the directories above.");
+  }
+
+  private Finding writable(String key, Path directory) {
+    var existing = nearestExisting(directory);
+    if (!Files.isDirectory(existing)) {
+      return DIRECTORIES.error(
+          "%s: %s is not a directory".formatted(key, existing), "Choose another path.");
+    }
+    if (account.canWrite(existing)) {
+      return DIRECTORIES.ok("%s %s is writable".formatted(key, directory));
+    }
+    if (MADE_BY_SYSTEMD.stream().anyMatch(it -> directory.startsWith(it) && Files.notExists(it))) {
+      return DIRECTORIES.note(
+          "%s %s does not exist yet".formatted(key, directory),
+          "The systemd unit creates it. Without systemd, run " + create(directory));
+    }
+    return DIRECTORIES.error(
+        "user %s cannot write to %s %s".formatted(account.name(), key, directory),
+        "Run " + create(directory));
+  }
+
+  private String create(Path directory) {
+    return "`install -d -o %s %s` as root.".formatted(account.name(), directory);
+  }
+
+  private Finding data(Path directory) {
+    var parent = parent(directory);
+    try {
+      if (Files.notExists(parent)) {
+        return DIRECTORIES.error(
+            "%s, the parent of postgresql.data_dir, does not exist".formatted(parent),
+            "Run " + create(parent));
+      }
+      if (Files.isDirectory(directory) && NonEmpty.is(directory)) {
+        if (Files.notExists(directory.resolve("PG_VERSION"))) {
+          return DIRECTORIES.error(
+              "postgresql.data_dir %s is not empty and is not a data directory"
+                  .formatted(directory),
+              "Correct the path, or move its contents away.");
+        }
+        var mode = PosixFilePermissions.toString(Files.getPosixFilePermissions(directory));
+        if (!mode.matches(DATA_MODE)) {
+          return DIRECTORIES.error(
+              "postgresql.data_dir %s has the permissions %s, with which PostgreSQL does not start"
+                  .formatted(directory, mode),
+              "Run `chmod 700 %s`.".formatted(directory));
+        }
+      }
+      return writable("postgresql.data_dir", directory);
+    } catch (IOException e) {
+      return DIRECTORIES.unknown(
+          "could not read postgresql.data_dir: " + e,
+          "Run the command as root or as the agent's user.");
+    }
+  }
+
+  private static List<Finding> movedAside(Path dataDir) {
+    try {
+      return new MoveAside(dataDir)
+          .earlier().stream()
+              .map(it ->
+                  DIRECTORIES.note(
+                      "%s is an old data directory that was moved aside".formatted(it),
+                      "Delete it when you no longer need it."))
+              .toList();
+    } catch (IOException _) {
+      return List.of(); // the check of the data directory reports it
+    }
+  }
+
+  private static Optional<Finding> durable(String key, Path directory) {
+    try {
+      return fileSystemType(nearestExisting(directory).toRealPath())
+          .filter(IN_MEMORY::contains)
+          .map(type ->
+              DIRECTORIES.warning(
+                  "%s %s is on %s, and is lost at a reboot".formatted(key, directory, type),
+                  "Move it to a disk."));
+    } catch (IOException e) {
+      return Optional.of(
+          DIRECTORIES.unknown(
+              "could not determine the file system of %s: %s".formatted(key, e.getMessage()),
+              "Make sure that %s survives a reboot.".formatted(directory)));
+    }
+  }
+
+  /** Of several mounts on one directory the last is visible, but Java's FileStore has the first. */
+  private static Optional<String> fileSystemType(Path real) throws IOException {
+    return new String(Files.readAllBytes(Path.of("/proc/self/mounts")), StandardCharsets.UTF_8)
+        .lines()
+        .map(it -> it.split(" ", -1))
+        .filter(
+            it -> it[1].equals("/") || (real + "/").startsWith(it[1].replace("\\040", " ") + "/"))
+        .reduce((one, later) -> later[1].length() >= one[1].length() ? later : one)
+        .map(it -> it[2]);
+  }
+
+  private static Path parent(Path path) {
+    return Optional.ofNullable(path.toAbsolutePath().getParent()).orElse(path);
+  }
+
+  private static Path nearestExisting(Path path) {
+    return Files.exists(path) ? path : nearestExisting(parent(path));
+  }
+}

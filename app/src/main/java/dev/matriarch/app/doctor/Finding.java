@@ -1,0 +1,68 @@
+package dev.matriarch.app.doctor;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * One result of a check, on one line.
+ *
+ * @param member empty if it is about the whole cluster
+ * @param check a {@link Check}; a newer agent may report others
+ * @param hint what to do; empty if nothing is to be done
+ */
+public record Finding(String member, String check, Status status, String text, String hint) {
+  /** In ascending order of urgency. */
+  public enum Status {
+    OK,
+    NOTE,
+    /** The check could not be made. */
+    UNKNOWN,
+    WARNING,
+    ERROR;
+
+    public String text() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  public Finding {
+    member = oneLine(member);
+    check = oneLine(check);
+    text = oneLine(text);
+    hint = oneLine(hint);
+  }
+
+  /** The texts come from servers and files, and go to terminals and into TSV. */
+  private static String oneLine(String text) {
+    return text.replaceAll("[\\s\\p{Cc}]+", " ").strip();
+  }
+
+  public Finding about(String name) {
+    return new Finding(name, check, status, text, hint);
+  }
+
+  Map<String, String> json() {
+    var json = new LinkedHashMap<String, String>();
+    json.put("member", member);
+    json.put("check", check);
+    json.put("status", status.text());
+    json.put("finding", text);
+    json.put("hint", hint);
+    return json;
+  }
+
+  static Finding parse(JsonNode json) {
+    return new Finding(
+        json.path("member").asText(),
+        json.path("check").asText(),
+        Stream.of(Status.values())
+            .filter(it -> it.text().equals(json.path("status").asText()))
+            .findFirst()
+            .orElse(Status.UNKNOWN),
+        json.path("finding").asText(),
+        json.path("hint").asText());
+  }
+}

@@ -1,0 +1,134 @@
+package dev.matriarch.app.doctor;
+
+import dev.matriarch.app.cli.client.ClusterReport.Member;
+import dev.matriarch.app.tls.Credentials;
+import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.config.settings.PostgresSettings;
+import dev.matriarch.config.settings.WatchdogSettings;
+import dev.matriarch.postgres.guardian.Watchdog;
+import dev.matriarch.postgres.os.Priority;
+import dev.matriarch.postgres.process.PostgresInstallation;
+import dev.matriarch.protocol.settings.DynamicSettings;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The checks of one host, made by its agent or, if that is not running, by the command.
+ *
+ * @param file the configuration file; empty if variables are the configuration
+ * @param tls what the files of {@code cluster.tls} hold
+ * @param members as the cluster reports them; empty if no agent answers
+ */
+public record HostChecks(
+    Optional<Path> file,
+    AgentSettings settings,
+    Optional<Credentials> tls,
+    DynamicSettings dynamic,
+    List<Member> members) {
+  static final String AFTER_START = "Run `matriarch doctor` again after the start.";
+
+  /**
+   * In the agent's process.
+   *
+   * @param usesTls whether the agent was started with {@code cluster.tls}
+   */
+  public MemberReport inAgent(boolean usesTls) {
+    var peers = Peer.of(settings, members);
+    var findings = new ArrayList<>(PortChecks.outgoing(peers));
+    findings.add(priority());
+    return report(findings, peers, Account.OWN, usesTls);
+  }
+
+  /**
+   * While the agent is not running.
+   *
+   * @param listen see {@link PortChecks#beforeStart}
+   */
+  public MemberReport beforeStart(Account account, Duration listen) {
+    var peers = Peer.of(settings, members);
+    var findings = new ArrayList<>(PortChecks.beforeStart(settings, peers, listen));
+    findings.add(
+        Check.PRIORITY.unknown(
+            "the CPU priority was not checked: the agent is not running", AFTER_START));
+    return report(findings, peers, account, false);
+  }
+
+  private MemberReport report(
+      List<Finding> findings, List<Peer> peers, Account account, boolean usesTls) {
+    findings.addAll(CertificateChecks.expiry(tls, settings, Instant.now()));
+    findings.addAll(new DirectoryChecks(settings, account).run(file));
+    findings.addAll(AddressChecks.of(settings.virtualIps(), account));
+    var version = settings.postgresql().flatMap(it -> installation(it, findings));
+    settings
+        .postgresql()
+        .ifPresent(it -> {
+          findings.addAll(LoginChecks.of(it, dynamic, peers));
+          findings.addAll(new ServiceChecks(Path.of("/etc")).run(it));
+          findings.add(watchdog(account));
+          findings.addAll(new ArchiveChecks(account).run(it, dynamic, settings.scope()));
+          findings.addAll(new PgBouncerChecks(settings, members).run(it));
+        });
+    return new MemberReport(
+        findings.stream().map(it -> it.about(settings.name().value())).toList(),
+        version,
+        Optional.of(new MemberReport.Tls(usesTls, tls.map(Credentials::withoutKey))));
+  }
+
+  private static Optional<String> installation(PostgresSettings local, List<Finding> findings) {
+    return switch (new PostgresInstallation(local).find()) {
+      case PostgresInstallation.Search.Found(var tools) -> {
+        var binaries = tools.binaries();
+        findings.add(
+            Check.VERSIONS.ok(
+                "PostgreSQL %s is in %s".formatted(binaries.version(), binaries.directory())));
+        yield Optional.of(binaries.version().toString());
+      }
+      case PostgresInstallation.Search.Missing(var reason) -> {
+        findings.add(Check.VERSIONS.error("the agent cannot run PostgreSQL", reason));
+        yield Optional.empty();
+      }
+    };
+  }
+
+  private static Finding priority() {
+    if (!Priority.isWanted()) {
+      return Check.PRIORITY.note(
+          "the agent runs at normal CPU priority, so an overloaded host can cause a failover",
+          "Unset MATRIARCH_NICE unless that is intended.");
+    }
+    return Priority.refused().isEmpty()
+        ? Check.PRIORITY.ok("the agent has CPU priority, and its memory is locked")
+        : Check.PRIORITY.warning(
+            "could not " + String.join(" or ", Priority.refused()),
+            "Use the shipped systemd unit, or grant the capabilities. An overloaded host can cause"
+                + " a failover.");
+  }
+
+  /** The device is not opened: that would arm it. */
+  private Finding watchdog(Account account) {
+    var watchdog = settings.watchdog();
+    if (watchdog.mode() == WatchdogSettings.Mode.OFF) {
+      return Check.WATCHDOG.ok("watchdog.mode is off");
+    }
+    var device = watchdog.device();
+    var problem =
+        new Watchdog(watchdog)
+            .problem(dynamic.ttl())
+            .or(() ->
+                Optional.of("user %s cannot write to %s".formatted(account.name(), device))
+                    .filter(_ -> !account.canWrite(device)));
+    if (problem.isEmpty()) {
+      return Check.WATCHDOG.ok("%s exists and is writable".formatted(device));
+    }
+    var hint =
+        "Load a driver such as softdog, give the device to the agent's user and check"
+            + " watchdog.safety_margin, or set watchdog.mode to off.";
+    return watchdog.mode() == WatchdogSettings.Mode.REQUIRED
+        ? Check.WATCHDOG.error("this member cannot become the leader: " + problem.get(), hint)
+        : Check.WATCHDOG.note("no watchdog is used: " + problem.get(), hint);
+  }
+}

@@ -1,0 +1,83 @@
+package dev.matriarch.app.doctor;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.matriarch.app.cli.client.AgentClient;
+import dev.matriarch.app.cli.client.ClusterReport;
+import dev.matriarch.app.cli.client.Connection;
+import java.net.URI;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The agents whose REST API answers, including those that the other agents cannot reach.
+ *
+ * @param answering in the order of their names
+ */
+public record MemberAgents(AgentClient client, ClusterReport cluster, List<Agent> answering) {
+  /**
+   * One of them.
+   *
+   * @param status the body of {@code GET /patroni}
+   */
+  public record Agent(String name, URI address, JsonNode status) {
+    public boolean knowsLeader() {
+      return !status.has("cluster_unlocked");
+    }
+  }
+
+  /**
+   * Asks every address that is known.
+   *
+   * @throws dev.matriarch.app.cli.client.CliFailure if no agent answers
+   */
+  public static MemberAgents find(AgentClient client) {
+    var cluster = client.cluster();
+    var addresses = new LinkedHashSet<>(client.addresses());
+    cluster.members().stream()
+        .map(it -> it.text("api_url"))
+        .filter(it -> !it.isEmpty())
+        .forEach(it -> addresses.add(Connection.address(it)));
+    var byName = new TreeMap<String, Agent>();
+    Concurrently.map(addresses, it -> agent(client, cluster.scope(), it))
+        .forEach(found -> found.ifPresent(it -> byName.putIfAbsent(it.name(), it)));
+    // An agent that is cut off has an outdated view, and cannot change the configuration.
+    byName.values().stream()
+        .filter(Agent::knowsLeader)
+        .findFirst()
+        .ifPresent(it -> client.prefer(it.address()));
+    return new MemberAgents(client, client.cluster(), List.copyOf(byName.values()));
+  }
+
+  private static Optional<Agent> agent(AgentClient client, String scope, URI address) {
+    return client
+        .status(address)
+        .filter(it -> it.path("patroni").path("scope").asText().equals(scope))
+        .map(it -> new Agent(it.path("patroni").path("name").asText(), address, it));
+  }
+
+  public boolean answers(String name) {
+    return answering.stream().anyMatch(it -> it.name().equals(name));
+  }
+
+  /** The members whose agents do not answer. */
+  public List<String> missing() {
+    return cluster.members().stream()
+        .map(ClusterReport.Member::name)
+        .filter(it -> !answers(it))
+        .toList();
+  }
+
+  /** Has each agent check its own host. */
+  public SortedMap<String, MemberReport> reports() {
+    var reports =
+        Concurrently.map(answering, it -> MemberReport.ask(client, it.name(), it.address()));
+    var byName = new TreeMap<String, MemberReport>();
+    for (var i = 0; i < reports.size(); i++) {
+      byName.put(answering.get(i).name(), reports.get(i));
+    }
+    return byName;
+  }
+}

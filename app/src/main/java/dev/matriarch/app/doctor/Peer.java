@@ -1,0 +1,110 @@
+package dev.matriarch.app.doctor;
+
+import dev.matriarch.app.cli.client.ClusterReport.Member;
+import dev.matriarch.app.cli.client.Connection;
+import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.protocol.model.Endpoint;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** A port of another host that this member has to reach. */
+record Peer(String name, Service service, Endpoint address, State state) {
+  private static final Set<String> RUNNING =
+      Set.of("running", "streaming", "in archive recovery", "waiting");
+
+  enum Service {
+    AGENT("agent", "cluster.listen"),
+    REST("REST", "restapi.listen"),
+    POSTGRESQL("PostgreSQL", "postgresql.listen"),
+    ETCD("client", "listen-client-urls");
+
+    final String text;
+    final String key;
+
+    Service(String text, String key) {
+      this.text = text;
+      this.key = key;
+    }
+  }
+
+  enum State {
+    RUNNING,
+    NOT_RUNNING,
+    /** The member has not reported the port: it is taken to be the same as on this host. */
+    ASSUMED
+  }
+
+  /**
+   * All such ports.
+   *
+   * @param members as the cluster reports them; empty if no agent answers
+   */
+  static List<Peer> of(AgentSettings settings, List<Member> members) {
+    var peers = new ArrayList<Peer>();
+    var others = members.stream().filter(it -> !it.name().equals(settings.name().value())).toList();
+    others.forEach(it -> peers.addAll(reported(it)));
+    settings
+        .cluster()
+        .members()
+        .forEach((node, agent) -> {
+          if (!node.equals(settings.name())) {
+            var member = others.stream().filter(it -> it.name().equals(node.value())).findFirst();
+            var runs = member.filter(it -> !it.isSilent()).isPresent();
+            peers.add(new Peer(node.value(), Service.AGENT, agent, state(runs)));
+            if (member.filter(it -> it.json().has("api_url")).isEmpty()) {
+              peers.addAll(assumed(settings, node.value(), agent.host()));
+            }
+          }
+        });
+    settings.store().stream()
+        .flatMap(it -> it.members().stream())
+        .forEach(it -> peers.add(new Peer("etcd", Service.ETCD, endpoint(it), State.RUNNING)));
+    return peers;
+  }
+
+  private static List<Peer> reported(Member member) {
+    var peers = new ArrayList<Peer>();
+    if (!member.text("api_url").isEmpty()) {
+      var address = endpoint(Connection.address(member.text("api_url")));
+      peers.add(new Peer(member.name(), Service.REST, address, state(!member.isSilent())));
+    }
+    if (member.json().has("host")) {
+      var address = new Endpoint(member.text("host"), member.json().path("port").asInt());
+      var runs = RUNNING.contains(member.state());
+      peers.add(new Peer(member.name(), Service.POSTGRESQL, address, state(runs)));
+    }
+    return peers;
+  }
+
+  /** Members on one host cannot have the same ports. */
+  private static List<Peer> assumed(AgentSettings settings, String name, String host) {
+    if (host.equals(settings.cluster().connectAddress().host())) {
+      return List.of();
+    }
+    var rest = new Endpoint(host, settings.restApi().connectAddress().port());
+    var postgres = settings.postgresql().map(it -> new Endpoint(host, it.connectAddress().port()));
+    return Stream.of(
+            Optional.of(new Peer(name, Service.REST, rest, State.ASSUMED)),
+            postgres.map(it -> new Peer(name, Service.POSTGRESQL, it, State.ASSUMED)))
+        .flatMap(Optional::stream)
+        .toList();
+  }
+
+  private static State state(boolean runs) {
+    return runs ? State.RUNNING : State.NOT_RUNNING;
+  }
+
+  private static Endpoint endpoint(URI url) {
+    var usual = url.getScheme().equals("https") ? 443 : 80;
+    return Endpoint.parse(url.getHost() + ":" + (url.getPort() < 0 ? usual : url.getPort()));
+  }
+
+  @Override
+  public String toString() {
+    return "the %s port of %s (%s)".formatted(service.text, name, address);
+  }
+}

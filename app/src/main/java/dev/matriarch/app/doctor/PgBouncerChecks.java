@@ -1,0 +1,109 @@
+package dev.matriarch.app.doctor;
+
+import static dev.matriarch.app.doctor.Check.PGBOUNCER;
+
+import dev.matriarch.actors.pgbouncer.Console;
+import dev.matriarch.actors.pgbouncer.DatabasesFile;
+import dev.matriarch.actors.pgbouncer.PgBouncerAdvice;
+import dev.matriarch.app.cli.client.ClusterReport.Member;
+import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.config.settings.PostgresSettings;
+import dev.matriarch.postgres.process.PostgresInstallation;
+import dev.matriarch.protocol.model.Endpoint;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * Queries the console of each PgBouncer process as the agent does, and changes nothing.
+ *
+ * @param members as the cluster reports them; empty if no agent answers
+ */
+record PgBouncerChecks(AgentSettings settings, List<Member> members) {
+  private static final Pattern VERSION = Pattern.compile("PgBouncer (\\d+)\\.(\\d+)\\.(\\d+)");
+
+  List<Finding> run(PostgresSettings postgres) {
+    return settings.pgBouncer().sockets().stream()
+        .flatMap(it -> check(postgres, it).stream())
+        .toList();
+  }
+
+  private List<Finding> check(PostgresSettings postgres, Path socket) {
+    var name = "PgBouncer at " + socket;
+    if (!(new PostgresInstallation(postgres).find()
+        instanceof PostgresInstallation.Search.Found(var tools))) {
+      return List.of(
+          PGBOUNCER.unknown(name + " was not checked: psql is missing", "Install PostgreSQL."));
+    }
+    try (var console = new Console(Console.command(tools, socket))) {
+      var findings = new ArrayList<Finding>();
+      findings.add(version(name, console.run("SHOW VERSION").toString()));
+      findings.add(target(name, DatabasesFile.loadedTarget(console)));
+      PgBouncerAdvice.of(console.run("SHOW CONFIG"))
+          .forEach(it -> findings.add(PGBOUNCER.warning(name + ": " + it.finding(), it.hint())));
+      return findings;
+    } catch (IOException e) {
+      return List.of(
+          members.isEmpty() && Files.notExists(included())
+              ? PGBOUNCER.unknown(
+                  "%s was not checked: it cannot start before the agent has created %s"
+                      .formatted(name, included()),
+                  HostChecks.AFTER_START)
+              : PGBOUNCER.error(
+                  "could not use the console of %s: %s".formatted(name, e.getMessage()),
+                  "Start PgBouncer as PostgreSQL's user, and compare pgbouncer.socket with its"
+                      + " unix_socket_dir and listen_port."));
+    }
+  }
+
+  static Finding version(String name, String answer) {
+    var found = VERSION.matcher(answer);
+    var hint = "Install PgBouncer 1.18 to 1.24, or 1.26 or later.";
+    if (!found.find()) {
+      return PGBOUNCER.unknown(name + " did not report its version", hint);
+    }
+    var text = "%s has version %s".formatted(name, found.group().replace("PgBouncer ", ""));
+    var release = Integer.parseInt(found.group(1)) * 1000 + Integer.parseInt(found.group(2));
+    if (release < 1018) {
+      return PGBOUNCER.error(text + ", which is not supported", hint);
+    }
+    return release == 1025 && Integer.parseInt(found.group(3)) <= 2
+        ? PGBOUNCER.warning(text + ", in which SCRAM logins can fail after a switchover", hint)
+        : PGBOUNCER.ok(text);
+  }
+
+  private Finding target(String name, Optional<Endpoint> target) {
+    var leader = members.stream().filter(it -> it.leads() && it.json().has("host")).findFirst();
+    if (leader.filter(it -> it.json().path("role").asText().equals("standby_leader")).isPresent()) {
+      return PGBOUNCER.note(
+          name + " is not used while this is a standby cluster",
+          "Connect to the members directly until the cluster is promoted.");
+    }
+    if (leader.isEmpty()) {
+      return PGBOUNCER.unknown(
+          "the target of %s was not checked: no primary is known".formatted(name),
+          "Run `matriarch doctor` again when the cluster has a primary.");
+    }
+    var primary = new Endpoint(leader.get().text("host"), leader.get().json().path("port").asInt());
+    if (target.isEmpty()) {
+      return PGBOUNCER.error(
+          "%s has not loaded %s".formatted(name, included()),
+          "Add \"%%include %s\" at the end of its configuration, and reload it."
+              .formatted(included()));
+    }
+    return target.get().equals(primary)
+        ? PGBOUNCER.ok("%s routes to the primary, %s".formatted(name, primary))
+        : PGBOUNCER.error(
+            "%s routes to %s, but the primary is %s".formatted(name, target.get(), primary),
+            "Check that the agent is running, and PgBouncer's log for a failed reload. Remove any"
+                + " entry \"matriarch\" from your own [databases].");
+  }
+
+  private Path included() {
+    return DatabasesFile.of(settings).path();
+  }
+}

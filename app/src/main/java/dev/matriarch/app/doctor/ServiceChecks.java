@@ -1,0 +1,115 @@
+package dev.matriarch.app.doctor;
+
+import static dev.matriarch.app.doctor.Check.SERVICES;
+
+import dev.matriarch.config.settings.PostgresSettings;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * Looks for services that would start a PostgreSQL in the agent's data directory, or on its port,
+ * at the next boot: those of Debian's postgresql-common, and Patroni.
+ *
+ * @param etc {@code /etc}
+ */
+record ServiceChecks(Path etc) {
+  List<Finding> run(PostgresSettings settings) {
+    var findings = new ArrayList<Finding>();
+    try {
+      for (var version : directories(etc.resolve("postgresql"))) {
+        for (var cluster : directories(version)) {
+          var name = version.getFileName() + "-" + cluster.getFileName();
+          conflict(name, cluster, settings).ifPresent(findings::add);
+        }
+      }
+    } catch (IOException | UncheckedIOException e) {
+      findings.add(
+          SERVICES.unknown(
+              "could not read Debian's PostgreSQL clusters: " + e,
+              "Compare the output of `pg_lsclusters` with postgresql.data_dir and"
+                  + " postgresql.listen."));
+    }
+    if (isEnabled("patroni")) {
+      findings.add(
+          SERVICES.warning(
+              "patroni.service starts at boot",
+              "If it manages the same data directory, run `systemctl disable patroni`."));
+    }
+    return findings.isEmpty()
+        ? List.of(
+            SERVICES.ok("neither Debian's service nor Patroni starts this PostgreSQL at boot"))
+        : findings;
+  }
+
+  private Optional<Finding> conflict(String name, Path cluster, PostgresSettings settings)
+      throws IOException {
+    var isAutomatic =
+        isEnabled("postgresql")
+            && last(cluster.resolve("start.conf"), "(\\w+)").orElse("auto").equals("auto");
+    var unit = "postgresql@" + name;
+    var conf = cluster.resolve("postgresql.conf");
+    if (Files.notExists(conf) || !(isAutomatic || isEnabled(unit))) {
+      return Optional.empty();
+    }
+    var hint =
+        isAutomatic
+            ? ("Set the start mode in %s to `manual` and run `systemctl daemon-reload`, or run"
+                    + " `systemctl disable postgresql`.")
+                .formatted(cluster.resolve("start.conf"))
+            : "Run `systemctl disable %s`.".formatted(unit);
+    var data = last(conf, "data_directory[ \\t=]+'([^']*)'").map(Path::of);
+    if (data.isPresent() && isSame(data.get(), settings.dataDir())) {
+      return Optional.of(
+          SERVICES.error(
+              "Debian's %s starts PostgreSQL in postgresql.data_dir at boot, which can cause a second primary"
+                  .formatted(unit),
+              hint));
+    }
+    return Optional.of(last(conf, "port[ \\t=]+'?(\\d+)").orElse("5432"))
+        .filter(Integer.toString(settings.port())::equals)
+        .map(port ->
+            SERVICES.error(
+                "Debian's %s starts another PostgreSQL on port %s at boot".formatted(unit, port),
+                hint));
+  }
+
+  private static boolean isSame(Path one, Path other) throws IOException {
+    return (Files.exists(one) && Files.exists(other))
+        ? Files.isSameFile(one, other)
+        : one.normalize().equals(other.normalize());
+  }
+
+  private boolean isEnabled(String unit) {
+    var link = etc.resolve("systemd/system/multi-user.target.wants/" + unit + ".service");
+    return Files.exists(link, LinkOption.NOFOLLOW_LINKS);
+  }
+
+  /** The group of the last line that begins with the pattern. */
+  private static Optional<String> last(Path file, String pattern) throws IOException {
+    if (Files.notExists(file)) {
+      return Optional.empty();
+    }
+    return Pattern.compile("(?m)^[ \\t]*" + pattern)
+        .matcher(new String(Files.readAllBytes(file), StandardCharsets.UTF_8))
+        .results()
+        .map(it -> it.group(1))
+        .reduce((_, later) -> later);
+  }
+
+  private static List<Path> directories(Path parent) throws IOException {
+    if (!Files.isDirectory(parent)) {
+      return List.of();
+    }
+    try (var entries = Files.list(parent)) {
+      return entries.filter(Files::isDirectory).sorted().toList();
+    }
+  }
+}

@@ -1,0 +1,98 @@
+package dev.matriarch.app.generate;
+
+import dev.matriarch.app.cli.client.CliFailure;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/** How to reach a server, as libpq is told: a connection string, and variables for the rest. */
+record Dsn(Map<String, String> words) {
+  private static final Pattern PAIR =
+      Pattern.compile(
+          "\\s*(\\w+)\\s*=\\s*(?:'((?:[^'\\\\]|\\\\.)*)'|((?:[^\\s'\\\\]|\\\\.)*))(?=\\s|$)");
+
+  private static final Map<String, String> VARIABLES =
+      Map.of(
+          "host", "PGHOST",
+          "port", "PGPORT",
+          "user", "PGUSER",
+          "password", "PGPASSWORD",
+          "dbname", "PGDATABASE");
+
+  /**
+   * Reads {@code host=… port=…} or an URL.
+   *
+   * @throws CliFailure when it is neither; what it says is not repeated, as it may hold a password
+   */
+  static Dsn of(String text, Map<String, String> environment) {
+    var words = new HashMap<String, String>();
+    VARIABLES.forEach((word, variable) -> {
+      var value = environment.getOrDefault(variable, "");
+      if (!value.isEmpty()) {
+        words.put(word, value);
+      }
+    });
+    words.putAll(text.matches("postgres(ql)?://.*") ? ofUrl(text) : ofPairs(text));
+    return new Dsn(Map.copyOf(words));
+  }
+
+  private static Map<String, String> ofPairs(String text) {
+    var words = new HashMap<String, String>();
+    var pairs = PAIR.matcher(text);
+    var end = 0;
+    while (pairs.find() && pairs.start() == end) {
+      var value = Optional.ofNullable(pairs.group(2)).orElseGet(() -> pairs.group(3));
+      words.put(pairs.group(1), value.replaceAll("\\\\(.)", "$1"));
+      end = pairs.end();
+    }
+    if (!text.substring(end).isBlank()) {
+      throw notOne();
+    }
+    return words;
+  }
+
+  private static Map<String, String> ofUrl(String text) {
+    try {
+      var url = new URI(text);
+      var words = new HashMap<String, String>();
+      put(words, "host", Optional.ofNullable(url.getHost()).orElse(""));
+      put(words, "port", url.getPort() < 0 ? "" : Integer.toString(url.getPort()));
+      put(words, "dbname", Optional.ofNullable(url.getPath()).orElse("").replaceFirst("/", ""));
+      var user = Optional.ofNullable(url.getRawUserInfo()).orElse("").split(":", 2);
+      put(words, "user", decoded(user[0]));
+      put(words, "password", user.length > 1 ? decoded(user[1]) : "");
+      for (var pair : Optional.ofNullable(url.getRawQuery()).orElse("").split("&", -1)) {
+        var both = pair.split("=", 2);
+        put(words, both[0], both.length > 1 ? decoded(both[1]) : "");
+      }
+      return words;
+    } catch (URISyntaxException e) {
+      throw notOne();
+    }
+  }
+
+  private static void put(Map<String, String> words, String word, String value) {
+    if (!value.isEmpty()) {
+      words.put(word, value.replaceAll("^\\[(.*)]$", "$1"));
+    }
+  }
+
+  private static String decoded(String text) {
+    return URLDecoder.decode(text.replace("+", "%2B"), StandardCharsets.UTF_8);
+  }
+
+  private static CliFailure notOne() {
+    return new CliFailure(
+        "--dsn is not a valid connection string. Use the form 'host=/var/run/postgresql"
+            + " port=5432 user=postgres'.");
+  }
+
+  Optional<String> word(String name) {
+    return Optional.ofNullable(words.get(name));
+  }
+}

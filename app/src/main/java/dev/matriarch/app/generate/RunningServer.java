@@ -1,0 +1,150 @@
+package dev.matriarch.app.generate;
+
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.config.dynamic.ManagedParameters;
+import dev.matriarch.postgres.connection.Sql;
+import dev.matriarch.postgres.connection.UnixSocketFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import org.postgresql.Driver;
+import org.postgresql.PGProperty;
+
+/**
+ * What a PostgreSQL that runs goes by.
+ *
+ * @param password with which the superuser came in; absent: without one
+ * @param parameters what its files and its command line say
+ * @param hba lines of {@code pg_hba.conf}
+ */
+record RunningServer(
+    String superuser,
+    Optional<String> password,
+    String listenAddresses,
+    int port,
+    String clusterName,
+    Path dataDir,
+    Path binDir,
+    SortedMap<String, String> parameters,
+    List<String> hba,
+    List<String> ident) {
+
+  private static final List<Path> SOCKETS =
+      List.of(Path.of("/var/run/postgresql"), Path.of("/tmp"));
+
+  /** Places of files, which the agent knows. */
+  private static final Set<String> PLACES = Set.of("hba_file", "ident_file", "external_pid_file");
+
+  /** An archive_command is shown as disabled while there is no archive_mode. */
+  private static final String PARAMETERS =
+      """
+      SELECT name, coalesce(nullif(current_setting(name), '(disabled)'), (SELECT setting
+        FROM pg_file_settings AS file WHERE file.name = s.name ORDER BY seqno DESC LIMIT 1))
+      FROM pg_settings AS s
+      WHERE source IN ('configuration file', 'command line', 'environment variable')
+      """;
+
+  private static final String INVALID_PASSWORD = "28P01";
+  private static final String NO_CONNECTION = "08004";
+
+  /**
+   * Asks it as a superuser.
+   *
+   * @param secret asks for the password, if the server wants one and the DSN has none
+   * @throws CliFailure with what PostgreSQL says
+   */
+  static RunningServer ask(Dsn dsn, Supplier<String> secret) {
+    var user = dsn.word("user").orElseGet(() -> System.getProperty("user.name", "postgres"));
+    var password = dsn.word("password");
+    try {
+      try {
+        return ask(dsn, user, password);
+      } catch (SQLException e) {
+        var state = Optional.ofNullable(e.getSQLState()).orElse("");
+        if (password.isPresent() || !List.of(INVALID_PASSWORD, NO_CONNECTION).contains(state)) {
+          throw e;
+        }
+        return ask(dsn, user, Optional.of(secret.get()));
+      }
+    } catch (SQLException e) {
+      throw new CliFailure(
+          "could not query PostgreSQL: %s. Specify the server with --dsn 'host=… port=… user=postgres'."
+              .formatted(e.getMessage()));
+    }
+  }
+
+  private static RunningServer ask(Dsn dsn, String user, Optional<String> password)
+      throws SQLException {
+    try (var connection = connect(dsn, user, password)) {
+      var parameters = new TreeMap<String, String>();
+      for (var row : Sql.rows(connection, PARAMETERS, Sql::columns)) {
+        if (!PLACES.contains(row.getFirst()) && !row.getLast().isEmpty()) {
+          parameters.put(row.getFirst(), row.getLast());
+        }
+      }
+      return new RunningServer(
+          user,
+          password,
+          one(connection, "SHOW listen_addresses"),
+          Integer.parseInt(one(connection, "SHOW port")),
+          one(connection, "SHOW cluster_name"),
+          Path.of(one(connection, "SHOW data_directory")),
+          Path.of(one(connection, "SELECT setting FROM pg_config() WHERE name = 'BINDIR'")),
+          ManagedParameters.kept("", parameters, _ -> {}),
+          rules(connection, "hba_file"),
+          rules(connection, "ident_file"));
+    }
+  }
+
+  private static Connection connect(Dsn dsn, String user, Optional<String> password)
+      throws SQLException {
+    var properties = new Properties();
+    PGProperty.USER.set(properties, user);
+    password.ifPresent(it -> PGProperty.PASSWORD.set(properties, it));
+    PGProperty.APPLICATION_NAME.set(properties, "matriarch generate-config");
+    PGProperty.CONNECT_TIMEOUT.set(properties, 10);
+    dsn.word("sslmode").ifPresent(it -> PGProperty.SSL_MODE.set(properties, it));
+    var port = dsn.word("port").orElse("5432");
+    var host = dsn.word("host").or(() -> socketDirectory(port)).orElse("localhost");
+    if (host.startsWith("/")) {
+      PGProperty.SOCKET_FACTORY.set(properties, UnixSocketFactory.class.getName());
+      PGProperty.SOCKET_FACTORY_ARG.set(
+          properties, Path.of(host).resolve(".s.PGSQL." + port).toString());
+      PGProperty.SSL_MODE.set(properties, "disable");
+    }
+    var address = host.startsWith("/") ? "localhost" : host.contains(":") ? "[" + host + "]" : host;
+    var url =
+        "jdbc:postgresql://%s:%s/%s"
+            .formatted(address, port, dsn.word("dbname").orElse("postgres"));
+    return Optional.ofNullable(new Driver().connect(url, properties))
+        .orElseThrow(() -> new SQLException("could not connect to " + host));
+  }
+
+  private static Optional<String> socketDirectory(String port) {
+    return SOCKETS.stream()
+        .filter(it -> Files.exists(it.resolve(".s.PGSQL." + port)))
+        .map(Path::toString)
+        .findFirst();
+  }
+
+  /** Without comments, which belong to the file. */
+  private static List<String> rules(Connection connection, String file) throws SQLException {
+    return one(connection, "SELECT pg_read_file(current_setting('%s'))".formatted(file))
+        .lines()
+        .map(it -> it.replaceAll("\\s+", " ").strip())
+        .filter(it -> !it.isEmpty() && !it.startsWith("#"))
+        .toList();
+  }
+
+  private static String one(Connection connection, String query) throws SQLException {
+    return Sql.value(connection, query).orElse("");
+  }
+}

@@ -1,0 +1,218 @@
+package dev.matriarch.app.setup;
+
+import dev.matriarch.app.cli.client.CliFailure;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/**
+ * The directory that {@code init} writes: the CA, and a folder for each member. {@code ca.crt}
+ * holds the current CA and, while it is being replaced, the old one after it. Member names have no
+ * dot, so they cannot collide with these files.
+ */
+record ClusterDirectory(Path path) {
+  private static final String END = "-----END CERTIFICATE-----";
+
+  Path caKey() {
+    return path.resolve("ca.key");
+  }
+
+  Path pgpass() {
+    return path.resolve("superuser.pgpass");
+  }
+
+  private Path oldCaKey() {
+    return path.resolve("old-ca.key");
+  }
+
+  private Path bundle() {
+    return path.resolve(MemberFolder.CA);
+  }
+
+  MemberFolder folder(Member member) {
+    return new MemberFolder(path.resolve(member.name()));
+  }
+
+  void create(NewCluster cluster, List<Member> members, boolean withPgBouncer) {
+    requireAbsent(path, "Specify another directory with --dir.");
+    var ca = Openssl.newCa();
+    var files =
+        new PrivateFiles()
+            .put(caKey(), ca.key())
+            .put(bundle(), ca.certificate())
+            .put(pgpass(), cluster.pgpass());
+    for (var member : members) {
+      var folder = folder(member);
+      folder.put(Openssl.newMember(member, Openssl.MEMBER_DAYS, ca), ca.certificate(), files);
+      var configuration = cluster.configuration(member);
+      if (withPgBouncer && !member.isWitness()) {
+        configuration += NewPgBouncer.SECTION;
+        NewPgBouncer.put(cluster, folder, files);
+      }
+      files.put(folder.file(MemberFolder.CONFIGURATION), configuration);
+      files.put(
+          folder.file("haproxy.cfg"),
+          withPgBouncer ? NewPgBouncer.haproxy(cluster) : cluster.haproxy());
+    }
+    files.write();
+  }
+
+  /** Creates the folder of one more member, with its TLS files. */
+  Member add(String written, int days) {
+    var ca = ca(days);
+    var members = new ArrayList<>(members());
+    var member = Member.parse(written, members.size() + 1, false);
+    requireAbsent(
+        folder(member).path(), "Choose another name with NAME=HOST, or use \"certificate renew\".");
+    members.add(member);
+    Member.requireDistinct(members);
+    issue(List.of(member), days, ca);
+    return member;
+  }
+
+  /**
+   * Gives members a new key and certificate from the current CA.
+   *
+   * @param names empty for all members
+   */
+  List<Member> renew(List<String> names, int days) {
+    var ca = ca(days);
+    var members = members();
+    var known = members.stream().map(Member::name).toList();
+    for (var name : names) {
+      if (!known.contains(name)) {
+        throw new CliFailure(
+            "member \"%s\" has no folder in %s. Members: %s."
+                .formatted(name, path, String.join(", ", known)));
+      }
+    }
+    var chosen =
+        members.stream().filter(it -> names.isEmpty() || names.contains(it.name())).toList();
+    if (chosen.isEmpty()) {
+      throw new CliFailure("%s has no member yet. Use \"certificate add\".".formatted(path));
+    }
+    issue(chosen, days, ca);
+    return chosen;
+  }
+
+  private void issue(List<Member> members, int days, Openssl.Pair ca) {
+    var files = new PrivateFiles();
+    members.forEach(it -> folder(it).put(Openssl.newMember(it, days, ca), ca.certificate(), files));
+    files.write();
+  }
+
+  /**
+   * Creates a CA that signs from now on. The previous one stays trusted; its key is not required.
+   *
+   * @return whether there was a previous one
+   */
+  boolean newCa() {
+    var hasOld = Files.exists(bundle());
+    if (!hasOld) {
+      requireAbsent(caKey(), "Restore its certificate as %s.".formatted(bundle()));
+    } else if (Files.exists(path.resolve(MemberFolder.CERTIFICATE))) {
+      throw new CliFailure(
+          "%s is a member's folder. Specify the directory that \"matriarch init\" created."
+              .formatted(path));
+    } else if (authorities().size() > 1) {
+      throw new CliFailure(
+          "the CA is already being replaced. Finish with \"certificate renew\" and \"certificate"
+              + " drop-old-ca\".");
+    }
+    var ca = Openssl.newCa();
+    var files = new PrivateFiles();
+    if (Files.exists(caKey())) {
+      files.put(oldCaKey(), PrivateFiles.read(caKey()));
+    }
+    trust(
+        ca.certificate() + (hasOld ? PrivateFiles.read(bundle()) : ""),
+        files.put(caKey(), ca.key()));
+    return hasOld;
+  }
+
+  void dropOldCa() {
+    var authorities = authorities();
+    if (authorities.size() == 1) {
+      throw new CliFailure(bundle() + " has only one CA; there is nothing to drop.");
+    }
+    var waiting =
+        members().stream()
+            .filter(it -> !folder(it).isSignedBy(authorities.subList(0, 1)))
+            .map(Member::name)
+            .collect(Collectors.joining(", "));
+    if (!waiting.isEmpty()) {
+      throw new CliFailure(
+          "the old CA has signed the certificates of %s. Run \"certificate renew\" first."
+              .formatted(waiting));
+    }
+    var both = PrivateFiles.read(bundle());
+    trust(both.substring(0, both.indexOf(END)) + END + "\n", new PrivateFiles());
+    try {
+      Files.deleteIfExists(oldCaKey());
+    } catch (IOException e) {
+      throw new CliFailure("the old CA was dropped, but its key could not be removed: " + e);
+    }
+  }
+
+  private void trust(String authorities, PrivateFiles files) {
+    files.put(bundle(), authorities);
+    members().forEach(it -> files.put(folder(it).file(MemberFolder.CA), authorities));
+    files.write();
+  }
+
+  /** The current CA, for a certificate that is valid for so long. */
+  private Openssl.Pair ca(int days) {
+    if (days < 1) {
+      throw new CliFailure("--days must be at least 1.");
+    }
+    var end = authorities().getFirst().getNotAfter().toInstant();
+    if (Instant.now().plus(Duration.ofDays(days)).isAfter(end)) {
+      throw new CliFailure(
+          ("the CA expires at %s, in less than %d days. Replace it with \"certificate new-ca\","
+                  + " or use a lower --days.")
+              .formatted(end, days));
+    }
+    return new Openssl.Pair(PrivateFiles.read(caKey()), PrivateFiles.read(bundle()));
+  }
+
+  private List<X509Certificate> authorities() {
+    if (!Files.exists(bundle())) {
+      throw new CliFailure(
+          "%s has no CA. Specify the directory that \"matriarch init\" or \"certificate new-ca\" created."
+              .formatted(path));
+    }
+    return MemberFolder.certificates(bundle());
+  }
+
+  private List<Member> members() {
+    if (!Files.isDirectory(path)) {
+      return List.of();
+    }
+    try (var entries = Files.list(path)) {
+      var members = new ArrayList<Member>();
+      for (var folder : entries.sorted().map(MemberFolder::new).toList()) {
+        // A copy under another name, such as a backup, is not the member's folder.
+        if (Files.exists(folder.file(MemberFolder.CERTIFICATE))
+            && folder.path().endsWith(folder.commonName())) {
+          members.add(folder.member());
+        }
+      }
+      return members;
+    } catch (IOException e) {
+      throw new CliFailure("could not read %s (%s)".formatted(path, e));
+    }
+  }
+
+  private static void requireAbsent(Path file, String hint) {
+    if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+      throw new CliFailure("%s already exists; nothing was changed. %s".formatted(file, hint));
+    }
+  }
+}

@@ -1,0 +1,188 @@
+package dev.matriarch.app.setup;
+
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.Prompt;
+import dev.matriarch.config.SettingsWarnings;
+import dev.matriarch.config.yaml.ListenAddress;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code init}: writes all files of a new cluster, and contacts no host. */
+@Command(
+    name = "init",
+    description = "Write the configuration, passwords and certificates of a new cluster.",
+    footer = "%nExample: matriarch init main 10.0.0.1 10.0.0.2 10.0.0.3",
+    mixinStandardHelpOptions = true)
+public final class InitCommand implements Callable<Integer> {
+  private static final String SAME_NETWORK = "samenet";
+
+  @Spec private CommandSpec spec = CommandSpec.create();
+
+  @Parameters(
+      index = "0",
+      arity = "0..1",
+      paramLabel = "CLUSTER",
+      description = "The cluster name (prompted for if omitted).")
+  private Optional<String> name = Optional.empty();
+
+  @Parameters(
+      index = "1..*",
+      paramLabel = "[NAME=]HOST",
+      description = "The members, as IP addresses or host names (prompted for if omitted).")
+  private List<String> hosts = new ArrayList<>();
+
+  @Option(
+      names = "--witness",
+      paramLabel = "[NAME=]HOST",
+      description = "A member that votes and runs no PostgreSQL; may be repeated.")
+  private List<String> witnesses = new ArrayList<>();
+
+  @Option(
+      names = "--clients",
+      paramLabel = "NETWORK",
+      description =
+          "A network from which clients may log in to PostgreSQL, such as 10.1.0.0/16; may be"
+              + " repeated (default: the subnets of each member).")
+  private List<String> clients = new ArrayList<>();
+
+  @Option(
+      names = "--pgbouncer",
+      description =
+          "Also configure a PgBouncer on each member, so that clients wait during a switchover"
+              + " instead of failing.")
+  private boolean withPgBouncer;
+
+  @Option(
+      names = "--dir",
+      paramLabel = "DIRECTORY",
+      description = "The directory to create (default: ./CLUSTER).")
+  private Optional<Path> directory = Optional.empty();
+
+  @Override
+  public Integer call() {
+    clients.forEach(InitCommand::requireNetwork);
+    var prompt = new Prompt(spec.commandLine().getOut());
+    var scope =
+        Member.validName("cluster", name.orElseGet(() -> ask(prompt, "Cluster name", "main")));
+    var written =
+        hosts.isEmpty()
+            ? List.of(
+                ask(prompt, "Addresses of the members, separated by spaces", "").split("[\\s,]+"))
+            : hosts;
+    var members = Member.parseAll(written, witnesses);
+    var cluster = new NewCluster(scope, members, admitted(members));
+    var target = new ClusterDirectory(directory.orElse(Path.of(scope)));
+    target.create(cluster, members, withPgBouncer);
+    if (members.size() == 2) {
+      spec.commandLine().getErr().println("warning: " + SettingsWarnings.TWO_MEMBERS);
+    }
+    spec.commandLine().getOut().print(nextSteps(target, cluster, members));
+    spec.commandLine().getOut().flush();
+    return CommandLine.ExitCode.OK;
+  }
+
+  /** PgBouncer logs in from each member's host. One that has only a name is taken to be nearby. */
+  private List<String> admitted(List<Member> members) {
+    return Stream.concat(
+            clients.isEmpty() ? Stream.of(SAME_NETWORK) : clients.stream(),
+            members.stream()
+                .filter(it -> withPgBouncer && !it.isWitness())
+                .map(it -> it.address().isEmpty() ? SAME_NETWORK : NewCluster.hbaAddress(it)))
+        .toList();
+  }
+
+  private static String ask(Prompt prompt, String question, String otherwise) {
+    String answer;
+    try {
+      answer = prompt.text(question, otherwise);
+    } catch (CliFailure _) {
+      answer = "";
+    }
+    if (answer.isEmpty()) {
+      throw new CliFailure(
+          "the cluster name and the members are required: matriarch init CLUSTER HOST...");
+    }
+    return answer;
+  }
+
+  private static void requireNetwork(String text) {
+    var parts = text.split("/", -1);
+    var isValid =
+        parts.length == 2
+            && parts[1].matches("0|[1-9]\\d{0,2}")
+            && ListenAddress.literal(parts[0])
+                .filter(it -> Integer.parseInt(parts[1]) <= it.getAddress().length * Byte.SIZE)
+                .isPresent();
+    if (!isValid) {
+      throw new CliFailure(
+          "--clients: \"%s\" is not a network. Use the form ADDRESS/BITS, such as 10.1.0.0/16."
+              .formatted(text));
+    }
+  }
+
+  private String nextSteps(ClusterDirectory target, NewCluster cluster, List<Member> members) {
+    return """
+    Wrote %s, with a folder for each member.
+
+    1. Copy each folder to its host, where the package must be installed:
+    %s
+    2. On each host, as root (FOLDER is the copy; remove it afterwards):
+         matriarch install FOLDER
+         systemctl enable --now matriarch
+    %s3. Watch the cluster start with "matriarch list" on any member, then connect:
+         PGPASSFILE=%s psql 'host=%s user=postgres target_session_attrs=read-write'
+
+    The members must reach each other on the ports 5432, 7400 and 8008.
+    Clients may log in to PostgreSQL from %s.
+    %sEach folder has a haproxy.cfg, and the REST login in its matriarch.yml.
+    Keep %s private, and back it up: it is required to add members and to renew
+    certificates, which expire in %d days.
+    """
+        .formatted(
+            target.path(),
+            members.stream()
+                .map(it ->
+                    "     scp -rp %s %s:"
+                        .formatted(
+                            word(target.folder(it).path()),
+                            it.isIpv6() ? "'[" + it.host() + "]'" : it.host()))
+                .collect(Collectors.joining("\n")),
+            withPgBouncer ? pgBouncerSteps() : "",
+            word(target.pgpass()),
+            cluster.withPostgres().map(Member::host).collect(Collectors.joining(",")),
+            clients.isEmpty()
+                ? "the members' subnets (see pg_hba in matriarch.yml)"
+                : String.join(", ", clients),
+            withPgBouncer
+                ? """
+                Applications connect to port 6432 of any member, or to port 5002 of HAProxy.
+                PgBouncer accepts passwords from any address; restrict these ports with a firewall.
+                """
+                : "",
+            target.caKey(),
+            Openssl.MEMBER_DAYS);
+  }
+
+  private static String pgBouncerSteps() {
+    return NewPgBouncer.commands("FOLDER").stream()
+        .collect(
+            Collectors.joining("\n     ", "   Then, on each host with PostgreSQL:\n     ", "\n"));
+  }
+
+  /** As one word of a shell command. */
+  static String word(Path path) {
+    var text = path.toString();
+    return text.matches("[\\w./-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
+  }
+}

@@ -1,0 +1,284 @@
+package dev.matriarch.app.setup;
+
+import static dev.matriarch.app.setup.MemberFolder.CERTIFICATE;
+import static dev.matriarch.app.setup.MemberFolder.CONFIGURATION;
+import static dev.matriarch.app.setup.MemberFolder.TLS_FILES;
+
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.cli.client.Prompt;
+import dev.matriarch.config.SettingsLoader;
+import dev.matriarch.config.SettingsResult;
+import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.config.yaml.Problem;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.GroupPrincipal;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.cert.CertificateException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code install}: puts a member's folder in place on its host. It starts nothing. */
+@Command(
+    name = "install",
+    description = "Install a member's folder from \"matriarch init\" on this host.",
+    mixinStandardHelpOptions = true)
+public final class InstallCommand implements Callable<Integer> {
+  private static final Path ETC = Path.of("/etc/matriarch");
+
+  @Spec private CommandSpec spec = CommandSpec.create();
+
+  @Parameters(paramLabel = "FOLDER", description = "The folder of this host's member.")
+  private Path folder = Path.of("");
+
+  @Option(
+      names = "--certificates",
+      description = "Install only the key and the certificates, replacing the current ones.")
+  private boolean onlyCertificates;
+
+  @Option(
+      names = "--to",
+      paramLabel = "DIRECTORY",
+      description =
+          "Install into DIRECTORY instead of /etc/matriarch, and do not change systemd services.")
+  private Optional<Path> to = Optional.empty();
+
+  @Option(
+      names = "--force",
+      description =
+          "Do not ask for confirmation after a warning. The configuration is never overwritten.")
+  private boolean force;
+
+  /** What the operator has to confirm. */
+  private final List<String> warnings = new ArrayList<>();
+
+  @Override
+  public Integer call() {
+    var source = new MemberFolder(folder);
+    var target = new MemberFolder(to.orElse(ETC).toAbsolutePath().normalize());
+    if (!Files.isRegularFile(source.file(CERTIFICATE))) {
+      throw new CliFailure(
+          "could not find %s. Specify the folder of one member, as created by \"matriarch init\"."
+              .formatted(source.file(CERTIFICATE)));
+    }
+    if (Files.exists(target.path()) && !Files.isWritable(target.path())) {
+      throw new CliFailure("could not write to %s. Run this as root.".formatted(target.path()));
+    }
+    source.requireConsistent();
+    checkValidity(source);
+    if (onlyCertificates) {
+      installCertificates(source, target);
+    } else {
+      installMember(source, target);
+    }
+    return CommandLine.ExitCode.OK;
+  }
+
+  private void installMember(MemberFolder source, MemberFolder target) {
+    var configuration = PrivateFiles.read(source.file(CONFIGURATION));
+    var settings = settings(withTlsFilesIn(source, configuration), source);
+    var texts = new LinkedHashMap<Path, String>();
+    TLS_FILES.forEach(it -> texts.put(target.file(it), PrivateFiles.read(source.file(it))));
+    texts.put(
+        target.file(CONFIGURATION),
+        to.isEmpty() ? configuration : withTlsFilesIn(target, configuration));
+    var files = new PrivateFiles();
+    texts.forEach((file, text) -> {
+      if (!Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+        files.put(file, text);
+      } else if (!PrivateFiles.read(file).equals(text)) {
+        throw new CliFailure(
+            ("%s already exists; nothing was changed. Move it away, or use --certificates to"
+                    + " replace only the certificates.")
+                .formatted(file));
+      }
+    });
+    var host = settings.cluster().connectAddress().host();
+    if (!isThisHost(host)) {
+      warnings.add(
+          "this is the folder of %s at %s, which is not an address of this host."
+              .formatted(settings.name(), host));
+    }
+    var disables = to.isEmpty() && settings.postgresql().isPresent() && PackagedService.isInUse();
+    if (disables) {
+      warnings.add(
+          ("%s will be stopped and disabled, because the agent runs its own PostgreSQL. The"
+                  + " service's data is kept, and does not become part of the cluster.")
+              .formatted(PackagedService.UNIT));
+    }
+    confirm();
+    write(files, target);
+    say(
+        "Installed %s of cluster %s in %s."
+            .formatted(settings.name(), settings.scope(), target.path()));
+    if (disables) {
+      PackagedService.disable();
+    }
+    var hasPgBouncer = Files.exists(source.file(NewPgBouncer.CONFIGURATION));
+    say(
+        hasPgBouncer
+            ? "Start the agent:"
+            : "Remove %s, which contains passwords, and start the agent:".formatted(folder));
+    say(
+        to.isEmpty()
+            ? "  systemctl enable --now matriarch"
+            : "  matriarch run " + target.file(CONFIGURATION));
+    if (hasPgBouncer) {
+      say(
+          "Then install PgBouncer and replace its configuration (the old files are kept with the"
+              + " suffix ~):");
+      NewPgBouncer.commands(InitCommand.word(folder)).forEach(it -> say("  " + it));
+      say("Finally remove %s, which contains passwords.".formatted(folder));
+    }
+  }
+
+  private void installCertificates(MemberFolder source, MemberFolder target) {
+    var replaces = Files.exists(target.file(CERTIFICATE));
+    if (replaces) {
+      checkSuccession(source, target);
+    }
+    confirm();
+    var files = new PrivateFiles();
+    TLS_FILES.forEach(it -> files.put(target.file(it), PrivateFiles.read(source.file(it))));
+    write(files, target);
+    say(
+        "Installed the certificate of %s in %s; it expires at %s."
+            .formatted(
+                source.commonName(),
+                target.path(),
+                source.certificate().getNotAfter().toInstant()));
+    say(
+        replaces
+            ? "A running agent uses the new files within a minute."
+            : "To use them, set member.crt, member.key and ca.crt in cluster.tls.");
+  }
+
+  /** The other members presumably have the same CAs as this one, and must keep accepting it. */
+  private void checkSuccession(MemberFolder source, MemberFolder installed) {
+    if (!source.commonName().equals(installed.commonName())) {
+      warnings.add(
+          "this is the certificate of %s, but this host has that of %s."
+              .formatted(source.commonName(), installed.commonName()));
+    }
+    if (!source.isSignedBy(installed.authorities())) {
+      warnings.add(
+          "this host does not trust the CA of the new certificate yet. Members that do not"
+              + " trust it either will reject this member. First install only the new ca.crt on all"
+              + " members.");
+    }
+    if (!installed.isSignedBy(source.authorities())) {
+      warnings.add(
+          "the new ca.crt does not include the CA of this host's current certificate. This"
+              + " member will reject members whose certificates are still from that CA.");
+    }
+  }
+
+  private void checkValidity(MemberFolder source) {
+    var certificate = source.certificate();
+    try {
+      certificate.checkValidity();
+    } catch (CertificateException _) {
+      warnings.add(
+          "the certificate is valid only from %s to %s. Check the clocks, or renew it."
+              .formatted(
+                  certificate.getNotBefore().toInstant(), certificate.getNotAfter().toInstant()));
+    }
+  }
+
+  private void confirm() {
+    warnings.forEach(it -> spec.commandLine().getErr().println("warning: " + it));
+    if (!warnings.isEmpty()
+        && !force
+        && !new Prompt(spec.commandLine().getOut()).confirm("Continue?")) {
+      throw new CliFailure("nothing was changed.");
+    }
+  }
+
+  private static AgentSettings settings(String configuration, MemberFolder source) {
+    return switch (SettingsLoader.parse(configuration)) {
+      case SettingsResult.Loaded(var settings, _) -> settings;
+      case SettingsResult.Invalid(var problems, _) ->
+          throw new CliFailure(
+              "%s is not valid; nothing was changed.\n%s"
+                  .formatted(
+                      source.file(CONFIGURATION),
+                      problems.stream().map(Problem::format).collect(Collectors.joining("\n"))));
+    };
+  }
+
+  private static String withTlsFilesIn(MemberFolder place, String configuration) {
+    var text = configuration;
+    for (var name : TLS_FILES) {
+      var quoted = "'" + place.file(name).toAbsolutePath().toString().replace("'", "''") + "'";
+      text =
+          text.replaceAll(
+              "(?<=file: )(['\"]?)%s\\1(?![\\w.-])".formatted(Pattern.quote(ETC + "/" + name)),
+              Matcher.quoteReplacement(quoted));
+    }
+    return text;
+  }
+
+  private static boolean isThisHost(String host) {
+    try {
+      for (var address : InetAddress.getAllByName(host)) {
+        // Debian resolves a host's own name to 127.0.1.1, which no interface lists.
+        if (address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null) {
+          return true;
+        }
+      }
+      return false;
+    } catch (IOException _) {
+      return false;
+    }
+  }
+
+  private static void write(PrivateFiles files, MemberFolder target) {
+    var readers = agentGroup(target.path());
+    try {
+      if (Files.notExists(target.path())) {
+        Files.setPosixFilePermissions(
+            Files.createDirectory(target.path()), PosixFilePermissions.fromString("rwxr-xr-x"));
+      }
+    } catch (IOException e) {
+      throw new CliFailure("could not create %s (%s)".formatted(target.path(), e));
+    }
+    files.write(readers);
+  }
+
+  /** The service runs as postgres, and must be able to read root's files but not to change them. */
+  private static Optional<GroupPrincipal> agentGroup(Path directory) {
+    if (!System.getProperty("user.name").equals("root")) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(
+          directory
+              .getFileSystem()
+              .getUserPrincipalLookupService()
+              .lookupPrincipalByGroupName("postgres"));
+    } catch (IOException _) {
+      throw new CliFailure(
+          "the group \"postgres\" does not exist. Install PostgreSQL, or create that user.");
+    }
+  }
+
+  private void say(String line) {
+    spec.commandLine().getOut().println(line);
+  }
+}

@@ -1,0 +1,97 @@
+package dev.matriarch.app.setup;
+
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.config.pem.PemContext;
+import dev.matriarch.config.pem.PemFile;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Optional;
+
+/** The files of one member, as {@code init} writes them and as they are installed. */
+record MemberFolder(Path path) {
+  static final String CONFIGURATION = "matriarch.yml";
+  static final String CA = "ca.crt";
+  static final String KEY = "member.key";
+  static final String CERTIFICATE = "member.crt";
+  static final List<String> TLS_FILES = List.of(CA, KEY, CERTIFICATE);
+
+  Path file(String name) {
+    return path.resolve(name);
+  }
+
+  /** Adds its TLS files to those that are to be written. */
+  void put(Openssl.Pair own, String authorities, PrivateFiles files) {
+    files
+        .put(file(CA), authorities)
+        .put(file(KEY), own.key())
+        .put(file(CERTIFICATE), own.certificate());
+  }
+
+  X509Certificate certificate() {
+    return certificates(file(CERTIFICATE)).getFirst();
+  }
+
+  List<X509Certificate> authorities() {
+    return certificates(file(CA));
+  }
+
+  String commonName() {
+    return certificate().getSubjectX500Principal().getName().replaceFirst("^CN=", "");
+  }
+
+  /** The member that its certificate was issued for. */
+  Member member() {
+    try {
+      return Optional.ofNullable(certificate().getSubjectAlternativeNames()).stream()
+          .flatMap(it -> it.stream().limit(1))
+          .map(it -> Member.parse(commonName() + "=" + it.get(1), 0, false))
+          .findFirst()
+          .orElseThrow(
+              () -> new CliFailure(file(CERTIFICATE) + " contains no host name or IP address"));
+    } catch (CertificateParsingException e) {
+      throw new CliFailure("could not read %s: %s".formatted(file(CERTIFICATE), e.getMessage()));
+    }
+  }
+
+  /** Whether one of these CAs has signed its certificate, which may have expired. */
+  boolean isSignedBy(List<X509Certificate> authorities) {
+    var certificate = certificate();
+    return authorities.stream()
+        .anyMatch(ca -> {
+          try {
+            certificate.verify(ca.getPublicKey());
+            return true;
+          } catch (GeneralSecurityException _) {
+            return false;
+          }
+        });
+  }
+
+  /**
+   * @throws CliFailure unless the certificate, its key and the CA belong together
+   */
+  void requireConsistent() {
+    var certified = certificate().getPublicKey();
+    read(file(KEY), it -> it.keyOf(certified, Optional.empty()));
+    if (!isSignedBy(authorities())) {
+      throw new CliFailure(
+          "%s is not signed by a CA in %s. Copy the member's folder again."
+              .formatted(file(CERTIFICATE), file(CA)));
+    }
+  }
+
+  static List<X509Certificate> certificates(Path file) {
+    return read(file, PemFile::certificates);
+  }
+
+  private static <T> T read(Path file, PemContext.Part<T> part) {
+    try {
+      return part.of(PemFile.read(file));
+    } catch (PemFile.Unusable e) {
+      throw new CliFailure("could not use %s: %s".formatted(file, e.getMessage()));
+    }
+  }
+}

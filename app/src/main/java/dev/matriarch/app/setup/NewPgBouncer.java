@@ -1,0 +1,48 @@
+package dev.matriarch.app.setup;
+
+import java.util.List;
+import java.util.regex.Pattern;
+
+/** What {@code init --pgbouncer} adds to a new cluster. The paths are those of Debian's package. */
+final class NewPgBouncer {
+  static final String CONFIGURATION = "pgbouncer.ini";
+  private static final String USERS = "userlist.txt";
+  private static final Pattern FIRST_MAXCONN = Pattern.compile("(?m)(?<=^    maxconn )\\d+");
+
+  static final String SECTION =
+      """
+
+      pgbouncer:
+        socket: /var/run/postgresql/.s.PGSQL.6432
+      """;
+
+  private NewPgBouncer() {}
+
+  static void put(NewCluster cluster, MemberFolder folder, PrivateFiles files) {
+    files
+        .put(folder.file(CONFIGURATION), NewCluster.shipped("conf/" + CONFIGURATION))
+        .put(folder.file(USERS), "\"postgres\" \"%s\"\n".formatted(cluster.superuserPassword()));
+  }
+
+  /** The cluster's {@code haproxy.cfg} with the shipped section for PgBouncer. */
+  static String haproxy(NewCluster cluster) {
+    var section =
+        NewCluster.shipped("haproxy/pgbouncer.cfg").replaceFirst(" Append this section .*", "");
+    return FIRST_MAXCONN
+            .matcher(cluster.haproxy())
+            .replaceFirst(it -> "" + (Integer.parseInt(it.group()) + 1000))
+        + cluster.withMembers(section, 6432);
+  }
+
+  /**
+   * The commands that follow the agent's first start, which creates the included file. The operator
+   * runs them, because they replace files of another package.
+   */
+  static List<String> commands(String folder) {
+    return List.of(
+        "apt-get install pgbouncer",
+        "install -b -o postgres -m 600 %s/{%s,%s} /etc/pgbouncer"
+            .formatted(folder, CONFIGURATION, USERS),
+        "systemctl restart pgbouncer");
+  }
+}

@@ -1,0 +1,131 @@
+package dev.matriarch.app.tls;
+
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateExpiredException;
+import java.security.cert.CertificateNotYetValidException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import javax.net.ssl.X509TrustManager;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Whose certificates are taken: those that an authority has signed for both ends of a connection,
+ * and that have one of the names that are asked for, if any are. Members are often configured by
+ * address and certified by name, so names are not compared with where a member was found.
+ */
+final class MemberTrust implements X509TrustManager {
+  private static final Logger LOG = LoggerFactory.getLogger(MemberTrust.class);
+
+  /** In TLS 1.3 the certificate does not say how keys are agreed on. */
+  private static final String ANY_EXCHANGE = "UNKNOWN";
+
+  /** Who is refused tries again a few times in a second. */
+  private static final Duration SAY_AGAIN = Duration.ofMinutes(1);
+
+  private static final int SAY_AT_MOST = 20;
+
+  private final X509TrustManager authorities;
+  private final List<String> names;
+  private final Set<String> said = new HashSet<>();
+  private Instant saidSince = Instant.EPOCH;
+
+  /**
+   * @param names of which a certificate has to have one; empty: any will do
+   */
+  MemberTrust(X509TrustManager authorities, List<String> names) {
+    this.authorities = authorities;
+    this.names = names;
+  }
+
+  /** Why a member with such a certificate is refused; empty if it is not. */
+  Optional<String> refusal(List<X509Certificate> certificates) {
+    var chain = certificates.toArray(X509Certificate[]::new);
+    try {
+      authorities.checkServerTrusted(chain, ANY_EXCHANGE);
+      authorities.checkClientTrusted(chain, ANY_EXCHANGE);
+      checkName(chain[0]);
+      return Optional.empty();
+    } catch (CertificateException e) {
+      return Optional.of(reason(chain[0], e));
+    }
+  }
+
+  @Override
+  public void checkClientTrusted(X509Certificate[] chain, String exchange)
+      throws CertificateException {
+    check(chain, () -> authorities.checkClientTrusted(chain, exchange));
+  }
+
+  @Override
+  public void checkServerTrusted(X509Certificate[] chain, String exchange)
+      throws CertificateException {
+    check(chain, () -> authorities.checkServerTrusted(chain, exchange));
+  }
+
+  @Override
+  public X509Certificate[] getAcceptedIssuers() {
+    return authorities.getAcceptedIssuers();
+  }
+
+  private interface Check {
+    void run() throws CertificateException;
+  }
+
+  private void check(X509Certificate[] chain, Check byAuthorities) throws CertificateException {
+    try {
+      byAuthorities.run();
+      checkName(chain[0]);
+    } catch (CertificateException e) {
+      var text =
+          "rejected the TLS certificate of %s presented by another agent: %s"
+              .formatted(chain[0].getSubjectX500Principal(), reason(chain[0], e));
+      if (isNews(text)) {
+        LOG.warn("{}", text);
+      }
+      throw e;
+    }
+  }
+
+  private synchronized boolean isNews(String text) {
+    var now = Instant.now();
+    if (saidSince.plus(SAY_AGAIN).isBefore(now)) {
+      saidSince = now;
+      said.clear();
+    }
+    return said.size() < SAY_AT_MOST && said.add(text);
+  }
+
+  private void checkName(X509Certificate shown) throws CertificateException {
+    var found = SubjectNames.of(shown);
+    if (!names.isEmpty() && names.stream().noneMatch(it -> SubjectNames.match(it, found))) {
+      throw new CertificateException(
+          "none of the certificate's names is in cluster.tls.names: " + String.join(", ", found));
+    }
+  }
+
+  private static String reason(X509Certificate shown, CertificateException e) {
+    try {
+      shown.checkValidity();
+    } catch (CertificateExpiredException _) {
+      return "the certificate expired at %s; renew it".formatted(shown.getNotAfter().toInstant());
+    } catch (CertificateNotYetValidException _) {
+      return "the certificate is not valid before %s; check the system clock"
+          .formatted(shown.getNotBefore().toInstant());
+    }
+    var text = Optional.ofNullable(e.getMessage()).orElseGet(e::toString);
+    if (text.contains("unable to find valid certification path")) {
+      return "the certificate is not signed by a CA in cafile; if an intermediate CA signed it, add"
+          + " that CA's certificate to the member's certfile";
+    }
+    return text.toLowerCase(Locale.ROOT).contains("extended key usage")
+        ? "the certificate's extended key usage must include both serverAuth and clientAuth"
+        : text;
+  }
+}

@@ -1,0 +1,57 @@
+package dev.matriarch.app;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaField;
+import com.tngtech.archunit.core.domain.JavaModifier;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
+import dev.matriarch.config.settings.ReloadedSettings;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** Each typed setting is used by the program; {@code UnreadKeysTest} covers the way there. */
+class UnreadSettingsTest {
+  /** The reader itself reports these as keys without effect. */
+  private static final Set<String> REPORTED =
+      Set.of("checkTimeline", "maxTimelinesHistory", "unused");
+
+  @Test
+  void everySettingIsUsed() {
+    var program =
+        new ClassFileImporter()
+            .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+            .importPackages("dev.matriarch");
+    var settings =
+        program.stream()
+            .filter(it -> it.isRecord() && !onlyCopies(it))
+            .filter(
+                it -> it.getPackageName().matches("dev\\.matriarch\\.(config|protocol)\\.settings"))
+            .flatMap(it -> it.getFields().stream())
+            .filter(it -> !it.getModifiers().contains(JavaModifier.STATIC))
+            .filter(it -> !REPORTED.contains(it.getName()))
+            .toList();
+    assertThat(settings).hasSizeGreaterThan(80);
+    assertThat(settings.stream().filter(it -> !isUsed(it)).map(JavaField::getFullName)).isEmpty();
+  }
+
+  /** Through its accessor from outside, or by a method of its record that is more than a copy. */
+  private static boolean isUsed(JavaField setting) {
+    var owner = setting.getOwner();
+    var outside =
+        owner.getMethod(setting.getName()).getAccessesToSelf().stream()
+            .map(JavaAccess::getOriginOwner)
+            .anyMatch(it -> !onlyCopies(it));
+    return outside
+        || setting.getAccessesToSelf().stream()
+            .map(JavaAccess::getOrigin)
+            .filter(it -> it.isMethod() && !it.getRawReturnType().equals(owner))
+            .anyMatch(it -> !Set.of(setting.getName(), "toString").contains(it.getName()));
+  }
+
+  private static boolean onlyCopies(JavaClass type) {
+    return type.getName().startsWith(ReloadedSettings.class.getName());
+  }
+}

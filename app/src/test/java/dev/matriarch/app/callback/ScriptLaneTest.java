@@ -1,0 +1,77 @@
+package dev.matriarch.app.callback;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ScriptLaneTest {
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+  @TempDir private Path folder = Path.of("");
+  private Path told = Path.of("");
+  private Path script = Path.of("");
+  private final ScriptLane lane = new ScriptLane();
+
+  /** It tells its arguments, a line each; asked to stay it tells who waits, and waits. */
+  @BeforeEach
+  void write() throws IOException, InterruptedException {
+    told = folder.resolve("told");
+    assertThat(new ProcessBuilder("mkfifo", told.toString()).start().waitFor()).isZero();
+    script = folder.resolve("script");
+    Files.writeString(
+        script,
+        """
+        #!/bin/sh
+        if [ "$1" = stay ]; then sleep 1000 & echo $! >%1$s; wait; fi
+        printf '%%s\\n' "$@" >%1$s
+        """
+            .formatted(told));
+    assertThat(script.toFile().setExecutable(true)).isTrue();
+  }
+
+  private void run(String... arguments) {
+    lane.run(
+        Optional.empty(),
+        List.of(script.toString(), arguments[0], arguments[1], arguments[2], arguments[3]));
+  }
+
+  @Test
+  void argumentsStayAsTheyAre() throws IOException {
+    run("$HOME; *", "on_start", "primary", "my main");
+
+    assertThat(Files.readAllLines(told))
+        .containsExactly("$HOME; *", "on_start", "primary", "my main");
+    lane.finish(PATIENCE);
+  }
+
+  @Test
+  void aNewerCallEndsTheOneBeforeWithAllThatItStarted() throws IOException {
+    run("stay", "on_start", "primary", "main");
+    var child = Long.parseLong(Files.readString(told).strip());
+    assertThat(ProcessHandle.of(child)).isPresent();
+
+    run("go", "on_stop", "primary", "main");
+
+    assertThat(Files.readAllLines(told)).startsWith("go", "on_stop");
+    assertThat(ProcessHandle.of(child).filter(ProcessHandle::isAlive)).isEmpty();
+    lane.finish(PATIENCE);
+  }
+
+  @Test
+  void nothingIsLeftBehind() throws IOException {
+    run("stay", "on_start", "primary", "main");
+    var child = Long.parseLong(Files.readString(told).strip());
+
+    lane.finish(Duration.ofMillis(1));
+
+    assertThat(ProcessHandle.of(child).filter(ProcessHandle::isAlive)).isEmpty();
+  }
+}

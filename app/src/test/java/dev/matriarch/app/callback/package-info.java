@@ -1,0 +1,4 @@
+@NullMarked
+package dev.matriarch.app.callback;
+
+import org.jspecify.annotations.NullMarked;

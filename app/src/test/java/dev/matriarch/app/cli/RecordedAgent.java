@@ -1,0 +1,98 @@
+package dev.matriarch.app.cli;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.regex.Pattern;
+
+/**
+ * An HTTP server that answers with what an agent once said; everything else with status 503. It
+ * calls itself {@code http://AGENT}, and has got so many {@code ORDERS}. An answer may begin with a
+ * status, {@code 409 too late}, and be for one method, {@code PUT /config}. With the status 000 the
+ * connection ends instead.
+ */
+final class RecordedAgent implements AutoCloseable {
+  private static final Pattern STATUS = Pattern.compile("(\\d{3}) (.*)", Pattern.DOTALL);
+
+  private final HttpServer server;
+  private final Map<String, String> recorded;
+  private final Map<String, Map<String, String>> changes = new ConcurrentHashMap<>();
+  private final List<String> posted = new CopyOnWriteArrayList<>();
+  private final List<String> authorized = new CopyOnWriteArrayList<>();
+
+  private RecordedAgent(HttpServer server, Map<String, String> recorded) {
+    this.server = server;
+    this.recorded = new ConcurrentHashMap<>(recorded);
+  }
+
+  static RecordedAgent start(Map<String, String> recorded) throws IOException {
+    var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    var agent = new RecordedAgent(HttpServer.create(address, 0), recorded);
+    agent.server.createContext("/", agent::answer);
+    agent.server.start();
+    return agent;
+  }
+
+  /** Once it has got an order for a path, the agent says something else. */
+  void after(String path, Map<String, String> said) {
+    changes.put(path, said);
+  }
+
+  private void answer(HttpExchange exchange) throws IOException {
+    var said = new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
+    var path = exchange.getRequestURI().getPath();
+    var method = exchange.getRequestMethod();
+    if (!method.equals("GET")) {
+      posted.add("%s %s".formatted(exchange.getRequestURI(), said));
+      recorded.putAll(changes.getOrDefault(path, Map.of()));
+      Optional.ofNullable(exchange.getRequestHeaders().getFirst("Authorization"))
+          .ifPresent(authorized::add);
+    }
+    var body = recorded.getOrDefault(method + " " + path, recorded.getOrDefault(path, "503 null"));
+    if (body.startsWith("000")) {
+      exchange.close();
+      return;
+    }
+    var parts = STATUS.matcher(body);
+    var text =
+        (parts.matches() ? parts.group(2) : body)
+            .replace("http://AGENT", url())
+            .replace("ORDERS", Integer.toString(posted.size()));
+    var bytes = text.getBytes(StandardCharsets.UTF_8);
+    exchange.sendResponseHeaders(
+        parts.matches() ? Integer.parseInt(parts.group(1)) : 200, bytes.length);
+    exchange.getResponseBody().write(bytes);
+    exchange.close();
+  }
+
+  /** Path and body of each order, in their order. */
+  List<String> posted() {
+    return List.copyOf(posted);
+  }
+
+  /** The logins that came with orders. */
+  List<String> authorized() {
+    return List.copyOf(authorized);
+  }
+
+  int port() {
+    return server.getAddress().getPort();
+  }
+
+  String url() {
+    return "http://127.0.0.1:" + port();
+  }
+
+  @Override
+  public void close() {
+    server.stop(0);
+  }
+}

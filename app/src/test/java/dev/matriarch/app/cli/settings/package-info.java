@@ -1,0 +1,4 @@
+@NullMarked
+package dev.matriarch.app.cli.settings;
+
+import org.jspecify.annotations.NullMarked;

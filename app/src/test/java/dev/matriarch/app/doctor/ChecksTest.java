@@ -1,0 +1,163 @@
+package dev.matriarch.app.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.matriarch.app.doctor.Finding.Status;
+import dev.matriarch.app.tls.Authority;
+import dev.matriarch.app.tls.Credentials;
+import dev.matriarch.app.tls.PublicCredentials;
+import dev.matriarch.config.SettingsLoader;
+import dev.matriarch.config.SettingsResult;
+import dev.matriarch.config.settings.ClusterSettings;
+import dev.matriarch.config.settings.PostgresSettings;
+import dev.matriarch.config.source.ConfigurationSource;
+import dev.matriarch.protocol.model.Endpoint;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class ChecksTest {
+  @TempDir private Path folder = Path.of("");
+
+  private static List<String> texts(List<Finding> findings, Status status) {
+    return findings.stream().filter(it -> it.status() == status).map(Finding::text).toList();
+  }
+
+  private void write(String file, String text) throws IOException {
+    Files.createDirectories(folder.resolve(file).resolveSibling(""));
+    Files.writeString(folder.resolve(file), text);
+  }
+
+  private PostgresSettings postgres() throws IOException {
+    write(
+        "node.yml",
+        """
+        {scope: main, name: a, restapi: {listen: 127.0.0.1}, cluster: {members: {a: 127.0.0.1}},
+         postgresql: {listen: '127.0.0.1:5432', data_dir: /srv/data,
+           authentication: {superuser: {password: s}, replication: {username: r, password: r}}}}
+        """);
+    var source = new ConfigurationSource(Optional.of(folder.resolve("node.yml")), Map.of());
+    return ((SettingsResult.Loaded) SettingsLoader.load(source))
+        .settings()
+        .postgresql()
+        .orElseThrow();
+  }
+
+  @Test
+  void aDebianClusterIsAnErrorIfItStartsAtBootOnTheSamePortOrData() throws IOException {
+    var checks = new ServiceChecks(folder);
+    write("postgresql/15/main/postgresql.conf", "#port = 1\nport = 5432 # comment\n");
+    write("postgresql/15/same/postgresql.conf", "port=5433\ndata_directory = '/srv/data/'\n");
+    write("postgresql/15/other/postgresql.conf", "port = 5434\n");
+    assertThat(checks.run(postgres())).map(Finding::status).containsExactly(Status.OK);
+
+    write("systemd/system/multi-user.target.wants/postgresql.service", "");
+    assertThat(texts(checks.run(postgres()), Status.ERROR))
+        .satisfiesExactly(
+            it -> assertThat(it).contains("postgresql@15-main", "port 5432"),
+            it -> assertThat(it).contains("postgresql@15-same", "second primary"));
+
+    write("postgresql/15/main/start.conf", "# auto\nmanual\n");
+    write("postgresql/15/same/start.conf", "manual\n");
+    assertThat(checks.run(postgres())).map(Finding::status).containsExactly(Status.OK);
+
+    write("systemd/system/multi-user.target.wants/postgresql@15-same.service", "");
+    write("systemd/system/multi-user.target.wants/patroni.service", "");
+    assertThat(checks.run(postgres()))
+        .map(Finding::status)
+        .containsExactly(Status.ERROR, Status.WARNING);
+  }
+
+  @Test
+  void archiveCommandsNeedTheirProgramAndAreNotRun() {
+    var checks = new ArchiveChecks(Account.OWN);
+    var mark = folder.resolve("ran");
+
+    assertThat(checks.configured(Map.of("archive_mode", "on", "archive_command", "touch " + mark)))
+        .isEmpty();
+    assertThat(checks.configured(Map.of("archive_mode", "on", "archive_command", "A=1 x %p")))
+        .isEmpty();
+    assertThat(checks.configured(Map.of("archive_mode", "on", "archive_library", "x"))).isEmpty();
+    assertThat(mark).doesNotExist();
+    assertThat(
+            texts(
+                checks.configured(
+                    Map.of(
+                        "archive_mode", "on",
+                        "restore_command", "trap 'exit 1' USR1; no-such-program %f %p")),
+                Status.ERROR))
+        .satisfiesExactly(
+            it -> assertThat(it).contains("archive_command is empty"),
+            it -> assertThat(it).contains("restore_command runs no-such-program"));
+  }
+
+  @Test
+  void aClosedPortIsAnErrorOnlyIfItsServiceIsRunning() throws IOException {
+    Endpoint address;
+    try (var open = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      address = new Endpoint("127.0.0.1", open.getLocalPort());
+    }
+    var peers =
+        Stream.of(Peer.State.RUNNING, Peer.State.NOT_RUNNING)
+            .map(it -> new Peer("b", Peer.Service.POSTGRESQL, address, it))
+            .toList();
+
+    assertThat(PortChecks.outgoing(peers))
+        .map(Finding::status)
+        .containsExactly(Status.ERROR, Status.UNKNOWN);
+  }
+
+  @Test
+  void aCertificateFromANewCaIsAnErrorUntilEveryMemberTrustsThatCa() throws Exception {
+    var old = Authority.root(folder, "old");
+    var next = Authority.root(folder, "next");
+    write("both", Files.readString(old.certificate()) + Files.readString(next.certificate()));
+    var a = old.member("a");
+    var b = report("15.4", next.member("b"), folder.resolve("both"));
+
+    assertThat(
+            texts(
+                ClusterChecks.compare(Map.of("a", report("15.4", a, a.caFile()), "b", b)),
+                Status.ERROR))
+        .singleElement()
+        .asString()
+        .contains("cluster.tls of a rejects the certificate of b");
+    var trusting = report("15.4", a, folder.resolve("both"));
+    assertThat(ClusterChecks.compare(Map.of("a", trusting, "b", b)))
+        .map(Finding::status)
+        .containsExactly(Status.OK);
+    var plain =
+        new MemberReport(
+            List.of(),
+            Optional.of("16.1"),
+            Optional.of(new MemberReport.Tls(false, Optional.empty())));
+    assertThat(texts(ClusterChecks.compare(Map.of("a", plain, "b", b)), Status.ERROR))
+        .containsExactly(
+            "cluster.tls is configured on b only",
+            "the major versions of PostgreSQL differ: a 16.1, b 15.4");
+  }
+
+  private static MemberReport report(String version, ClusterSettings.Tls own, Path caFile) {
+    var files = new ClusterSettings.Tls(own.certFile(), own.keyFile(), caFile, List.of());
+    var read = ((Credentials.Usable) Credentials.read(files)).credentials().withoutKey();
+    var sent = PublicCredentials.parse(new ObjectMapper().valueToTree(read.json()));
+    return new MemberReport(
+        List.of(),
+        Optional.of(version),
+        Optional.of(new MemberReport.Tls(true, Optional.of(sent))));
+  }
+
+  @Test
+  void aFindingStaysOnOneLineWithoutControlCharacters() {
+    assertThat(Check.LOGINS.error("a\n\tb\033[2J", "").text()).isEqualTo("a b [2J");
+  }
+}

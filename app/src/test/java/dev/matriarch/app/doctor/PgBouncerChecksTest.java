@@ -1,0 +1,134 @@
+package dev.matriarch.app.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assumptions.assumeThat;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import dev.matriarch.app.cli.client.ClusterReport.Member;
+import dev.matriarch.app.doctor.Finding.Status;
+import dev.matriarch.config.SettingsLoader;
+import dev.matriarch.config.SettingsResult;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** With a real PgBouncer and the shipped configuration. No client connects, so no server runs. */
+@Timeout(120)
+final class PgBouncerChecksTest {
+  private static final Path PROGRAM = Path.of("/usr/sbin/pgbouncer");
+  private static final List<Member> CLUSTER = leader("leader", 5432);
+
+  @TempDir private Path folder = Path.of("");
+  private final List<Process> started = new ArrayList<>();
+
+  private static List<Member> leader(String role, int port) {
+    var json = JsonNodeFactory.instance.objectNode();
+    return List.of(new Member(json.put("role", role).put("host", "127.0.0.1").put("port", port)));
+  }
+
+  /** Starts it with the sample, in which the first match of {@code regex} is replaced. */
+  private void start(String user, String regex, String replacement) throws IOException {
+    assumeThat(PROGRAM).as("PgBouncer, which deploy/verify installs").isExecutable();
+    assumeThat(System.getProperty("user.name")).isEqualTo("root");
+    var users = folder.getFileSystem().getUserPrincipalLookupService();
+    Files.setOwner(folder, users.lookupPrincipalByName(user));
+    assertThat(folder.toFile().setExecutable(true, false)).isTrue();
+    Files.writeString(folder.resolve("userlist.txt"), "");
+    Files.writeString(
+        folder.resolve("pgbouncer.ini"), "[databases]\nmatriarch = host=127.0.0.1 port=5432\n");
+    var text =
+        Files.readString(Path.of("../deploy/src/main/dist/conf/pgbouncer.ini"))
+            .replaceAll("(?m)^(listen_addr|logfile|pidfile).*", "")
+            .replaceAll("/var/run/postgresql|/etc/pgbouncer|/var/lib/matriarch", folder.toString())
+            .replaceFirst(regex, replacement);
+    var file = Files.writeString(folder.resolve("own.ini"), text);
+    var process = new ProcessBuilder("" + PROGRAM, "--user=" + user, "" + file).start();
+    started.add(process);
+    assertThat(process.errorReader().lines().anyMatch(it -> it.contains("process up"))).isTrue();
+  }
+
+  @AfterEach
+  void stop() {
+    started.forEach(it -> it.destroyForcibly().onExit().join());
+  }
+
+  private List<Finding> problems(List<Member> members) {
+    var yaml =
+        """
+        {scope: main, name: a, restapi: {listen: 127.0.0.1}, pgbouncer: {socket: %s/.s.PGSQL.6432},
+         cluster: {members: {a: 127.0.0.1}, data_dir: %1$s},
+         postgresql: {listen: '127.0.0.1:5432', data_dir: /srv/data,
+           authentication: {superuser: {password: s}, replication: {username: r, password: r}}}}
+        """
+            .formatted(folder);
+    var settings = ((SettingsResult.Loaded) SettingsLoader.parse(yaml)).settings();
+    var findings = new PgBouncerChecks(settings, members).run(settings.postgresql().orElseThrow());
+    assertThat(findings).isNotEmpty();
+    return findings.stream().filter(it -> it.status() != Status.OK).toList();
+  }
+
+  private void assertFinds(List<Member> members, Status status, String text) {
+    assertThat(problems(members))
+        .singleElement()
+        .satisfies(it -> {
+          assertThat(it.text()).contains(text);
+          assertThat(it.status()).isEqualTo(status);
+          assertThat(it.hint()).isNotEmpty();
+        });
+  }
+
+  @Test
+  void theSamplePassesIfItRoutesToThePrimary() throws IOException {
+    start("postgres", "", "");
+
+    assertThat(problems(CLUSTER)).isEmpty();
+    assertFinds(leader("leader", 5433), Status.ERROR, "but the primary is 127.0.0.1:5433");
+    assertFinds(leader("standby_leader", 5433), Status.NOTE, "standby cluster");
+    assertFinds(List.of(), Status.UNKNOWN, "no primary is known");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "postgres, %include.*, '', ERROR, has not loaded",
+    "postgres, = transaction, = session, WARNING, pool_mode is session",
+    "postgres, server_login_retry.*, '', WARNING, server_login_retry is 15",
+    "postgres, max_client_conn.*, query_wait_timeout = 5, WARNING, query_wait_timeout is 5",
+    "postgres, = 6432, = 6433, ERROR, No such file",
+    "nobody, '', '', ERROR, could not use the console"
+  })
+  void mistakesAreFound(String user, String regex, String replacement, Status status, String text)
+      throws IOException {
+    start(user, regex, replacement);
+
+    assertFinds(CLUSTER, status, text);
+  }
+
+  @Test
+  void itCannotRunBeforeTheAgentsFirstStart() {
+    assertFinds(List.of(), Status.UNKNOWN, "before the agent has created");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "1.9.0, ERROR",
+    "1.17.0, ERROR",
+    "1.18.0, OK",
+    "1.24.1, OK",
+    "1.25.0, WARNING",
+    "1.25.2, WARNING",
+    "1.26.1, OK",
+    "2.0.0, OK",
+    "unknown, UNKNOWN"
+  })
+  void versionsAreJudged(String version, Status status) {
+    assertThat(PgBouncerChecks.version("", "PgBouncer " + version).status()).isEqualTo(status);
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.matriarch.app.doctor;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.matriarch.app.fuzz;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.matriarch.app.generate;
+
+import org.jspecify.annotations.NullMarked;

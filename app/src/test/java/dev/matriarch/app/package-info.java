@@ -1,0 +1,4 @@
+@NullMarked
+package dev.matriarch.app;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,432 @@
+package dev.matriarch.app.setup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.matriarch.actors.pgbouncer.DatabasesFile;
+import dev.matriarch.app.Matriarch;
+import dev.matriarch.app.cli.client.CliFailure;
+import dev.matriarch.app.generate.SampleConfiguration;
+import dev.matriarch.app.generate.ThisHost;
+import dev.matriarch.config.SettingsLoader;
+import dev.matriarch.config.SettingsResult;
+import dev.matriarch.config.SettingsWarnings;
+import dev.matriarch.config.pem.PemContext;
+import dev.matriarch.config.settings.AgentSettings;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** {@code init}, {@code install} and {@code certificate}; addresses are those for documentation. */
+class SetupCommandsTest {
+  private static final List<String> NODES = List.of("node1", "node2", "node3");
+
+  @TempDir private Path folder = Path.of("");
+
+  private record Result(int status, String text) {}
+
+  @BeforeAll
+  static void useTheShippedExamples() {
+    System.setProperty("matriarch.home", "../deploy/src/main/dist");
+  }
+
+  @AfterAll
+  static void forgetThem() {
+    System.clearProperty("matriarch.home");
+  }
+
+  /** A word that begins with {@code ./} is a path in the test's directory. */
+  private Result typing(String input, String... words) {
+    var text = new StringWriter();
+    var keyboard = System.in;
+    System.setIn(new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)));
+    try {
+      var status =
+          Matriarch.commandLine()
+              .setOut(new PrintWriter(text, true))
+              .setErr(new PrintWriter(text, true))
+              .execute(
+                  Stream.of(words)
+                      .map(it -> it.startsWith("./") ? folder + it.substring(1) : it)
+                      .toArray(String[]::new));
+      return new Result(status, text.toString());
+    } finally {
+      System.setIn(keyboard);
+    }
+  }
+
+  private String succeeds(String command) {
+    var result = typing("", command.split(" "));
+    assertThat(result.status()).as(result.text()).isZero();
+    return result.text();
+  }
+
+  private void changesNothing(String command, String message) throws IOException {
+    var before = contents();
+    var result = typing("n\n", command.split(" "));
+    assertThat(result.text()).contains(message).doesNotContain("unexpected");
+    assertThat(result.status()).isEqualTo(1);
+    assertThat(contents()).isEqualTo(before);
+  }
+
+  private Map<Path, String> contents() throws IOException {
+    var all = new TreeMap<Path, String>();
+    try (var paths = Files.walk(folder)) {
+      paths.forEach(it -> all.put(it, Files.isDirectory(it) ? "" : PrivateFiles.read(it)));
+    }
+    return all;
+  }
+
+  private String text(String file) {
+    return PrivateFiles.read(folder.resolve(file));
+  }
+
+  private String mode(Path file) throws IOException {
+    return PosixFilePermissions.toString(Files.getPosixFilePermissions(folder.resolve(file)));
+  }
+
+  private static AgentSettings loaded(String yaml) {
+    var result = SettingsLoader.parse(yaml);
+    assertThat(result).isInstanceOf(SettingsResult.Loaded.class);
+    assertThat(result.warnings()).isEmpty();
+    return ((SettingsResult.Loaded) result).settings();
+  }
+
+  private AgentSettings written(String member) {
+    var path = "c/" + member;
+    var settings =
+        loaded(text(path + "/matriarch.yml").replace("/etc/matriarch", "" + folder.resolve(path)));
+    assertThat(SettingsWarnings.of(settings)).isEmpty();
+    return settings;
+  }
+
+  private String init() {
+    return succeeds("init main --dir ./c 192.0.2.1 192.0.2.2 192.0.2.3");
+  }
+
+  private void installAll(String option) {
+    NODES.forEach(it -> succeeds("install %s --to ./%s ./c/%2$s".formatted(option, it)));
+  }
+
+  @Test
+  void eachMemberGetsItsOwnAddressesAndAllGetTheSamePasswords() throws IOException {
+    var printed = init();
+
+    var passwords = new ArrayList<String>();
+    for (var node : NODES) {
+      var settings = written(node);
+      var postgres = settings.postgresql().orElseThrow();
+      var host = "192.0.2." + node.substring(4);
+      assertThat(settings.name().value()).isEqualTo(node);
+      assertThat(settings.cluster().members()).hasSize(3);
+      assertThat(settings.restApi().connectAddress()).hasToString(host + ":8008");
+      assertThat(postgres.connectAddress()).hasToString(host + ":5432");
+      assertThat(postgres.pgHba())
+          .contains("host all all samenet scram-sha-256")
+          .contains("host replication replicator 192.0.2.3/32 scram-sha-256")
+          .contains("host postgres rewinder 192.0.2.1/32 scram-sha-256");
+      assertThat(text("c/superuser.pgpass"))
+          .isEqualTo("*:*:*:postgres:" + postgres.superuser().password().orElseThrow() + "\n");
+      passwords.add(settings.restApi().authentication().orElseThrow().password());
+      Stream.of(postgres.superuser(), postgres.replication(), postgres.rewind().orElseThrow())
+          .forEach(it -> passwords.add(it.password().orElseThrow()));
+      assertThat(printed).contains("scp -rp %s/c/%s %s:".formatted(folder, node, host));
+    }
+    assertThat(passwords.stream().distinct()).hasSize(4).allMatch(it -> it.length() == 32);
+    assertThat(printed).doesNotContain(passwords);
+    for (var file : contents().entrySet()) {
+      assertThat(mode(file.getKey())).endsWith("------");
+      assertThat(file.getValue()).doesNotContain("10.0.0.", "change-me");
+      assertThat(file.getValue().contains(text("c/ca.key")))
+          .isEqualTo(file.getKey().endsWith("c/ca.key"));
+    }
+  }
+
+  @Test
+  void hostNamesAndAWitnessAreAccepted() {
+    succeeds(
+        "init no --dir ./c DB1.example.com on=db2.example.com --witness w.example.com --clients"
+            + " 10.1.0.0/16 --clients fd00::/64");
+
+    var postgres = written("on").postgresql().orElseThrow();
+    assertThat(written("db1").scope()).isEqualTo("no");
+    assertThat(postgres.listenAddresses()).isEqualTo("*");
+    assertThat(postgres.pgHba())
+        .contains("host all all 10.1.0.0/16 scram-sha-256", "host all all fd00::/64 scram-sha-256")
+        .containsOnlyOnce("host replication replicator all scram-sha-256")
+        .noneMatch(it -> it.contains("samenet"));
+    assertThat(written("w").postgresql()).isEmpty();
+    assertThat(text("c/w/haproxy.cfg"))
+        .contains(
+            "server on db2.example.com:5432 check port 8008",
+            "server on db2.example.com:5432\n",
+            "/on; } { srv_is_up(agents/on) }")
+        .doesNotContain("w.example.com", "node3");
+    succeeds("certificate renew ./c on");
+    assertThat(new MemberFolder(folder.resolve("c/on")).member().host())
+        .isEqualTo("db2.example.com");
+  }
+
+  @Test
+  void whatIsOmittedIsAskedFor() {
+    var result = typing("\n2001:db8::1, [2001:db8::2]  c=2001:DB8::3\n", "init", "--dir", "./c");
+
+    assertThat(result.status()).as(result.text()).isZero();
+    assertThat(written("node2").scope()).isEqualTo("main");
+    assertThat(written("c").cluster().connectAddress()).hasToString("[2001:db8::3]:7400");
+    assertThat(text("c/c/haproxy.cfg")).contains("bind :::5000", "server node2 [2001:db8::2]:5432");
+    assertThat(succeeds("certificate renew ./c")).contains("of c, node1, node2.");
+    assertThat(typing("", "init", "--dir", "./d").text()).contains("init CLUSTER HOST...");
+  }
+
+  @Test
+  void eachMemberWithPostgresCanGetAPgBouncer() throws IOException {
+    var printed =
+        succeeds(
+            "init main --dir ./c --pgbouncer --clients 10.1.0.0/16 192.0.2.1 db2.example.com"
+                + " --witness w=192.0.2.3");
+
+    var settings = written("db2");
+    var postgres = settings.postgresql().orElseThrow();
+    var password = postgres.superuser().password().orElseThrow();
+    assertThat(settings.pgBouncer().sockets())
+        .containsExactly(Path.of("/var/run/postgresql/.s.PGSQL.6432"));
+    assertThat(text("c/db2/pgbouncer.ini"))
+        .contains("unix_socket_dir = /var/run/postgresql\n", "listen_port = 6432\n")
+        .endsWith("%include " + DatabasesFile.of(settings).path() + "\n");
+    assertThat(text("c/db2/userlist.txt")).isEqualTo("\"postgres\" \"%s\"\n", password);
+    assertThat(mode(Path.of("c/db2/userlist.txt"))).isEqualTo("rw-------");
+    assertThat(postgres.pgHba())
+        .contains(
+            "host all all 10.1.0.0/16 scram-sha-256",
+            "host all all 192.0.2.1/32 scram-sha-256",
+            "host all all samenet scram-sha-256")
+        .noneMatch(it -> it.contains("192.0.2.3"));
+    assertThat(written("w").pgBouncer().sockets()).isEmpty();
+    assertThat(folder.resolve("c/w/userlist.txt")).doesNotExist();
+    assertThat(text("c/w/haproxy.cfg"))
+        .contains("bind *:5000", "bind *:5002", "server node1 192.0.2.1:6432 check port 8008")
+        .endsWith("server db2 db2.example.com:6432 check port 8008\n")
+        .doesNotContain("10.0.0.", "Append");
+    assertThat(printed).contains("restart pgbouncer", "firewall").doesNotContain(password);
+    assertThat(succeeds("install --force --to ./etc ./c/node1"))
+        .contains(folder + "/c/node1/{pgbouncer.ini,userlist.txt} /etc/pgbouncer");
+    assertThat(succeeds("install --force --to ./w ./c/w")).doesNotContain("PgBouncer");
+  }
+
+  @Test
+  void pgBouncerIsOptionalAndWorksWithIpv6() {
+    assertThat(init() + text("c/node1/matriarch.yml")).doesNotContainIgnoringCase("pgbouncer");
+    assertThat(folder.resolve("c/node1/pgbouncer.ini")).doesNotExist();
+
+    succeeds("init main --dir ./d --pgbouncer 2001:db8::1");
+    assertThat(text("d/node1/haproxy.cfg")).contains("bind :::5002", "node1 [2001:db8::1]:6432");
+  }
+
+  @Test
+  void twoMembersGetAWarning() {
+    assertThat(succeeds("init main --dir ./c 192.0.2.1 192.0.2.2")).contains("survives no failure");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          192.0.2.1 192.0.2.2 192.0.2.3 | not a valid cluster name
+          ../up 192.0.2.1 | not a valid cluster name
+          main ../up=192.0.2.1 | not a valid member name
+          main ca.key=192.0.2.1 | not a valid member name
+          main =192.0.2.1 | not a valid member name
+          main 192.0.2.1:7400 | without a port
+          main [2001:db8::1]:7400 | without a port
+          main 192.0.2.256 | not a host name
+          main 192.0.2 | not a host name
+          main 192.0.2.010 | not a host name
+          main db_1 | not a host name
+          main a,DNS:b | not a host name
+          main $(id) | not a host name
+          main ::ffff:192.0.2.1 | not a host name
+          main localhost | cannot connect
+          main 0.0.0.0 | cannot connect
+          main fe80::1 | cannot connect
+          main 192.0.2.1 --witness 192.0.2.1 | on the same host
+          main 2001:db8::1 2001:db8:0::1 | on the same host
+          main db.example.com db.example.org | the same name
+          main a-b=192.0.2.1 A_b=192.0.2.2 | the same name
+          main 192.0.2.1 2001:db8::1 | mix IPv4 and IPv6
+          main 192.0.2.1 --clients 10.0.0.1 | is not a network
+          main 192.0.2.1 --clients 10.0.0.0/33 | is not a network
+          """)
+  void badInputWritesNothing(String arguments, String message) throws IOException {
+    changesNothing("init --dir ./c " + arguments, message);
+  }
+
+  @Test
+  void aLineBreakCannotReachAFile() {
+    for (var text : List.of("db1\n", "a\nb=db1", "192.0.2.1\n")) {
+      assertThatThrownBy(() -> Member.parse(text, 1, false)).isInstanceOf(CliFailure.class);
+    }
+  }
+
+  @Test
+  void aFailedWriteLeavesNothingBehind() throws IOException {
+    Files.writeString(folder.resolve("file"), "");
+    var before = contents();
+    var files =
+        new PrivateFiles().put(folder.resolve("a/b/c"), "").put(folder.resolve("file/d"), "");
+
+    assertThatThrownBy(files::write).hasMessageContaining("could not write");
+    assertThat(contents()).isEqualTo(before);
+  }
+
+  @Test
+  void nothingIsOverwritten() throws IOException {
+    init();
+    changesNothing("init main --dir ./c 192.0.2.1", "already exists");
+    changesNothing("certificate add ./c node1=192.0.2.9", "already exists");
+    succeeds("install --force --to ./etc ./c/node1");
+    changesNothing("install --force --to ./etc ./c/node2", "already exists");
+
+    var before = contents();
+    succeeds("install --force --to ./etc ./c/node1");
+    assertThat(contents()).isEqualTo(before);
+  }
+
+  @Test
+  void anInstalledMemberIsValidAndPrivate() throws IOException {
+    init();
+    var etc = "./it's #1";
+
+    assertThat(typing("y\n", "install", "--to", etc, "./c/node2").status()).isZero();
+
+    assertThat(typing("", "--validate-config", etc + "/matriarch.yml").text())
+        .contains("the configuration is valid")
+        .doesNotContain("cluster.tls", "restapi", "password");
+    for (var name : List.of("matriarch.yml", "member.key")) {
+      assertThat(mode(Path.of(etc, name))).matches("rw-[r-]-----");
+    }
+  }
+
+  @Test
+  void aWrongOrDamagedFolderIsNotInstalled() throws IOException {
+    init();
+    changesNothing("install --to ./etc ./c", "Specify the folder of one member");
+    changesNothing("install --to ./etc ./c/node1", "not an address of this host");
+    Files.writeString(folder.resolve("c/node1/member.key"), text("c/node2/member.key"));
+    changesNothing("install --force --to ./etc ./c/node1", "does not match the certificate");
+    Files.writeString(folder.resolve("c/node2/ca.crt"), Openssl.newCa().certificate());
+    changesNothing("install --force --to ./etc ./c/node2", "is not signed by a CA");
+    Files.writeString(folder.resolve("c/node3/matriarch.yml"), "scope: main\n");
+    changesNothing("install --force --to ./etc ./c/node3", "name is missing");
+  }
+
+  @Test
+  void certificatesAreAddedAndRenewed() throws IOException {
+    init();
+    installAll("--force");
+    var others = text("c/node2/member.crt");
+    var key = text("node1/member.key");
+    Files.setPosixFilePermissions(
+        folder.resolve("node1/member.key"), PosixFilePermissions.fromString("r--------"));
+
+    succeeds("certificate add ./c 192.0.2.4");
+    succeeds("certificate renew --days 30 ./c node1");
+    succeeds("install --certificates --to ./node1 ./c/node1");
+
+    assertThat(accepts("node2", "c/node4") && accepts("node2", "node1")).isTrue();
+    assertThat(text("node1/member.key")).isNotEqualTo(key);
+    assertThat(mode(Path.of("node1/member.key"))).isEqualTo("r--------");
+    assertThat(text("c/node2/member.crt")).isEqualTo(others);
+    assertThat(new MemberFolder(folder.resolve("node1")).certificate().getNotAfter().toInstant())
+        .isBetween(
+            Instant.now().plus(Duration.ofDays(29)), Instant.now().plus(Duration.ofDays(31)));
+    changesNothing("install --certificates --to ./node1 ./c/node2", "has that of node1");
+    changesNothing("certificate renew ./c node1 node9", "\"node9\" has no folder");
+    changesNothing("certificate renew --days 0 ./c", "at least 1");
+    changesNothing("certificate renew --days 4000 ./c", "the CA expires");
+    changesNothing("certificate add ./c 192.0.2.1", "on the same host");
+    changesNothing("certificate add ./none 192.0.2.5", "has no CA");
+    changesNothing("certificate new-ca ./c/node1", "is a member's folder");
+  }
+
+  @Test
+  void allMembersAcceptEachOtherAtEveryStepOfACaReplacement() throws IOException {
+    init();
+    installAll("--force");
+    succeeds("install --force --to ./stale ./c/node1");
+    changesNothing("certificate drop-old-ca ./c", "only one CA");
+
+    for (var step : List.of("new-ca", "renew", "drop-old-ca")) {
+      succeeds("certificate %s ./c".formatted(step));
+      for (var node : NODES) {
+        succeeds("install --certificates --to ./%s ./c/%1$s".formatted(node));
+        NODES.forEach(a -> NODES.forEach(b -> assertThat(accepts(a, b)).as(step).isTrue()));
+      }
+      if (step.equals("new-ca")) {
+        changesNothing("certificate new-ca ./c", "already being replaced");
+        changesNothing("certificate drop-old-ca ./c", "node1, node2, node3");
+      }
+    }
+
+    assertThat(accepts("node2", "stale")).isFalse();
+    assertThat(folder.resolve("c/old-ca.key")).doesNotExist();
+    changesNothing("install --certificates --to ./stale ./c/node1", "does not trust the CA");
+    changesNothing("install --certificates --to ./stale ./c/node1", "does not include the CA");
+  }
+
+  @Test
+  void aClusterThatInitDidNotWriteCanGetCertificates() {
+    succeeds("certificate new-ca ./c");
+    succeeds("certificate add ./c db1.example.com");
+
+    assertThat(succeeds("install --certificates --to ./etc ./c/db1")).contains("in cluster.tls");
+    assertThat(accepts("c", "etc")).isTrue();
+  }
+
+  @Test
+  void theSampleWithAllKeysHasTheDirectoriesAndRolesOfTheExample() {
+    init();
+    var sample = loaded(SampleConfiguration.text(new ThisHost("a", "192.0.2.1", "192.0.2.0/24")));
+    var example = written("node1");
+
+    assertThat(sample.cluster().dataDir()).isEqualTo(example.cluster().dataDir());
+    assertThat(sample.restApi().authentication()).isPresent();
+    assertThat(sample.postgresql().orElseThrow())
+        .usingRecursiveComparison()
+        .comparingOnlyFields("dataDir", "binDir", "superuser.username", "replication.username")
+        .isEqualTo(example.postgresql().orElseThrow());
+  }
+
+  private boolean accepts(String receiver, String sender) {
+    var trust = PemContext.trust(new MemberFolder(folder.resolve(receiver)).authorities());
+    X509Certificate[] chain = {new MemberFolder(folder.resolve(sender)).certificate()};
+    try {
+      trust.checkClientTrusted(chain, "UNKNOWN");
+      trust.checkServerTrusted(chain, "UNKNOWN");
+      return true;
+    } catch (CertificateException _) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.matriarch.app.setup;
+
+import org.jspecify.annotations.NullMarked;

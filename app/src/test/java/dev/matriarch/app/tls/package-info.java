@@ -1,0 +1,4 @@
+@NullMarked
+package dev.matriarch.app.tls;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The operator's scripts that hear what becomes of PostgreSQL. */
-@NullMarked
-package dev.matriarch.deploy.callback;
-
-import org.jspecify.annotations.NullMarked;

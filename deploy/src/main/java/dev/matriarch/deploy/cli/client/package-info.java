@@ -1,5 +1,0 @@
-/** Asks the agents. */
-@NullMarked
-package dev.matriarch.deploy.cli.client;
-
-import org.jspecify.annotations.NullMarked;

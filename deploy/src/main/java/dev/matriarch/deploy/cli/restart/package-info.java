@@ -1,5 +1,0 @@
-/** Members whose PostgreSQL is restarted or copied anew, and how that is waited for. */
-@NullMarked
-package dev.matriarch.deploy.cli.restart;
-
-import org.jspecify.annotations.NullMarked;

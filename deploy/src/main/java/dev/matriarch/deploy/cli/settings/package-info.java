@@ -1,5 +1,0 @@
-/** The settings of the cluster as a text that an operator reads and changes. */
-@NullMarked
-package dev.matriarch.deploy.cli.settings;
-
-import org.jspecify.annotations.NullMarked;

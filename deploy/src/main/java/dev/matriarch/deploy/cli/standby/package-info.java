@@ -1,5 +1,0 @@
-/** The commands that demote a cluster to a standby cluster, and promote one. */
-@NullMarked
-package dev.matriarch.deploy.cli.standby;
-
-import org.jspecify.annotations.NullMarked;

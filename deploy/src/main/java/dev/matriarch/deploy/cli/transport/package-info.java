@@ -1,5 +1,0 @@
-/** {@code apply-tls}: changes the transport between the agents of a running cluster. */
-@NullMarked
-package dev.matriarch.deploy.cli.transport;
-
-import org.jspecify.annotations.NullMarked;

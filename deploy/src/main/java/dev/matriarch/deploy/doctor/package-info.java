@@ -1,5 +1,0 @@
-/** The checks of {@code matriarch doctor}. None of them changes anything. */
-@NullMarked
-package dev.matriarch.deploy.doctor;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Setting up a secured cluster: {@code init}, {@code install} and {@code certificate}. */
-@NullMarked
-package dev.matriarch.deploy.setup;
-
-import org.jspecify.annotations.NullMarked;

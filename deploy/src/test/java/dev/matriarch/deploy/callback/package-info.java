@@ -1,4 +1,0 @@
-@NullMarked
-package dev.matriarch.deploy.callback;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.matriarch.deploy.cli.transport;
-
-import org.jspecify.annotations.NullMarked;

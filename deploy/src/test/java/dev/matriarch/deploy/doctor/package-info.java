@@ -1,4 +1,0 @@
-@NullMarked
-package dev.matriarch.deploy.doctor;
-
-import org.jspecify.annotations.NullMarked;

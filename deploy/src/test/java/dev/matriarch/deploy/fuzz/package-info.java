@@ -1,4 +1,0 @@
-@NullMarked
-package dev.matriarch.deploy.fuzz;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.matriarch.deploy.simulate;
-
-import org.jspecify.annotations.NullMarked;

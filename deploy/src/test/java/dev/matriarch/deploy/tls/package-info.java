@@ -1,4 +1,0 @@
-@NullMarked
-package dev.matriarch.deploy.tls;
-
-import org.jspecify.annotations.NullMarked;

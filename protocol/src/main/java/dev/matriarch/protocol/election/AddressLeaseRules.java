@@ -51,7 +51,7 @@ final class AddressLeaseRules {
     turn.address = turn.address.with(Collections.unmodifiableMap(granted), until);
   }
 
-  /** The leader has removed the addresses, and releases its lease. */
+  /** Ends the address lease on a leader that has removed the addresses and is stepping down. */
   static void givenUp(Transition turn) {
     turn.address = turn.address.with(Map.of(), Optional.empty());
   }

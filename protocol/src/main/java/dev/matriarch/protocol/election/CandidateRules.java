@@ -16,8 +16,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * How a node that has lost its leader becomes the next one: pre-vote and rank ({@link
- * PreVoteRules}), prepare (here), accept ({@link WinRules}).
+ * The candidate's side of an election: pre-vote and ranking ({@link PreVoteRules}), the prepare
+ * phase (this class), and the accept phase ({@link WinRules}).
  */
 final class CandidateRules {
   private CandidateRules() {}
@@ -45,6 +45,8 @@ final class CandidateRules {
     }
     var blocked = turn.blockedFor(turn.self());
     if (goesOn(turn, turn.voter.record())) {
+      // For example, the agent has restarted beside its primary. It skips the pre-vote: it needs a
+      // new lease before the guardian stops PostgreSQL.
       prepare(
           turn,
           ElectionRole.Purpose.Lead.because("its PostgreSQL runs as primary"),
@@ -60,12 +62,12 @@ final class CandidateRules {
   }
 
   /**
-   * Whether this node could lead as far as it knows; the promises may still say otherwise. Data on
-   * a newer timeline than the record's are no objection: the record stored here may be an old one.
+   * Whether this node is eligible as far as it knows; the promises may still show otherwise. Data
+   * on a later timeline than the record's is no obstacle, because the local record may be outdated.
    */
   static boolean canStand(Transition turn) {
     var local = turn.local;
-    if (isOutlived(turn)) {
+    if (missedRecovery(turn)) {
       return false;
     }
     if (!local.able()) {
@@ -84,16 +86,19 @@ final class CandidateRules {
         && (goesOn(turn, known) || isNearLeader(turn, record));
   }
 
-  /** Whether the cluster was recovered without this node, which will hear of its new record. */
-  private static boolean isOutlived(Transition turn) {
+  /**
+   * Whether a {@link MajorityRecovery} has taken place whose record this node does not have yet.
+   */
+  private static boolean missedRecovery(Transition turn) {
     var own = turn.voter.record().map(ClusterRecord::term).orElse(0L);
-    var heard = Math.max(turn.highestTerm, turn.voter.promised().term());
-    return MajorityRecovery.count(heard) > MajorityRecovery.count(own);
+    var highestSeen = Math.max(turn.highestTerm, turn.voter.promised().term());
+    return MajorityRecovery.count(highestSeen) > MajorityRecovery.count(own);
   }
 
   /**
-   * Asynchronous mode: whether not too much is missing here of what the last leader told of. On a
-   * timeline that no record has given it was promoted by hand, and its WAL is of no leadership.
+   * Asynchronous mode: whether this node is within {@code maximum_lag_on_failover} of the position
+   * that the last leader reported. A position on a timeline that no record has assigned comes from
+   * a manual promotion. It is ignored, because it would disqualify every other node.
    */
   static boolean isNearLeader(Transition turn, ClusterRecord record) {
     return turn.hearing
@@ -107,7 +112,10 @@ final class CandidateRules {
     return mine.map(it -> WalLoss.bytes(it, other, record.history())).orElse(Long.MAX_VALUE);
   }
 
-  /** The incumbent whose PostgreSQL still runs on the record's timeline needs no new timeline. */
+  /**
+   * Whether this node is the incumbent: the last elected leader, with a primary that is still
+   * running on the record's timeline. An incumbent is re-elected without a new timeline.
+   */
   static boolean goesOn(Transition turn, Optional<ClusterRecord> known) {
     return known
         .filter(it -> it.elected().equals(Optional.of(turn.self())))
@@ -115,12 +123,12 @@ final class CandidateRules {
         .isPresent();
   }
 
-  /** An operator wants this node, whatever the others hold. */
+  /** Starts a forced failover: an operator wants this node even if others have more WAL. */
   static void onForce(Transition turn, String reason) {
     if (turn.hasLeader() || !turn.local.able()) {
       return;
     }
-    turn.idle(turn.now, "an operator forced an election"); // whoever asked gets to know
+    turn.idle(turn.now, "an operator forced an election"); // answers pending requests
     prepare(turn, new ElectionRole.Purpose.Lead(reason, true), Optional.empty());
   }
 
@@ -134,7 +142,7 @@ final class CandidateRules {
       ElectionRole.Purpose purpose,
       boolean fence,
       Optional<ElectionRole.Held> held) {
-    if (isOutlived(turn)) {
+    if (missedRecovery(turn)) {
       var reason =
           "the cluster was recovered without this member, which is waiting for the new cluster"
               + " record";
@@ -148,10 +156,10 @@ final class CandidateRules {
     turn.saw(ballot.term());
     turn.standing =
         new ElectionRole.Preparing(ballot, purpose, turn.now, Map.of(), Map.of(), fence, held);
-    turn.sendToAll(ask(turn, ballot, purpose, fence));
+    turn.sendToAll(prepareMessage(turn, ballot, purpose, fence));
   }
 
-  private static ElectionMessage.Prepare ask(
+  private static ElectionMessage.Prepare prepareMessage(
       Transition turn, Ballot ballot, ElectionRole.Purpose purpose, boolean fence) {
     return new ElectionMessage.Prepare(
         ballot,
@@ -161,7 +169,7 @@ final class CandidateRules {
         ReplacementRules.isRequested(purpose));
   }
 
-  /** Of a term above all that were seen here. */
+  /** A ballot with a term above every term that this node has seen. */
   static Ballot nextBallot(Transition turn) {
     var term = Math.max(turn.highestTerm, turn.voter.promised().term()) + 1;
     return new Ballot(term, turn.self(), turn.voter.store());
@@ -226,7 +234,8 @@ final class CandidateRules {
       var at = askAgain.getOrDefault(node, preparing.startedAt().plus(turn.timing().resend()));
       if (!preparing.promises().containsKey(node) && turn.reached(at)) {
         askAgain.put(node, turn.now.plus(turn.timing().resend()));
-        turn.send(node, ask(turn, preparing.ballot(), preparing.purpose(), preparing.fence()));
+        turn.send(
+            node, prepareMessage(turn, preparing.ballot(), preparing.purpose(), preparing.fence()));
       }
     }
     turn.standing =
@@ -240,17 +249,20 @@ final class CandidateRules {
             preparing.held());
   }
 
-  /** A random rest, so that two candidates do not collide again; an incumbent's is short. */
+  /**
+   * Abandons the campaign for a random time, so that two candidates do not collide again. An
+   * incumbent waits only for the jitter.
+   */
   static void backOff(Transition turn, String reason) {
     var step = turn.timing().rankStep();
-    var rest =
+    var delay =
         goesOn(turn, turn.voter.record()) ? turn.jitter : step.plus(turn.jitter.multipliedBy(4));
-    turn.idle(turn.now.plus(rest), reason);
+    turn.idle(turn.now.plus(delay), reason);
   }
 
   /**
-   * A candidate has found that this node holds more, and waits: clients do, too. Nothing but that
-   * candidacy keeps this node from standing, which it may do at any time.
+   * Campaigns at once, because the candidate that this node voted for has less WAL and has
+   * withdrawn. This only saves time: it is always safe to start a campaign.
    */
   static void onYield(Transition turn, ElectionMessage.Yield it) {
     if (turn.voter.promised().equals(it.ballot())

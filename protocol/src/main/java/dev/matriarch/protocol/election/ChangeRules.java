@@ -8,11 +8,11 @@ import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.sync.SyncGuarantee;
 import java.util.Optional;
 
-/** Which changes of the record a leader may propose at the moment. */
+/** The preconditions for proposing a change of the cluster record. */
 final class ChangeRules {
   private ChangeRules() {}
 
-  /** Why nobody else can make the change; empty: any node can. */
+  /** Why a caretaker cannot make the change; empty if it can. */
   static Optional<String> whyOnlyALeader(Transition turn, RecordChange change) {
     return needsLeader(change)
         ? Optional.of("this change requires a leader, and the cluster has none")
@@ -20,8 +20,8 @@ final class ChangeRules {
   }
 
   /**
-   * A synchronous set is what the primary's PostgreSQL does; voters are counted by who answers. A
-   * deposed leader's system identifier could replace that of its successor.
+   * Only the leader knows which standbys its primary waits for, and which voters answer heartbeats.
+   * A deposed leader's system identifier could replace that of its successor.
    */
   private static boolean needsLeader(RecordChange change) {
     return switch (change) {
@@ -39,7 +39,7 @@ final class ChangeRules {
     };
   }
 
-  /** Whether somebody else's change came first, also where nobody leads. */
+  /** Why the change conflicts with the record. This check also applies to a caretaker. */
   static Optional<String> outdated(ClusterRecord record, RecordChange change) {
     if (change instanceof RecordChange.Replace replace) {
       return replace.obstacle(record);
@@ -55,11 +55,11 @@ final class ChangeRules {
         : Optional.empty();
   }
 
-  /** Why the change must not be proposed now. */
+  /** Why the leader must not propose the change now; empty if it may. */
   static Optional<String> obstacle(Transition turn, ClusterRecord record, RecordChange change) {
     return switch (change) {
-      case RecordChange.Synchronise(var set) -> synchronise(turn, record, set);
-      case RecordChange.Disenfranchise leaving -> disenfranchise(turn, record, leaving);
+      case RecordChange.Synchronise(var set) -> syncSetObstacle(turn, record, set);
+      case RecordChange.Disenfranchise leaving -> removalObstacle(turn, record, leaving);
       case RecordChange.Configure _ -> outdated(record, change);
       case RecordChange.Replace replace ->
           Optional.of("the leader cannot replace the data").filter(_ -> !replace.isIn(record));
@@ -75,45 +75,46 @@ final class ChangeRules {
   }
 
   /**
-   * The members are of the cluster that the record names; while it names none, nobody could be
-   * elected from among them. Every setting that any process of the primary may go by must guarantee
-   * the new record, from now on; and what was acknowledged before is covered by the old record's
-   * own promise, or was proven to be there.
+   * Why the record must not name this synchronous set yet. The set has to cover future commits, so
+   * every setting that a process of the primary may be using must guarantee it. It also has to
+   * cover earlier commits: either the old set guarantees it, or the earlier WAL is proven to be on
+   * enough of its members.
    *
-   * <p>A leader that hears nobody takes its standbys for lost, and would go on alone; were it still
-   * heard, the others would store that, and could elect nobody without it. So the voters answer.
+   * <p>Shrinking the set to the leader alone also requires recent replies from a majority. A leader
+   * that can send but not receive considers its standbys lost. If the voters stored its proposal,
+   * they could not elect any other member.
    */
-  private static Optional<String> synchronise(
+  private static Optional<String> syncSetObstacle(
       Transition turn, ClusterRecord record, Optional<SyncSet> set) {
     if (set.isEmpty()) {
       return Optional.empty();
     }
     if (record.systemIdentifier().isEmpty()) {
-      return Optional.of("the cluster record has no system identifier yet"); // who could win?
+      return Optional.of("the cluster record has no system identifier yet"); // no node could win
     }
     if (!turn.local.primaryOn().equals(Optional.of(record.timeline()))) {
       return Optional.of("PostgreSQL is not running as primary yet");
     }
-    if (set.get().copies() == 1 && !isHeard(turn, record.voters())) {
+    if (set.get().copies() == 1 && !reachesMajority(turn, record.voters())) {
       return Optional.of("no quorum: a majority of the voting members is unreachable");
     }
     var replication = turn.local.replication();
-    var now =
+    var coversNewCommits =
         !replication.settings().isEmpty()
             && replication.settings().stream()
                 .allMatch(it -> SyncGuarantee.holds(turn.self(), it, set));
-    if (!now) {
+    if (!coversNewCommits) {
       return Optional.of(
           "PostgreSQL may still acknowledge commits that the new synchronous set would not cover");
     }
-    var before = SyncGuarantee.holds(turn.self(), record.sync(), set);
-    return before || replication.proven().equals(set)
+    var coversOldCommits = SyncGuarantee.holds(turn.self(), record.sync(), set);
+    return coversOldCommits || replication.proven().equals(set)
         ? Optional.empty()
         : Optional.of(
             "earlier commits are not known to be on %d members".formatted(set.get().copies()));
   }
 
-  private static Optional<String> disenfranchise(
+  private static Optional<String> removalObstacle(
       Transition turn, ClusterRecord record, RecordChange.Disenfranchise change) {
     var node = change.node();
     if (node.equals(turn.self())) {
@@ -125,12 +126,12 @@ final class ChangeRules {
     if (record.sync().filter(it -> it.names(node)).isPresent()) {
       return Optional.of("%s is in the synchronous set".formatted(node));
     }
-    return isHeard(turn, record.voters().without(node))
+    return reachesMajority(turn, record.voters().without(node))
         ? Optional.empty()
         : Optional.of("the remaining members would have no quorum");
   }
 
-  private static boolean isHeard(Transition turn, VoterSet voters) {
+  private static boolean reachesMajority(Transition turn, VoterSet voters) {
     return turn.standing instanceof ElectionRole.Leading leading
         && voters.hasMajority(LeaderRules.present(turn, leading));
   }

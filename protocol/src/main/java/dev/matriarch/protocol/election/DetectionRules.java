@@ -18,8 +18,8 @@ final class DetectionRules {
   private static final Duration CAUTION = Duration.ofMinutes(1);
 
   /**
-   * A member whose inquiry has no answer for this long was cut off. With a longer limit, a short
-   * outage would go unnoticed, and the leader's links would have too little time to recover.
+   * A member whose inquiry has no reply for this long was partitioned. With a longer limit, a short
+   * outage would go unnoticed, and the leader's connections would have too little time to recover.
    */
   private static final Duration ANSWER_MAX = Duration.ofMillis(250);
 
@@ -45,14 +45,14 @@ final class DetectionRules {
     if (silence.compareTo(longestWait(turn)) >= 0) {
       return true;
     }
-    var patience = patience(turn);
-    if (silence.compareTo(patience) < 0) {
+    var leaderTimeout = leaderTimeout(turn);
+    if (silence.compareTo(leaderTimeout) < 0) {
       return false;
     }
     if (isElecting(turn)) {
       return true;
     }
-    var hasJustReconnected = !turn.reached(turn.suspicion.reconnectedAt().plus(patience));
+    var hasJustReconnected = !turn.reached(turn.suspicion.reconnectedAt().plus(leaderTimeout));
     var backsOff =
         evidence(turn) == Evidence.PRIMARY_ANSWERS
             && silence.compareTo(cautious(turn, turn.timing().raceBackoff())) < 0;
@@ -67,7 +67,7 @@ final class DetectionRules {
       case NO_ANSWER, PRIMARY_ANSWERS -> {
         var accepts =
             known == Evidence.PRIMARY_ANSWERS
-                && !turn.reached(turn.suspicion.evidenceAt().plus(patience(turn)));
+                && !turn.reached(turn.suspicion.evidenceAt().plus(leaderTimeout(turn)));
         yield accepts || streamsFromLeader(turn) ? Evidence.PRIMARY_ANSWERS : Evidence.NO_ANSWER;
       }
     };
@@ -79,7 +79,10 @@ final class DetectionRules {
         && replication.streamsFrom().map(it -> it.node()).equals(leader(turn));
   }
 
-  /** A member that has helped another candidate may be fenced: waiting would prolong the outage. */
+  /**
+   * Whether this member has voted, or is about to vote, for a node other than the leader. It may be
+   * fenced, so waiting longer would prolong the outage.
+   */
   private static boolean isElecting(Transition turn) {
     var candidate = turn.fencing.map(it -> it.ballot()).orElse(turn.voter.promised()).candidate();
     return !leader(turn).equals(Optional.of(candidate));
@@ -89,7 +92,7 @@ final class DetectionRules {
     return turn.now.minus(turn.hearing.lastAt());
   }
 
-  private static Duration patience(Transition turn) {
+  private static Duration leaderTimeout(Transition turn) {
     var suspicion = turn.timing().suspicion();
     return longer(turn.hearing.patience(suspicion), cautious(turn, suspicion));
   }
@@ -169,8 +172,8 @@ final class DetectionRules {
   }
 
   /**
-   * Once the primary was down its sessions are lost, and whatever listens on its port later is no
-   * reason to wait. So only a heartbeat takes worse evidence back.
+   * Records the result of a probe. Evidence only gets worse until the next heartbeat: once the
+   * primary was down its sessions are lost, and a port that opens again is no reason to wait.
    */
   static void onProbe(Transition turn, NodeId host, Duration startedAt, Evidence found) {
     if (leader(turn).equals(Optional.of(host))
@@ -180,7 +183,10 @@ final class DetectionRules {
     }
   }
 
-  /** A new term begins with {@code next}; to be called before that record is stored. */
+  /**
+   * Doubles the timeouts for a while if the last leader was replaced only for being silent. Call it
+   * before {@code next}, the record of the new term, is stored.
+   */
   static void onNewTerm(Transition turn, ClusterRecord next) {
     var previous = turn.voter.record().flatMap(ClusterRecord::elected);
     var onSilence =

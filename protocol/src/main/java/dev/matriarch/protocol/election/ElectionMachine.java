@@ -30,17 +30,26 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * One node's part in the election: a function from state and input to state and effects.
+ * One node's part in the leader election, as a pure function from state and input to state and
+ * effects. Time and random values arrive in the {@link ElectionInput}.
  *
- * <p>It is Raft without a log: one small record is replaced as a whole under ballots (Lamport's
- * Paxos for a register), and a lease on monotonic clocks says until when the leader of the record
- * may run PostgreSQL as primary. It reads no clock and rolls no dice: time and chance arrive in an
- * {@link ElectionInput}. The claims and where each is kept: one lease at a time, {@link
- * VoterRules}; a record once chosen is never lost, {@link WinRules} (adopts the newest record of a
- * majority); changes one at a time, {@link ProposalRules}.
+ * <p>The protocol is Raft without a log. One small {@code ClusterRecord} is replaced as a whole
+ * under ballots (Paxos for a register), and a lease on monotonic clocks limits how long its leader
+ * may run PostgreSQL as the primary. Every node is a voter (Paxos: acceptor) and may be a candidate
+ * (proposer). A record is <em>chosen</em> once a quorum has stored it.
  *
- * @param members all configured members, this one included
- * @param founding what a new cluster begins with
+ * <p>The safety properties, and the rules that maintain them:
+ *
+ * <ul>
+ *   <li>A term has at most one leader, and leases do not overlap unless commits need a standby:
+ *       {@link VoterRules}.
+ *   <li>A chosen record is never lost: {@link WinRules}, {@link ProposalRules}.
+ *   <li>In synchronous mode no acknowledged commit is lost: {@link FenceRules}, {@link
+ *       SynchronousWinRules}, {@link ChangeRules}.
+ * </ul>
+ *
+ * @param members all configured members, including this node
+ * @param founding the content of a new cluster's first record
  */
 public record ElectionMachine(
     NodeId self, SortedSet<NodeId> members, ElectionTiming timing, BootstrapConfig founding) {
@@ -56,7 +65,10 @@ public record ElectionMachine(
     }
   }
 
-  /** The state of an agent that has just started, with what its voter had stored. */
+  /**
+   * The initial state of an agent that has just read its voter state file. Grants are not stored,
+   * so the voter begins with a quiet period as long as the longest lease that it may have granted.
+   */
   public ElectionState booted(VoterState stored, Duration now) {
     var holder = stored.leader();
     return new ElectionState(
@@ -75,6 +87,19 @@ public record ElectionMachine(
         Latency.NONE);
   }
 
+  /**
+   * Applies one input. The caller must handle the result in this order, which {@link SaveQueue}
+   * implements:
+   *
+   * <ol>
+   *   <li>Write the changed voter state, if any, and wait for fsync.
+   *   <li>Only then perform the effects, in their order, and publish the new view.
+   * </ol>
+   *
+   * <p>If a promise were sent first, a crash could erase it, and the voter could promise the same
+   * term to a second candidate. A node's messages to itself are handled within the step, so the
+   * same save covers them.
+   */
   public ElectionStep step(ElectionState state, ElectionInput input) {
     return switch (input) {
       case ElectionInput.Tick(var now, var jitter) -> {
@@ -86,6 +111,7 @@ public record ElectionMachine(
       }
       case ElectionInput.Received(var now, var message, var jitter) -> {
         var turn = new Transition(this, state, now, jitter);
+        // These two judge the message's delay by the state before its delivery.
         DetectionRules.onMessage(turn, message);
         LatencyRules.onMessage(turn, message);
         deliver(turn, message);
@@ -98,6 +124,7 @@ public record ElectionMachine(
       }
       case ElectionInput.LocalChanged(var now, var local) -> {
         var turn = new Transition(this, state, now, Duration.ZERO);
+        // This call comes first, because it stores the observation that the others read.
         FenceRules.onLocal(turn, local);
         LeaderRules.onLocal(turn, state.local());
         HandOverRules.onLocal(turn);
@@ -113,9 +140,9 @@ public record ElectionMachine(
         CandidateRules.onForce(turn, reason);
         yield turn.end();
       }
-      case ElectionInput.GiveUp giveUp -> {
-        var turn = new Transition(this, state, giveUp.now(), giveUp.jitter());
-        LeaderRules.onGiveUp(turn, giveUp);
+      case ElectionInput.GiveUp stepDown -> {
+        var turn = new Transition(this, state, stepDown.now(), stepDown.jitter());
+        LeaderRules.onGiveUp(turn, stepDown);
         yield turn.end();
       }
       case ElectionInput.Resign(var now) -> {
@@ -128,9 +155,9 @@ public record ElectionMachine(
 
   void deliver(Transition turn, ElectionMessage message) {
     switch (message) {
-      case ElectionMessage.Beat beat -> {
-        turn.saw(beat.version().ballot().term());
-        VoterRules.onBeat(turn, beat);
+      case ElectionMessage.Beat heartbeat -> {
+        turn.saw(heartbeat.version().ballot().term());
+        VoterRules.onBeat(turn, heartbeat);
       }
       case ElectionMessage.Granted granted -> LeaderRules.onGranted(turn, granted);
       case ElectionMessage.PreVote preVote -> {
@@ -175,7 +202,7 @@ public record ElectionMachine(
     }
   }
 
-  /** All that the node's other parts have to know of {@code state}. */
+  /** Everything that the rest of the agent needs to know about {@code state}. */
   public ElectionView outlook(ElectionState state, Duration now) {
     var turn = new Transition(this, state, now, Duration.ZERO);
     var present =
@@ -188,7 +215,7 @@ public record ElectionMachine(
         orders(state, now),
         state.local().replication().incarnation(),
         present.stream().map(Voter::node).collect(Collectors.toSet()),
-        isQuiet(state, now),
+        needsPosition(state, now),
         HandOverRules.awaitsWal(turn),
         state.hearing().leaderPosition().filter(_ -> lease instanceof LeaseView.Vacant),
         DetectionRules.overdueSince(turn),
@@ -213,7 +240,7 @@ public record ElectionMachine(
         .map(_ -> DetectionRules.evidence(new Transition(this, state, now, Duration.ZERO)));
   }
 
-  private boolean isQuiet(ElectionState state, Duration now) {
+  private boolean needsPosition(ElectionState state, Duration now) {
     if (state.standing() instanceof ElectionRole.Preparing
         && state.local().primaryOn().isPresent()) {
       return true;
@@ -223,7 +250,7 @@ public record ElectionMachine(
         && silence.compareTo(timing.suspicion().dividedBy(2)) >= 0;
   }
 
-  /** What the local PostgreSQL is to be made to do. */
+  /** What the election requires of the local PostgreSQL. */
   public ElectionOrders orders(ElectionState state, Duration now) {
     var turn = new Transition(this, state, now, Duration.ZERO);
     return new ElectionOrders(
@@ -235,7 +262,7 @@ public record ElectionMachine(
   }
 
   /**
-   * Whether this node's store has no record, while its data directory was known to an earlier one.
+   * Whether this voter has data but no record, and may have lost one with an earlier state file.
    */
   public boolean isForgetful(ElectionState state) {
     return state.local().hasData().orElse(false)
@@ -248,8 +275,8 @@ public record ElectionMachine(
       case ElectionRole.Leading leading when leading.lease().isLive(now) ->
           new LeaseView.Mine(
               leading.lease().ballot(), leading.lease().until(), leading.chosen().record());
-      case ElectionRole.Preparing preparing -> standingAgain(state, preparing.held(), now);
-      case ElectionRole.Accepting accepting -> standingAgain(state, accepting.held(), now);
+      case ElectionRole.Preparing preparing -> duringReelection(state, preparing.held(), now);
+      case ElectionRole.Accepting accepting -> duringReelection(state, accepting.held(), now);
       case ElectionRole.Leading _ -> new LeaseView.Vacant(state.voter().record());
       case ElectionRole.Idle _, ElectionRole.PreVoting _, ElectionRole.Waiting _ ->
           follower(state, now);
@@ -257,10 +284,11 @@ public record ElectionMachine(
   }
 
   /**
-   * While it stands again a leader keeps what it has, and begins nothing: no promotion, and no
-   * synchronous setting of a record that is not chosen.
+   * During its re-election a leader keeps its lease only for a primary that is already running, so
+   * it starts no promotion. It sees the chosen record and not its last proposal, so it applies no
+   * synchronous setting that the next winner may know nothing about.
    */
-  private LeaseView standingAgain(
+  private LeaseView duringReelection(
       ElectionState state, Optional<ElectionRole.Held> held, Duration now) {
     var runsOn = state.local().primaryOn();
     return held.filter(it -> it.lease().isLive(now))

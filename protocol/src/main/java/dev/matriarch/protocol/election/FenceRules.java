@@ -11,35 +11,39 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import java.util.Optional;
 
 /**
- * The promise of a voter in synchronous mode is a fence.
+ * Fencing in synchronous mode: a node stops receiving and writing WAL <i>before</i> it promises.
  *
- * <p>A node stops to receive and to write WAL <i>before</i> it promises. So a candidate that has
- * gathered enough promises knows that nothing more can be acknowledged behind its back, whatever
- * the old leader believes and whatever the clocks say. The order is always the same: fence, save,
- * answer. It stays fenced until it has stored a record at or above its promise whose leader runs
- * PostgreSQL on the record's timeline, or promotes it to that.
+ * <p>A candidate with enough promises therefore knows that the old primary can acknowledge no
+ * further commit, whatever that primary believes and whatever the clocks show. The order is always:
+ * fence PostgreSQL, save the promise, reply. In any other order a standby could confirm a commit
+ * beyond the position in its promise, and the winner could lack that commit.
+ *
+ * <p>The fence lasts, across restarts, until the node has stored a record at or above its promise
+ * and that record's leader is the primary on the record's timeline or is being promoted to it.
  */
 final class FenceRules {
   private FenceRules() {}
 
-  /** Whether a promise to the candidate has to wait for PostgreSQL. */
+  /** Whether PostgreSQL must be fenced before this node promises. */
   static boolean mustFence(Transition turn, ElectionMessage.Prepare prepare) {
-    return !goesOnStreaming(turn, prepare) && !goesOnAsPrimary(turn, prepare);
+    return !streamsFromCandidate(turn, prepare) && !isCandidatesPrimary(turn, prepare);
   }
 
-  /** Its WAL may come from the candidate all along: nobody else can acknowledge by it. */
-  private static boolean goesOnStreaming(Transition turn, ElectionMessage.Prepare prepare) {
+  /**
+   * A standby of the candidate's own primary needs no fence: it confirms commits to no other node.
+   */
+  private static boolean streamsFromCandidate(Transition turn, ElectionMessage.Prepare prepare) {
     var source = prepare.primaryOn().map(it -> new WalSource(prepare.ballot().candidate(), it));
     return source.isPresent()
         && turn.local.replication().streamsFrom().equals(source)
         && !turn.voter.fenced();
   }
 
-  private static boolean goesOnAsPrimary(Transition turn, ElectionMessage.Prepare prepare) {
+  private static boolean isCandidatesPrimary(Transition turn, ElectionMessage.Prepare prepare) {
     return prepare.ballot().candidate().equals(turn.self()) && turn.local.primaryOn().isPresent();
   }
 
-  /** Whether no WAL reaches this node but that of the candidate of the promised ballot. */
+  /** Whether this node gets WAL from no node other than the candidate of the promised ballot. */
   static boolean isCovered(Transition turn, Ballot promised) {
     var candidate = promised.candidate();
     return turn.voter.fenced()
@@ -62,7 +66,10 @@ final class FenceRules {
         .or(() -> Optional.of(turn.voter.promised()).filter(_ -> turn.voter.fenced()));
   }
 
-  /** A standby that has not promised waits for the same heartbeat as the fenced ones. */
+  /**
+   * Whether the leader has yet to report its new timeline. A standby that did not vote waits for
+   * the same heartbeat as the fenced ones.
+   */
   static boolean awaitsTimeline(Transition turn) {
     return turn.isSynchronous()
         && turn.voter.leader().filter(it -> !it.equals(turn.self())).isPresent()
@@ -81,17 +88,17 @@ final class FenceRules {
         .map(ElectionState.Fencing::ballot)
         .filter(it -> isFencedFor(turn, it))
         .ifPresent(it -> VoterRules.promiseFenced(turn, it));
-    if (!turn.position().equals(before) && turn.position().isPresent() && isToldAnew(turn)) {
+    if (!turn.position().equals(before) && turn.position().isPresent() && mustUpdatePromise(turn)) {
       VoterRules.answerPromise(turn, turn.voter.promised());
     }
   }
 
   /**
-   * What a promise says of the WAL held here may have grown: by replay behind the fence, or because
-   * the candidate is this node, and its PostgreSQL goes on to write. Its standbys tell of what they
-   * have received since, and must not seem to hold more than it.
+   * Whether a changed WAL position must be sent under the existing promise. A fenced standby's
+   * position advances by replay. An incumbent's advances because its primary keeps writing; without
+   * the update, its standbys would appear to be ahead of it.
    */
-  private static boolean isToldAnew(Transition turn) {
+  private static boolean mustUpdatePromise(Transition turn) {
     var promised = turn.voter.promised();
     return turn.voter.fenced()
         ? isFencedFor(turn, promised)
@@ -100,7 +107,10 @@ final class FenceRules {
             && turn.local.primaryOn().isPresent();
   }
 
-  /** The leader of the stored record runs as it says: whoever waited for that may follow. */
+  /**
+   * Lifts the fence, because the stored record has an active leader. If that cancels a pending
+   * fence request, its term is never promised: see {@link VoterRules#onPrepare}.
+   */
   static void released(Transition turn) {
     turn.fencing.ifPresent(it -> turn.unfencedTerm = it.ballot().term());
     turn.fencing = Optional.empty();

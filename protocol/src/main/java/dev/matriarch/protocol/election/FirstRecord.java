@@ -22,14 +22,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** What a winner makes of the record that it adopts: the first record of its term. */
+/** Decides whether a candidate is eligible, and derives the first record of its term. */
 final class FirstRecord {
   private FirstRecord() {}
 
-  /** What {@code other} holds and this node does not. */
-  private record Lack(ElectionMessage.Promise other, long bytes) {}
+  /** How many bytes of the WAL of {@code other} this node is missing. */
+  private record Lag(ElectionMessage.Promise other, long bytes) {}
 
-  /** Before anything was ever stored here, the configured members vote. */
+  /** The record to start from if no voter has one. The configured members are its voters. */
   static ClusterRecord virgin(Transition turn, Set<Voter> answered) {
     var electorate = VoterSet.ofUnheard(turn.machine.members());
     for (var voter : answered) {
@@ -55,17 +55,19 @@ final class FirstRecord {
         turn.machine.founding().config());
   }
 
-  /** What {@code promises} of a quorum allow; {@code adopted} is the newest record among them. */
+  /** Evaluates the promises of a quorum; {@code adopted} is the newest record among them. */
   static WinCheck of(
       Transition turn,
       ClusterRecord adopted,
       Collection<ElectionMessage.Promise> promises,
       Ballot ballot,
       ElectionRole.Purpose.Lead purpose) {
-    var goesOn = CandidateRules.goesOn(turn, Optional.of(adopted));
-    if (!goesOn
+    var isIncumbent = CandidateRules.goesOn(turn, Optional.of(adopted));
+    if (!isIncumbent
         && turn.local.primaryOn().isPresent()
         && (adopted.elected().isPresent() || adopted.awaitsFirstLeader())) {
+      // A deposed primary, for example after a freeze. Winning now would resume a timeline that the
+      // cluster has left.
       return new WinCheck.Unfit("another node was elected meanwhile; PostgreSQL stops first");
     }
     if (purpose.acceptsLoss() && adopted.systemIdentifier().isEmpty()) {
@@ -75,23 +77,24 @@ final class FirstRecord {
     var skipsComparison = purpose.acceptsLoss() || adopted.awaitsFirstLeader();
     var sync = adopted.sync().filter(_ -> !skipsComparison);
     if (sync.isPresent()) {
-      var missing = SynchronousWinRules.missing(turn, adopted, sync.get(), promises);
-      if (missing.isPresent()) {
-        // Nobody but itself has written what its standbys hold: it has not looked since.
-        return goesOn && missing.get() instanceof WinCheck.Behind
+      var obstacle = SynchronousWinRules.missing(turn, adopted, sync.get(), promises);
+      if (obstacle.isPresent()) {
+        // An incumbent wrote all WAL that its standbys have. If it seems to be behind, its own
+        // position is stale, and it waits for the next observation.
+        return isIncumbent && obstacle.get() instanceof WinCheck.Behind
             ? new WinCheck.Waits()
-            : missing.get();
+            : obstacle.get();
       }
-    } else if (!goesOn && !isNear(turn, adopted, promises, skipsComparison)) {
+    } else if (!isIncumbent && !isEligibleByLag(turn, adopted, promises, skipsComparison)) {
       return new WinCheck.Unfit("another node holds WAL that would be lost");
-    } else if (!goesOn && !skipsComparison && !turn.hearing.hasLetGo()) {
-      var better = better(turn, adopted, promises);
+    } else if (!isIncumbent && !skipsComparison && !turn.hearing.hasLetGo()) {
+      var better = betterCandidate(turn, adopted, promises);
       if (better.isPresent()) {
         return new WinCheck.Behind(better.get());
       }
     }
     var first =
-        goesOn
+        isIncumbent
             ? adopted.ledBy(ballot.term(), turn.self(), adopted.timeline())
             : onNewTimeline(turn, adopted, ballot, purpose);
     return new WinCheck.Wins(
@@ -101,7 +104,7 @@ final class FirstRecord {
                 : sync.map(it -> SynchronousWinRules.joined(turn, it))));
   }
 
-  /** What the successor makes of the record of a leader whose WAL is all here. */
+  /** The first record of a successor that has all WAL of the old leader. */
   static ClusterRecord inherited(Transition turn, Ballot ballot, String reason) {
     var adopted = turn.voter.record().orElseThrow();
     var first = onNewTimeline(turn, adopted, ballot, ElectionRole.Purpose.Lead.because(reason));
@@ -112,88 +115,99 @@ final class FirstRecord {
         .withSync(adopted.sync().map(it -> SynchronousWinRules.joined(turn, it)));
   }
 
-  /** Asynchronous mode: whether not too much of what the others hold is missing here. */
-  private static boolean isNear(
+  /**
+   * Asynchronous mode or forced failover: whether this node has usable data and, unless a loss is
+   * accepted, is within {@code maximum_lag_on_failover} of every voter and of the last leader.
+   */
+  private static boolean isEligibleByLag(
       Transition turn,
       ClusterRecord adopted,
       Collection<ElectionMessage.Promise> promises,
       boolean acceptsLoss) {
     var local = turn.local;
-    var founded = adopted.systemIdentifier().isPresent();
-    var able =
-        founded
+    var isBootstrapped = adopted.systemIdentifier().isPresent();
+    var hasUsableData =
+        isBootstrapped
             ? local.hasDataOf(adopted)
                 && local.position().filter(it -> isOfCluster(it, adopted)).isPresent()
             : local.position().isPresent() || others(turn, adopted, promises).findAny().isEmpty();
-    var lacks = lacks(turn, adopted, promises).stream();
+    var lags = lags(turn, adopted, promises).stream();
     return local.able()
-        && able
+        && hasUsableData
         && (acceptsLoss
-            || (lacks.allMatch(it -> it.bytes() <= local.lagMaxBytes())
+            || (lags.allMatch(it -> it.bytes() <= local.lagMaxBytes())
                 && CandidateRules.isNearLeader(turn, adopted)));
   }
 
-  /** A later timeline than the record's comes from a manual promotion, or from the source. */
+  /**
+   * A later timeline than the record's comes from a manual promotion, except in a standby cluster,
+   * where it comes from the source.
+   */
   private static boolean isOfCluster(Position position, ClusterRecord adopted) {
     return position.timeline() <= adopted.timeline()
         || adopted.followsSource()
         || TimelineReservation.isOpen(adopted);
   }
 
-  /** Asynchronous mode: who could lead and holds WAL that is missing here, however little. */
-  private static Optional<ElectionMessage.Promise> better(
+  /**
+   * Asynchronous mode: the most advanced promotable voter with any WAL that this node is missing.
+   */
+  private static Optional<ElectionMessage.Promise> betterCandidate(
       Transition turn, ClusterRecord adopted, Collection<ElectionMessage.Promise> promises) {
-    return lacks(turn, adopted, promises).stream()
+    return lags(turn, adopted, promises).stream()
         .filter(it -> it.bytes() > 0)
-        .map(Lack::other)
+        .map(Lag::other)
         .filter(ElectionMessage.Promise::able)
         .max(SynchronousWinRules.BY_POSITION);
   }
 
-  private static List<Lack> lacks(
+  private static List<Lag> lags(
       Transition turn, ClusterRecord adopted, Collection<ElectionMessage.Promise> promises) {
     var mine = turn.local.position();
     var others = others(turn, adopted, promises).toList();
-    var told = new HashMap<NodeId, Position>();
-    others.forEach(it -> told.put(it.from(), it.position().orElseThrow()));
-    mine.ifPresent(it -> told.put(turn.self(), it));
+    var positions = new HashMap<NodeId, Position>();
+    others.forEach(it -> positions.put(it.from(), it.position().orElseThrow()));
+    mine.ifPresent(it -> positions.put(turn.self(), it));
     var history = adopted.history();
-    var last = LastWritten.timelines(history, told);
+    var last = LastWritten.timelines(history, positions);
     return others.stream()
         .map(other -> {
           var its = other.position().orElseThrow();
-          return new Lack(
+          return new Lag(
               other, mine.map(it -> WalLoss.bytes(it, its, history, last)).orElse(Long.MAX_VALUE));
         })
         .toList();
   }
 
-  /** Who else has promised, and holds WAL that may have been acknowledged. */
+  /** The promises of the other voters whose WAL may contain acknowledged commits. */
   private static Stream<ElectionMessage.Promise> others(
       Transition turn, ClusterRecord adopted, Collection<ElectionMessage.Promise> promises) {
-    var founded = adopted.systemIdentifier().isPresent();
+    var isBootstrapped = adopted.systemIdentifier().isPresent();
     return promises.stream()
         .filter(it -> !it.from().equals(turn.self()))
         .filter(it ->
             it.position()
                 .filter(at ->
-                    !founded || (isOfCluster(at, adopted) && adopted.isInGeneration(at.timeline())))
+                    !isBootstrapped
+                        || (isOfCluster(at, adopted) && adopted.isInGeneration(at.timeline())))
                 .isPresent());
   }
 
   private static ClusterRecord onNewTimeline(
       Transition turn, ClusterRecord adopted, Ballot ballot, ElectionRole.Purpose.Lead purpose) {
     var local = turn.local;
-    var held = local.position().map(Position::timeline).orElse(0);
+    var localTimeline = local.position().map(Position::timeline).orElse(0);
     if (adopted.followsSource() && local.primaryOn().isEmpty()) {
       var used =
           adopted.history().isEmpty()
-              ? held
-              : Math.max(held, adopted.history().getLast().timeline());
+              ? localTimeline
+              : Math.max(localTimeline, adopted.history().getLast().timeline());
       return adopted.ledBy(
           ballot.term(), turn.self(), TimelineReservation.next(adopted.timeline(), used));
     }
-    var timeline = local.primaryOn().orElse(Math.max(adopted.timeline(), held) + 1);
+    // The record assigns the number: an earlier winner may have started a timeline that this
+    // PostgreSQL has never seen. A primary that bootstraps the cluster keeps its own.
+    var timeline = local.primaryOn().orElse(Math.max(adopted.timeline(), localTimeline) + 1);
     var entry =
         new HistoryEntry(
             ballot.term(),
@@ -202,13 +216,13 @@ final class FirstRecord {
             turn.self(),
             Optional.empty(),
             reason(adopted, purpose),
-            Optional.of(held).filter(it -> it > 0 && it < timeline));
+            Optional.of(localTimeline).filter(it -> it > 0 && it < timeline));
     var history = new ArrayList<>(adopted.history());
     history.add(entry);
     return adopted.ledBy(ballot.term(), turn.self(), timeline).withHistory(history);
   }
 
-  /** As the history tells it. */
+  /** The reason for the history entry. */
   private static String reason(ClusterRecord adopted, ElectionRole.Purpose.Lead purpose) {
     if (adopted.elected().isEmpty() && adopted.systemIdentifier().isEmpty()) {
       return HistoryEntry.BOOTSTRAP;

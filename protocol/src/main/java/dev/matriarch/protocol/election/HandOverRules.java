@@ -10,7 +10,7 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Who stands when after a leader has handed over: the order that {@link HandOver} says. */
+/** Who campaigns when after a leader has named a successor. {@link HandOver} defines the order. */
 final class HandOverRules {
   private HandOverRules() {}
 
@@ -18,7 +18,9 @@ final class HandOverRules {
     return isSuccessor(turn, false);
   }
 
-  /** Whether it has stood because of a hand-over: that may take longer than another candidacy. */
+  /**
+   * Whether this node has begun to campaign as the named successor, which gives it a longer round.
+   */
   static boolean hasSucceeded(Transition turn) {
     return isSuccessor(turn, true);
   }
@@ -34,7 +36,7 @@ final class HandOverRules {
     return turn.hearing.handOver().filter(it -> it.from().equals(turn.self())).isPresent();
   }
 
-  /** Whether others go first. */
+  /** Whether this node must still wait for the successor or the old leader to campaign. */
   static boolean keepsBack(Transition turn) {
     return turn.hearing
         .handOver()
@@ -45,31 +47,34 @@ final class HandOverRules {
   }
 
   /**
-   * The heir stands without a pre-vote, and without a vote where it may inherit the leadership.
-   * Otherwise in synchronous mode the fenced voters will tell what it has and lacks; in
-   * asynchronous mode one that still lacks WAL when it has looked again becomes one of the others,
-   * so that the old leader is before it.
+   * Takes over as the named successor, without a pre-vote. If possible the successor inherits the
+   * leadership, without a prepare phase either; it waits one rank step for the last WAL.
+   *
+   * <p>Otherwise it campaigns. In synchronous mode it always does, because the fenced voters report
+   * what it is missing. In asynchronous mode a successor that still lacks WAL declines, so that the
+   * old leader goes first and no commit is lost.
    */
   static void succeed(Transition turn) {
-    var word = turn.hearing.handOver().orElseThrow();
-    var hasLooked = turn.reached(word.lookedAgainBy(turn.timing()));
-    if (isFree(turn, word) && holdsAllOf(turn, word)) {
-      WinRules.inherit(turn, word.from(), taken(turn, word));
-    } else if (hasLooked || !isFree(turn, word)) {
-      stand(turn, word, hasLooked);
+    var switchover = turn.hearing.handOver().orElseThrow();
+    var walWaitIsOver = turn.reached(switchover.lookedAgainBy(turn.timing()));
+    if (maySkipPrepare(turn, switchover) && hasFinalWal(turn, switchover)) {
+      WinRules.inherit(turn, switchover.from(), markStarted(turn, switchover));
+    } else if (walWaitIsOver || !maySkipPrepare(turn, switchover)) {
+      campaignOrDecline(turn, switchover, walWaitIsOver);
     }
   }
 
-  private static void stand(Transition turn, HandOver word, boolean hasLooked) {
-    if (turn.isSynchronous() || hasAll(turn, word)) {
-      var reason = taken(turn, word);
+  private static void campaignOrDecline(
+      Transition turn, HandOver switchover, boolean walWaitIsOver) {
+    if (turn.isSynchronous() || hasReportedWal(turn, switchover)) {
+      var reason = markStarted(turn, switchover);
       CandidateRules.prepare(turn, ElectionRole.Purpose.Lead.because(reason), Optional.empty());
-    } else if (hasLooked) {
-      turn.hearing = turn.hearing.releasedBy(Optional.of(word.declined()));
+    } else if (walWaitIsOver) {
+      turn.hearing = turn.hearing.releasedBy(Optional.of(switchover.declined()));
     }
   }
 
-  /** Whether a look at PostgreSQL may be all that the heir waits for. */
+  /** Whether this node is the successor, and may be waiting only for a fresh WAL position. */
   static boolean awaitsWal(Transition turn) {
     return isHeir(turn)
         && turn.hearing
@@ -78,45 +83,49 @@ final class HandOverRules {
             .isPresent();
   }
 
-  private static String taken(Transition turn, HandOver word) {
-    turn.hearing = turn.hearing.releasedBy(Optional.of(word.asTaken()));
+  private static String markStarted(Transition turn, HandOver switchover) {
+    turn.hearing = turn.hearing.releasedBy(Optional.of(switchover.asTaken()));
     return turn.hearing.whyGone("the leader handed over");
   }
 
   /**
-   * Whether the next term is nobody's yet, as far as is known here, and the record that it begins
-   * with is the one that is stored here: promises would tell nothing new. The old leader has to
-   * have written on its own timeline. One that was never promoted has ended nobody's WAL: others
-   * may hold more, and the primary before it may be this very node.
+   * Whether a prepare phase would reveal nothing new: this node has the old leader's final record
+   * and has seen no later term.
+   *
+   * <p>The old leader must also have written on its own timeline. A leader that steps down before
+   * its promotion has not ended the previous timeline: other nodes may have more of it, and the
+   * previous primary may still be running, even on this node.
    */
-  private static boolean isFree(Transition turn, HandOver word) {
+  private static boolean maySkipPrepare(Transition turn, HandOver switchover) {
     var timeline = turn.voter.record().map(ClusterRecord::timeline);
-    return word.upTo().map(Position::timeline).equals(timeline)
+    return switchover.upTo().map(Position::timeline).equals(timeline)
         && turn.voter.record().filter(ClusterRecord::followsSource).isEmpty()
         // A primary with that timeline number was promoted manually, and has other WAL.
         && !turn.local.primaryOn().equals(timeline)
-        && word.last()
+        && switchover
+            .last()
             .filter(it -> it.equals(turn.voter.version()))
             .filter(it -> it.ballot().term() + 1 == CandidateRules.nextBallot(turn).term())
             .isPresent();
   }
 
   /**
-   * Whether all WAL of the old leader is here. It was the only one that wrote any, and has stopped:
-   * fenced voters could not tell of more.
+   * Whether this node has all WAL of the old leader. That leader was the only writer and has
+   * stopped, so fenced voters could not report more.
    */
-  private static boolean holdsAllOf(Transition turn, HandOver word) {
-    var end = word.upTo().orElseThrow();
+  private static boolean hasFinalWal(Transition turn, HandOver switchover) {
+    var end = switchover.upTo().orElseThrow();
     return turn.position()
         .filter(it -> it.timeline() == end.timeline() && it.compareTo(end) >= 0)
         .isPresent();
   }
 
-  /** Whether nothing is missing here of what the leader held, or was last heard to hold. */
-  private static boolean hasAll(Transition turn, HandOver word) {
+  /** Whether this node has reached the old leader's final, or else last reported, position. */
+  private static boolean hasReportedWal(Transition turn, HandOver switchover) {
     var known = turn.voter.record();
     return known.isEmpty()
-        || word.upTo()
+        || switchover
+            .upTo()
             .or(turn.hearing::leaderPosition)
             .filter(it -> CandidateRules.loss(turn.local.position(), it, known.get()) > 0)
             .isEmpty();
@@ -136,20 +145,24 @@ final class HandOverRules {
     }
   }
 
-  /** What was known here of the own WAL may be older than what the leader has said of its own. */
+  /** Lets the successor try again, since its WAL position may now have reached the old leader's. */
   static void onLocal(Transition turn) {
     if (turn.standing instanceof ElectionRole.Idle && isHeir(turn)) {
-      CandidateRules.tick(turn); // clients wait: not at the next tick
+      CandidateRules.tick(turn); // at once, because clients are waiting
     }
   }
 
-  /** Who has handed over goes before all that hold no more than it does. */
+  /**
+   * Whether {@code other} ranks higher. A leader that has stepped down wins ties in WAL position.
+   */
   static boolean goesBefore(Transition turn, Candidacy other, Candidacy mine) {
     return other.goesBefore(mine)
         && !(hasHandedOver(turn) && other.position().equals(mine.position()));
   }
 
-  /** How long one that has promised {@code ballot}, or is about to, rests. */
+  /**
+   * How long a voter for {@code ballot} refrains from campaigning. A named successor gets longer.
+   */
   static Duration patience(Transition turn, Ballot ballot, Duration otherwise) {
     return turn.hearing
         .handOver()

@@ -4,61 +4,64 @@ import dev.matriarch.protocol.record.Incarnation;
 import java.util.Optional;
 
 /**
- * Which data this node has, as far as promises and confirmations go.
+ * Decides when the local data directory becomes a new {@link Incarnation}.
  *
- * <p>The number is kept in the data directory and in the voter's store. If they differ, the
- * directory was made anew, or the store was, with all that it had promised; if the WAL ends below a
- * position that was told to a candidate, it is not the same WAL. In each case the data count as
- * another incarnation from then on: what was confirmed by the old one says nothing about them.
+ * <p>The incarnation number is kept in the data directory and in the voter state file. If the two
+ * differ, one of them was recreated. If the WAL ends before a position that was reported to a
+ * candidate, the data was rolled back. In both cases the data gets a new number, so that no
+ * candidate relies on it for commits that the old incarnation confirmed.
  */
 final class IncarnationRules {
-  /** What a directory without a number tells. */
+  /** Reported for a data directory that has no number. */
   private static final long UNNUMBERED = 0;
 
   private IncarnationRules() {}
 
   /**
-   * The directory was looked at.
+   * Handles an observation of the data directory.
    *
-   * @param before the number that was in it at the last look
+   * @param before the directory's number at the previous observation
    */
   static void onLocal(Transition turn, Optional<Long> before) {
     var found = turn.local.replication().incarnation();
     var known = turn.voter.incarnation().number();
-    var other = found.isPresent() && found.get() != known && !found.equals(before);
-    var less =
+    var wasRecreated = found.isPresent() && found.get() != known && !found.equals(before);
+    var wasRolledBack =
         found.filter(it -> it == known).isPresent()
             && turn.local.position().filter(turn::isLessThanReported).isPresent();
-    if (other || less) {
+    if (wasRecreated || wasRolledBack) {
       turn.voter = turn.voter.holding(new Incarnation(turn.self(), next(turn)));
     }
-    if (other && found.get() != UNNUMBERED) {
+    if (wasRecreated && found.get() != UNNUMBERED) {
       turn.voter = turn.voter.succeeding(found.get());
     }
   }
 
-  /** The number that the directory has to get. */
+  /** The number to write into the data directory; empty if none has to be written. */
   static Optional<Long> ordered(Transition turn) {
     var known = turn.voter.incarnation().number();
     return turn.local.replication().incarnation().filter(it -> it != known).map(_ -> known);
   }
 
   /**
-   * Whether this store has no record, although there may be one: an earlier store knew these data,
-   * or nobody has looked yet. What a majority of such members found would be a second cluster.
+   * Whether this voter has no record but may have lost one: an earlier state file knew its data, or
+   * the data has not been inspected yet. A majority of such voters could bootstrap a second
+   * cluster.
    */
   static boolean isForgetful(Transition turn) {
-    var looked =
+    var isInspected =
         turn.local
             .hasData()
             .filter(it -> !it || turn.local.replication().incarnation().isPresent())
             .isPresent();
-    return turn.voter.accepted().isEmpty() && (turn.voter.predecessor().isPresent() || !looked);
+    return turn.voter.accepted().isEmpty()
+        && (turn.voter.predecessor().isPresent() || !isInspected);
   }
 
   /**
-   * Unlike any number before, here and elsewhere: stores have random names. (SplitMix64's
-   * finalizer, Steele et al., "Fast Splittable Pseudorandom Number Generators", 2014.)
+   * Derives a new number from the random store ID, so that it repeats no earlier one on any node.
+   * (SplitMix64's finalizer, Steele et al., "Fast Splittable Pseudorandom Number Generators",
+   * 2014.)
    */
   private static long next(Transition turn) {
     var name = turn.voter.store().value();

@@ -15,10 +15,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** How a leader keeps its lease by heartbeats, and gives it up. */
+/** How a leader renews its lease with heartbeats, and how it steps down. */
 final class LeaderRules {
-  private static final int BEATS_MAX = 128;
-  private static final int BEATS_IN_VAIN = 3; // a busy host answers late now and then
+  private static final int HEARTBEATS_MAX = 128;
+  private static final int UNANSWERED_MAX = 3; // a busy host is sometimes late
 
   private LeaderRules() {}
 
@@ -31,12 +31,15 @@ final class LeaderRules {
       return;
     }
     if (turn.reached(leading.nextBeatAt())) {
-      turn.standing = beat(turn, leading);
+      turn.standing = sendHeartbeat(turn, leading);
     }
     ProposalRules.tick(turn);
   }
 
-  /** Until the answers to its first heartbeat would be too late to grant one. */
+  /**
+   * Whether a new leader has no lease yet, and replies to its first heartbeat could still grant
+   * one.
+   */
   private static boolean awaitsFirstLease(Transition turn, ElectionRole.Leading leading) {
     var first = leading.beats().get(1L);
     return leading.lease().until().equals(ElectionRole.Lease.AWAITED)
@@ -50,11 +53,11 @@ final class LeaderRules {
         && leading.lease().isLive(turn.now)
         && isOnTimeline(leading, turn.local)
         && !isOnTimeline(leading, before)) {
-      turn.standing = beat(turn, leading);
+      turn.standing = sendHeartbeat(turn, leading);
     }
   }
 
-  /** Whether standbys find the WAL of this leadership here, and no other. */
+  /** Whether the local PostgreSQL serves the record's timeline, so that standbys may follow it. */
   private static boolean isOnTimeline(ElectionRole.Leading leading, LocalPostgres local) {
     var record = leading.chosen().record();
     return local.primaryOn().isPresent()
@@ -62,9 +65,9 @@ final class LeaderRules {
   }
 
   /**
-   * Where the leader's WAL ends. Behind a fence it grows no more: so what its timeline will begin
-   * with is there as soon as it is being promoted to it, and in synchronous mode its standbys, for
-   * whom the first commit will wait, connect meanwhile.
+   * The WAL position for a heartbeat. In synchronous mode it is on the new timeline as soon as the
+   * promotion begins, because the fence has fixed the fork point. The standbys, which the first
+   * commit waits for, can then connect during the promotion.
    */
   private static Optional<Position> position(ClusterRecord record, LocalPostgres local) {
     var timeline = record.timeline();
@@ -75,31 +78,35 @@ final class LeaderRules {
   }
 
   /**
-   * What a beat asks for. A leader that hears nobody loses its lease, and must not keep those who
-   * hear it from standing until then: it only asks whether it is heard again.
+   * The lease that the next heartbeat requests, in milliseconds. A leader that gets no replies
+   * requests none. If it can still send, it would otherwise keep renewing the voters' grants, and
+   * delay the election until its lease and then those grants have expired.
    */
-  private static long wanted(ElectionRole.Leading leading) {
+  private static long requestedTtlMs(ElectionRole.Leading leading) {
     if (isUnheard(leading)) {
       return ElectionMessage.Beat.NOTHING;
     }
-    // A longer lease is used once its record is chosen; with a shorter one on its way a voter may
-    // have stored that already, and grants no more.
+    // A longer ttl applies only once its record is chosen. A shorter one applies at once, because a
+    // voter that has stored the proposal grants no more than that.
     var ttlMs = leading.chosen().record().ttlMs();
     return leading.proposal().map(it -> Math.min(it.value().record().ttlMs(), ttlMs)).orElse(ttlMs);
   }
 
-  /** It says nothing then by which it would seem to be well, or ask for a lease. */
+  /**
+   * Whether several heartbeats in a row got no quorum of replies. The leader then requests no lease
+   * and sends no proposal, since either would make it look healthy.
+   */
   static boolean isUnheard(ElectionRole.Leading leading) {
-    return leading.inVain() >= BEATS_IN_VAIN;
+    return leading.inVain() >= UNANSWERED_MAX;
   }
 
-  private static ElectionRole.Leading beat(Transition turn, ElectionRole.Leading leading) {
+  private static ElectionRole.Leading sendHeartbeat(Transition turn, ElectionRole.Leading leading) {
     var chosen = leading.chosen().record();
-    var ttlMs = wanted(leading);
-    var beats = new TreeMap<>(leading.beats());
-    beats.put(leading.nextNumber(), new ElectionRole.SentBeat(turn.now, ttlMs, Set.of()));
-    if (beats.size() > BEATS_MAX) {
-      beats.pollFirstEntry();
+    var ttlMs = requestedTtlMs(leading);
+    var heartbeats = new TreeMap<>(leading.beats());
+    heartbeats.put(leading.nextNumber(), new ElectionRole.SentBeat(turn.now, ttlMs, Set.of()));
+    if (heartbeats.size() > HEARTBEATS_MAX) {
+      heartbeats.pollFirstEntry();
     }
     turn.sendToAll(
         new ElectionMessage.Beat(
@@ -112,10 +119,10 @@ final class LeaderRules {
     return new ElectionRole.Leading(
         leading.chosen(),
         leading.lease(),
-        beats,
+        heartbeats,
         leading.nextNumber() + 1,
         turn.now.plus(turn.timing().heartbeat()),
-        Math.min(leading.inVain() + 1, BEATS_IN_VAIN),
+        Math.min(leading.inVain() + 1, UNANSWERED_MAX),
         leading.proposal(),
         leading.queue());
   }
@@ -128,11 +135,14 @@ final class LeaderRules {
     var voter = new Voter(granted.from(), granted.store());
     AddressLeaseRules.granted(turn, leading, granted, voter);
     var answered =
-        answered(
-            turn, granted.patient() ? leading : hurried(turn, leading), granted.number(), voter);
-    // Who has counted it as silent for a while shall not lose it now.
-    var isHeardAgain = isUnheard(leading) && !isUnheard(answered);
-    turn.standing = isHeardAgain ? beat(turn, answered) : answered;
+        countReply(
+            turn,
+            granted.patient() ? leading : withFastHeartbeat(turn, leading),
+            granted.number(),
+            voter);
+    // The voters have been treating this leader as silent. Renew at once, before they time out.
+    var regainedQuorum = isUnheard(leading) && !isUnheard(answered);
+    turn.standing = regainedQuorum ? sendHeartbeat(turn, answered) : answered;
     if (granted.version().compareTo(turn.voter.version()) < 0) {
       turn.voter
           .accepted()
@@ -142,7 +152,8 @@ final class LeaderRules {
   }
 
   /** An agent of release 0.2.0 gets heartbeats as often as it expects them. */
-  private static ElectionRole.Leading hurried(Transition turn, ElectionRole.Leading leading) {
+  private static ElectionRole.Leading withFastHeartbeat(
+      Transition turn, ElectionRole.Leading leading) {
     var due = turn.now.plus(ElectionTiming.FAST.heartbeat());
     return new ElectionRole.Leading(
         leading.chosen(),
@@ -155,7 +166,7 @@ final class LeaderRules {
         leading.queue());
   }
 
-  private static ElectionRole.Leading answered(
+  private static ElectionRole.Leading countReply(
       Transition turn, ElectionRole.Leading leading, long number, Voter voter) {
     var sent = leading.beats().get(number);
     if (sent == null) {
@@ -163,37 +174,43 @@ final class LeaderRules {
     }
     var answeredBy = new HashSet<>(sent.answeredBy());
     answeredBy.add(voter);
-    var beats = new TreeMap<>(leading.beats());
+    var heartbeats = new TreeMap<>(leading.beats());
     var lease = leading.lease();
-    var heard = leading.chosen().record().isQuorum(answeredBy);
-    if (heard) {
+    var hasQuorum = leading.chosen().record().isQuorum(answeredBy);
+    if (hasQuorum) {
+      // Count from the send time, which precedes every grant. Counted from a delayed reply, the
+      // lease could outlast the grants.
       var until = sent.sentAt().plus(turn.lease(sent.ttlMs()));
       if (until.compareTo(lease.until()) > 0) {
         lease = new ElectionRole.Lease(lease.ballot(), until);
       }
-      beats.headMap(number).values().removeIf(it -> !isRecent(turn, it));
+      heartbeats.headMap(number).values().removeIf(it -> !isRecent(turn, it));
     }
-    // Kept also after the majority: late answers tell which voters are there.
-    beats.put(
+    // Keep the entry after the quorum too: late replies show which voters are reachable.
+    heartbeats.put(
         number,
         new ElectionRole.SentBeat(sent.sentAt(), sent.ttlMs(), OrderedCopy.set(answeredBy)));
     return new ElectionRole.Leading(
         leading.chosen(),
         lease,
-        beats,
+        heartbeats,
         leading.nextNumber(),
         leading.nextBeatAt(),
-        heard ? 0 : leading.inVain(),
+        hasQuorum ? 0 : leading.inVain(),
         leading.proposal(),
         leading.queue());
   }
 
-  /** A voter that promised more is fenced from this leadership: stand again to win it back. */
+  /**
+   * Starts a re-election if a voter rejects this leader because of a higher promise. That happens
+   * when the voter promised a candidate that then failed. A promise cannot be withdrawn, so only a
+   * still higher ballot regains the vote and lifts the voter's fence.
+   */
   static void onRefused(Transition turn, ElectionMessage.Refused refused) {
     if (turn.standing instanceof ElectionRole.Leading leading
         && leading.lease().ballot().equals(refused.refused())
         && refused.retryAfterMs() == 0
-        && !becomesPrimary(turn, leading)) {
+        && !isPromoting(turn, leading)) {
       var held = Optional.of(new ElectionRole.Held(leading.lease(), leading.chosen()));
       turn.idle(turn.now, "a member has voted in a newer election");
       CandidateRules.prepare(
@@ -202,10 +219,10 @@ final class LeaderRules {
   }
 
   /**
-   * To stand again would break its promotion off, or wait for the position that only the end of
-   * that brings. As long as a majority follows, one voter can wait.
+   * Whether a re-election should wait for the promotion. It would abort the promotion, or wait for
+   * a position that only the promotion yields. While a majority replies, one voter can wait.
    */
-  private static boolean becomesPrimary(Transition turn, ElectionRole.Leading leading) {
+  private static boolean isPromoting(Transition turn, ElectionRole.Leading leading) {
     var timeline = leading.chosen().record().timeline();
     var isPrimary =
         turn.local.primaryOn().equals(Optional.of(timeline))
@@ -214,7 +231,8 @@ final class LeaderRules {
   }
 
   /**
-   * Voters that have answered a moment ago: a store that has gone meanwhile must not be counted on.
+   * The voters that have replied to a recent heartbeat. An older reply may come from a state file
+   * that has been lost since.
    */
   static Set<Voter> present(Transition turn, ElectionRole.Leading leading) {
     var present = new HashSet<Voter>();
@@ -224,44 +242,45 @@ final class LeaderRules {
     return present;
   }
 
-  private static boolean isRecent(Transition turn, ElectionRole.SentBeat beat) {
-    return beat.sentAt().compareTo(turn.now.minus(turn.timing().standbyTimeout())) >= 0;
+  private static boolean isRecent(Transition turn, ElectionRole.SentBeat heartbeat) {
+    return heartbeat.sentAt().compareTo(turn.now.minus(turn.timing().standbyTimeout())) >= 0;
   }
 
-  static void onGiveUp(Transition turn, ElectionInput.GiveUp giveUp) {
-    // A lease must outlive the primary that runs under it.
+  static void onGiveUp(Transition turn, ElectionInput.GiveUp stepDown) {
+    // Never release the lease while the primary is running: a successor would be promoted beside
+    // it.
     if (!(turn.standing instanceof ElectionRole.Leading leading)
         || turn.local.primaryOn().isPresent()) {
       return;
     }
-    var rest =
-        giveUp.successor().isEmpty()
+    var backOff =
+        stepDown.successor().isEmpty()
             ? turn.timing().roundTimeout()
-            : giveUp.because().isEmpty()
-                ? Duration.ZERO // the hand-over itself says when it may stand again
+            : stepDown.because().isEmpty()
+                ? Duration.ZERO // the order of the switchover applies instead
                 : turn.timing().roundTimeout().multipliedBy(3);
-    turn.idle(turn.now.plus(rest).plus(turn.jitter), "the leader has stepped down");
+    turn.idle(turn.now.plus(backOff).plus(turn.jitter), "the leader has stepped down");
     AddressLeaseRules.givenUp(turn);
     turn.sendToAll(
         new ElectionMessage.Release(
             leading.lease().ballot(),
-            giveUp.successor(),
-            giveUp.upTo(),
-            giveUp.because(),
-            giveUp.occasion(),
-            giveUp.stopTook().map(Duration::toMillis),
+            stepDown.successor(),
+            stepDown.upTo(),
+            stepDown.because(),
+            stepDown.occasion(),
+            stepDown.stopTook().map(Duration::toMillis),
             Optional.of(leading.chosen().version()).filter(_ -> leading.proposal().isEmpty())));
   }
 
   /**
-   * No beat is sent any more, and the lease ends by itself: it may still be needed by the primary
-   * that cannot be ended, so nothing is released.
+   * Stops renewing the lease without releasing it, because a primary that cannot be stopped may
+   * still be running under it.
    */
   static void onResign(Transition turn) {
     switch (turn.standing) {
       case ElectionRole.Leading leading -> {
-        var rest = Duration.ofMillis(leading.chosen().record().ttlMs());
-        turn.idle(turn.now.plus(rest), "the leader is letting its lease expire");
+        var backOff = Duration.ofMillis(leading.chosen().record().ttlMs());
+        turn.idle(turn.now.plus(backOff), "the leader is letting its lease expire");
         // The port of a PostgreSQL that hangs stays open; the others must not wait because of it.
         turn.sendToAll(
             new ElectionMessage.Beat(

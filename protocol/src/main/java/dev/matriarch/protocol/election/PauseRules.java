@@ -9,12 +9,13 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What a paused cluster leaves to its operators: who leads.
+ * Leadership in a paused cluster (maintenance mode).
  *
- * <p>Its primary may run without a lease, also while no agent does. So a majority of the voters,
- * which has stored that the cluster is paused, promises to nobody else, unless an operator wants
- * that. And the pause ends only once the primary is bound to a lease again: the leader's guardian
- * gets the deadline first; where nobody leads, the last leader has to say that it is no primary.
+ * <p>During a pause the primary may run without a lease, even without an agent. Voters that have
+ * stored the pause therefore promise to no other node, unless an operator requests it.
+ *
+ * <p>The pause ends only when no primary can outlive a lease. A leader first gives its guardian the
+ * deadline again. Without a leader, the last leader must confirm that it runs no primary.
  */
 final class PauseRules {
   private PauseRules() {}
@@ -24,19 +25,22 @@ final class PauseRules {
   }
 
   /**
-   * Whether this node may begin to stand although its PostgreSQL is no primary: after a switchover,
-   * for which the old one has stopped.
+   * Whether a node without a primary may campaign. In a pause it may only after a lease release,
+   * which shows that the old primary has stopped.
    */
   static boolean mayStand(Transition turn) {
     return paused(turn).isEmpty() || turn.hearing.released();
   }
 
-  /** A primary that is left to run goes on to lead, also where nobody would elect it anew. */
+  /**
+   * Whether this node is the incumbent of a paused cluster, which is re-elected even if it is not
+   * promotable.
+   */
   static boolean goesOn(Transition turn) {
     return CandidateRules.goesOn(turn, paused(turn));
   }
 
-  /** Whether an operator wants that candidacy. */
+  /** Whether an operator has requested the campaign. */
   static boolean isOrdered(ElectionRole.Purpose purpose) {
     return switch (purpose) {
       case ElectionRole.Purpose.Lead(_, var acceptsLoss) -> acceptsLoss;
@@ -44,23 +48,31 @@ final class PauseRules {
     };
   }
 
-  /** Whether this voter keeps its promise from a candidate, for the sake of the primary. */
+  /**
+   * Whether this voter refuses because the cluster is paused. It never refuses the incumbent. Any
+   * other candidate needs an operator's request or a lease release. Even then the voter refuses if
+   * it is the incumbent itself or has not inspected its data yet, because the last leader's promise
+   * is taken as proof that its primary has stopped.
+   */
   static boolean refuses(Transition turn, ElectionMessage.Prepare prepare) {
     var record = paused(turn);
     if (record.isEmpty() || goesOn(record.get(), prepare)) {
       return false;
     }
-    var isLooking = turn.local.hasData().isEmpty();
-    var isWanted = prepare.ordered() || turn.hearing.released();
-    return !isWanted || isLooking || goesOn(turn);
+    var isUninspected = turn.local.hasData().isEmpty();
+    var isAllowed = prepare.ordered() || turn.hearing.released();
+    return !isAllowed || isUninspected || goesOn(turn);
   }
 
-  /** Whether the leader goes on, beside a primary that somebody has made here by hand. */
+  /**
+   * Whether the incumbent of a paused cluster gets this vote despite a manually promoted local
+   * primary.
+   */
   static boolean letsGoOn(Transition turn, ElectionMessage.Prepare prepare) {
     return !goesOn(turn) && paused(turn).filter(it -> goesOn(it, prepare)).isPresent();
   }
 
-  /** Also one that was elected after the record that is stored here. */
+  /** Whether the candidate is the incumbent, possibly of a later record than {@code record}. */
   private static boolean goesOn(ClusterRecord record, ElectionMessage.Prepare prepare) {
     var isElected = record.elected().equals(Optional.of(prepare.ballot().candidate()));
     var least = isElected ? record.timeline() : record.timeline() + 1;
@@ -71,7 +83,7 @@ final class PauseRules {
     return record.isPaused() && !change.apply(record).isPaused();
   }
 
-  /** Whether the guardian has to get its deadline back before a leader proposes that. */
+  /** Whether the request ends a pause, and must wait until the guardian has a deadline again. */
   static boolean awaitsGuardian(
       Transition turn, ClusterRecord record, ElectionRole.Request request) {
     return isEndedBy(record, request.change())
@@ -79,8 +91,8 @@ final class PauseRules {
   }
 
   /**
-   * The change that awaits that, or is on its way. A leader that stands again may win with what it
-   * had proposed last: then the deadline stays, too.
+   * The ID of the queued or proposed request that ends the pause. The guardian keeps its deadline
+   * during a re-election too, because the leader may adopt its own last proposal.
    */
   static Optional<Long> guardFor(Transition turn) {
     return switch (turn.standing) {
@@ -98,7 +110,7 @@ final class PauseRules {
     };
   }
 
-  /** Why nobody but a leader can make that change of a paused cluster now. */
+  /** Why the pause prevents a caretaker from making the change; empty if it does not. */
   static Optional<String> whyNot(Transition turn, RecordChange change) {
     var record = paused(turn);
     if (record.isEmpty()) {
@@ -113,7 +125,7 @@ final class PauseRules {
         : Optional.empty();
   }
 
-  /** What keeps a pause from being ended, for the operator. */
+  /** Explains to the operator that a resume timed out for lack of the last leader's promise. */
   static Optional<String> whyInVain(Transition turn, ElectionRole.Preparing preparing) {
     return preparing.purpose() instanceof ElectionRole.Purpose.Care(var request)
         ? paused(turn)
@@ -126,7 +138,7 @@ final class PauseRules {
         : Optional.empty();
   }
 
-  /** Whether the last leader has not said yet that its PostgreSQL is no primary any more. */
+  /** Whether the change ends a pause while the last leader may still be running a primary. */
   static boolean awaitsLastLeader(
       Transition turn, ClusterRecord adopted, RecordChange change, Set<NodeId> promised) {
     return isEndedBy(adopted, change)

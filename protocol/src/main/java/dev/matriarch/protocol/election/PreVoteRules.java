@@ -16,9 +16,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Whether others have lost the leader too, and who of them goes first. */
+/**
+ * The pre-vote, as in Raft: a node asks whether a majority has also lost the leader before it
+ * starts a new term, so that one broken link cannot depose a healthy leader. The replies also rank
+ * the candidates.
+ */
 final class PreVoteRules {
-  private static final Duration LATE_OPINIONS = Duration.ofMillis(100);
+  private static final Duration LATE_REPLIES = Duration.ofMillis(100);
 
   private PreVoteRules() {}
 
@@ -33,10 +37,9 @@ final class PreVoteRules {
 
   static void onOpinion(Transition turn, ElectionMessage.Opinion opinion) {
     if (turn.standing
-            instanceof
-            ElectionRole.PreVoting(var round, var startedAt, var opinions, var askAgainAt)
+            instanceof ElectionRole.PreVoting(var round, var startedAt, var replies, var askAgainAt)
         && round == opinion.round()) {
-      var more = new HashMap<>(opinions);
+      var more = new HashMap<>(replies);
       more.put(opinion.from(), opinion);
       var preVoting =
           new ElectionRole.PreVoting(round, startedAt, OrderedCopy.map(more), askAgainAt);
@@ -45,7 +48,10 @@ final class PreVoteRules {
     }
   }
 
-  /** A member that still heard the leader a moment ago has lost it now: it is asked again. */
+  /**
+   * Asks a member again that still had a leader when it replied, but has now begun its own
+   * pre-vote.
+   */
   static void onPreVote(Transition turn, ElectionMessage.PreVote theirs) {
     if (theirs.round() != ElectionMessage.PreVote.INQUIRY
         && turn.standing instanceof ElectionRole.PreVoting own
@@ -58,73 +64,76 @@ final class PreVoteRules {
   }
 
   static void whenPreVoting(Transition turn, ElectionRole.PreVoting preVoting) {
-    var opinions = preVoting.opinions();
-    var unheard = unheard(turn, opinions);
-    var awaited = new HashSet<>(unheard);
-    if (majorityHasLost(turn, opinions.values())) {
-      turn.voter.leader().ifPresent(awaited::remove); // it is they who have to say that it is lost
+    var replies = preVoting.opinions();
+    var unanswered = unanswered(turn, replies);
+    var awaited = new HashSet<>(unanswered);
+    if (majorityHasLost(turn, replies.values())) {
+      turn.voter.leader().ifPresent(awaited::remove); // do not wait for the lost leader
     }
-    var patience = preVoting.startedAt().plus(patience(turn));
-    var atLast =
-        preVoting.startedAt().plus(turn.timing().roundTimeout()).compareTo(patience) > 0
+    var repliesDueAt = preVoting.startedAt().plus(replyTimeout(turn));
+    var roundEndsAt =
+        preVoting.startedAt().plus(turn.timing().roundTimeout()).compareTo(repliesDueAt) > 0
             ? preVoting.startedAt().plus(turn.timing().roundTimeout())
-            : patience;
+            : repliesDueAt;
     if (turn.hasLeader() || !CandidateRules.canStand(turn)) {
       turn.idle(turn.now, "the leader is reachable");
-    } else if (wouldShutDataOut(turn, opinions.values())) {
+    } else if (wouldExcludeData(turn, replies.values())) {
       var rest = turn.timing().roundTimeout().plus(turn.jitter);
       turn.idle(turn.now.plus(rest), "another member has the data of the new cluster");
-    } else if (!awaited.isEmpty() && !turn.reached(patience)) {
+    } else if (!awaited.isEmpty() && !turn.reached(repliesDueAt)) {
       askAgain(
           turn,
           preVoting,
-          turn.voter.record().isPresent() ? withUnconvinced(unheard, opinions) : unheard);
-    } else if (majorityHasLost(turn, opinions.values())) {
-      rank(turn, opinions);
-    } else if (unheard.isEmpty() || LatencyRules.isOver(turn, atLast)) {
+          turn.voter.record().isPresent() ? withFollowers(unanswered, replies) : unanswered);
+    } else if (majorityHasLost(turn, replies.values())) {
+      rank(turn, replies);
+    } else if (unanswered.isEmpty() || LatencyRules.isOver(turn, roundEndsAt)) {
       turn.idle(turn.now.plus(turn.timing().rankStep()).plus(turn.jitter), "no quorum");
     } else {
-      askAgain(turn, preVoting, withUnconvinced(unheard, opinions));
+      askAgain(turn, preVoting, withFollowers(unanswered, replies));
     }
   }
 
-  /** A member that cannot be a candidate does not say by itself when it has lost the leader too. */
-  private static Set<NodeId> withUnconvinced(
-      Set<NodeId> unheard, Map<NodeId, ElectionMessage.Opinion> opinions) {
-    var all = new HashSet<>(unheard);
-    opinions.values().stream().filter(it -> !it.lost()).forEach(it -> all.add(it.from()));
+  /**
+   * Adds the members that still had a leader. They must be polled, because an ineligible member
+   * starts no pre-vote of its own when it loses the leader.
+   */
+  private static Set<NodeId> withFollowers(
+      Set<NodeId> unanswered, Map<NodeId, ElectionMessage.Opinion> replies) {
+    var all = new HashSet<>(unanswered);
+    replies.values().stream().filter(it -> !it.lost()).forEach(it -> all.add(it.from()));
     return all;
   }
 
   /**
-   * How long a pre-vote waits for the last answers.
+   * How long a pre-vote waits for the last replies.
    *
-   * <p>Only a running primary founds a cluster at once beside a member that has not answered, any
-   * other node after a whole ttl: that member may have the data, or newer ones, and what is founded
-   * without them would shut them out.
+   * <p>Before a bootstrap, a node without a running primary waits a full {@code ttl}. A silent
+   * member may have the only data or newer data, which a cluster bootstrapped without it would
+   * exclude.
    */
-  private static Duration patience(Transition turn) {
-    if (wouldFound(turn)) {
+  private static Duration replyTimeout(Transition turn) {
+    if (wouldBootstrap(turn)) {
       return Duration.ofMillis(turn.machine.founding().ttlMs());
     }
     return turn.voter.record().isPresent()
-        ? Collections.max(List.of(LATE_OPINIONS, turn.timing().heartbeat()))
+        ? Collections.max(List.of(LATE_REPLIES, turn.timing().heartbeat()))
         : turn.timing().roundTimeout();
   }
 
-  private static Set<NodeId> unheard(
-      Transition turn, Map<NodeId, ElectionMessage.Opinion> opinions) {
-    var unheard = new HashSet<NodeId>(turn.everybody());
-    var founding = wouldFound(turn);
-    opinions.values().stream()
-        .filter(it -> !founding || it.standing().hasData().isPresent())
+  private static Set<NodeId> unanswered(
+      Transition turn, Map<NodeId, ElectionMessage.Opinion> replies) {
+    var unanswered = new HashSet<NodeId>(turn.everybody());
+    var bootstraps = wouldBootstrap(turn);
+    replies.values().stream()
+        .filter(it -> !bootstraps || it.standing().hasData().isPresent())
         .map(ElectionMessage.Opinion::from)
-        .forEach(unheard::remove);
-    return unheard;
+        .forEach(unanswered::remove);
+    return unanswered;
   }
 
   private static void askAgain(
-      Transition turn, ElectionRole.PreVoting preVoting, Set<NodeId> unheard) {
+      Transition turn, ElectionRole.PreVoting preVoting, Set<NodeId> unanswered) {
     if (!turn.reached(preVoting.askAgainAt())) {
       return;
     }
@@ -135,28 +144,29 @@ final class PreVoteRules {
             preVoting.opinions(),
             turn.now.plus(turn.timing().resend()));
     var preVote = new ElectionMessage.PreVote(turn.self(), preVoting.round(), turn.highestTerm);
-    unheard.forEach(it -> turn.send(it, preVote));
+    unanswered.forEach(it -> turn.send(it, preVote));
   }
 
   private static boolean majorityHasLost(
-      Transition turn, Collection<ElectionMessage.Opinion> opinions) {
+      Transition turn, Collection<ElectionMessage.Opinion> replies) {
     var voters =
         turn.voter.record().map(it -> it.voters().stores().keySet()).orElse(turn.machine.members());
-    var lost = opinions.stream().filter(it -> it.lost() && voters.contains(it.from())).count();
+    var lost = replies.stream().filter(it -> it.lost() && voters.contains(it.from())).count();
     return lost >= voters.size() / 2 + 1;
   }
 
   /**
-   * A majority may promise before the node with the data does: its data would be shut out. So would
-   * be what a running primary that no agent knows yet goes on to write.
+   * Whether a bootstrap by this node would exclude another member's data. An empty node could get a
+   * majority before the node with the data has promised. A standby would lose whatever its running
+   * primary continues to write.
    */
-  private static boolean wouldShutDataOut(
-      Transition turn, Collection<ElectionMessage.Opinion> opinions) {
-    if (!wouldFound(turn)) {
+  private static boolean wouldExcludeData(
+      Transition turn, Collection<ElectionMessage.Opinion> replies) {
+    if (!wouldBootstrap(turn)) {
       return false;
     }
     var others =
-        opinions.stream()
+        replies.stream()
             .filter(it -> !it.from().equals(turn.self()))
             .map(ElectionMessage.Opinion::standing)
             .toList();
@@ -166,22 +176,22 @@ final class PreVoteRules {
             || others.stream().anyMatch(it -> it.able() && it.primary());
   }
 
-  private static boolean wouldFound(Transition turn) {
+  private static boolean wouldBootstrap(Transition turn) {
     return turn.voter.record().flatMap(ClusterRecord::systemIdentifier).isEmpty()
         && turn.local.primaryOn().isEmpty();
   }
 
-  private static void rank(Transition turn, Map<NodeId, ElectionMessage.Opinion> opinions) {
+  private static void rank(Transition turn, Map<NodeId, ElectionMessage.Opinion> replies) {
     var mine = turn.candidacy();
     var better =
-        opinions.values().stream()
+        replies.values().stream()
             .map(ElectionMessage.Opinion::standing)
             .filter(it -> it.able() && HandOverRules.goesBefore(turn, it, mine))
             .count();
     var blocked = turn.blockedFor(turn.self());
-    var turnOfOthers = turn.timing().rankStep().plus(LatencyRules.extra(turn)).multipliedBy(better);
+    var rankDelay = turn.timing().rankStep().plus(LatencyRules.extra(turn)).multipliedBy(better);
     var until =
-        turn.now.plus(blocked).plus(turnOfOthers).plus(better > 0 ? turn.jitter : Duration.ZERO);
+        turn.now.plus(blocked).plus(rankDelay).plus(better > 0 ? turn.jitter : Duration.ZERO);
     var lost =
         HandOverRules.hasHandedOver(turn)
             ? "the successor did not win"

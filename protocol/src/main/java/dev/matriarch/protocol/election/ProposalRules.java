@@ -28,7 +28,7 @@ final class ProposalRules {
           now.proposal().map(it -> sentAgain(turn, it, new ElectionMessage.Accept(it.value())));
       turn.standing = with(now, again, now.queue());
     } else if (turn.standing instanceof ElectionRole.Leading now && now.proposal().isEmpty()) {
-      turn.standing = settleOrNext(turn, now); // it may have adopted an unfinished change of voters
+      turn.standing = leaveJointOrNext(turn, now); // may finish an adopted membership change
     }
   }
 
@@ -70,7 +70,7 @@ final class ProposalRules {
     }
   }
 
-  /** Begins the next change if none is on its way. */
+  /** Proposes the next queued change, unless a proposal is in flight. */
   private static ElectionRole.Leading next(Transition turn, ElectionRole.Leading leading) {
     if (leading.proposal().isPresent() || leading.queue().isEmpty()) {
       return leading;
@@ -94,10 +94,10 @@ final class ProposalRules {
       return leading;
     }
     return with(
-        leading, Optional.of(offer(turn, Optional.of(request), leading.chosen(), record)), rest);
+        leading, Optional.of(propose(turn, Optional.of(request), leading.chosen(), record)), rest);
   }
 
-  private static ElectionRole.Proposal offer(
+  private static ElectionRole.Proposal propose(
       Transition turn,
       Optional<ElectionRole.Request> request,
       VersionedRecord chosen,
@@ -137,10 +137,11 @@ final class ProposalRules {
             leading.inVain(),
             Optional.empty(),
             leading.queue());
-    turn.standing = settleOrNext(turn, chosen);
+    turn.standing = leaveJointOrNext(turn, chosen);
   }
 
-  private static ElectionRole.Leading settleOrNext(Transition turn, ElectionRole.Leading leading) {
+  private static ElectionRole.Leading leaveJointOrNext(
+      Transition turn, ElectionRole.Leading leading) {
     if (leading.chosen().record().outgoing().isEmpty()) {
       return next(turn, leading);
     }
@@ -148,14 +149,17 @@ final class ProposalRules {
       return leading;
     }
     var settled = new RecordChange.Settle().apply(leading.chosen().record());
-    var proposal = offer(turn, Optional.empty(), leading.chosen(), settled);
+    var proposal = propose(turn, Optional.empty(), leading.chosen(), settled);
     return with(leading, Optional.of(proposal), leading.queue());
   }
 
   /**
-   * A configured member that answers from a store which the record does not name. It has to answer
-   * a recent beat: an answer that comes late may be from a store that is gone already. And it has
-   * to have granted a lease with that, for with its vote it could end the present one.
+   * Gives a vote to a configured member whose store ID is not in the record: a new member, or one
+   * that has lost its state file.
+   *
+   * <p>It must have replied to a recent heartbeat, since a late reply may come from a state file
+   * that is gone again. That reply must have granted the lease; otherwise the new voter could help
+   * to elect another leader while the current lease lasts.
    */
   static void enfranchise(Transition turn, Voter voter, long number) {
     if (!(turn.standing instanceof ElectionRole.Leading leading)
@@ -169,12 +173,12 @@ final class ProposalRules {
     }
     var changed = new RecordChange.Enfranchise(voter).apply(leading.chosen().record());
     if (changed.voters().hasMajority(LeaderRules.present(turn, leading))) {
-      var proposal = offer(turn, Optional.empty(), leading.chosen(), changed);
+      var proposal = propose(turn, Optional.empty(), leading.chosen(), changed);
       turn.standing = with(leading, Optional.of(proposal), leading.queue());
     }
   }
 
-  /** Whether it asked for a lease, and no later one has been answered by a majority. */
+  /** Whether that heartbeat requested a lease, and no later one has a quorum of replies. */
   private static boolean grantedByNewest(ElectionRole.Leading leading, long number) {
     var sent = leading.beats().get(number);
     return sent != null
@@ -184,8 +188,8 @@ final class ProposalRules {
   }
 
   /**
-   * Whether the lease, won when leases were longer, ends after what a voter grants from now on. A
-   * new store knows nothing of the longer grant of the one it replaces.
+   * Whether the lease, obtained under a longer {@code ttl}, would outlast a grant made now. A new
+   * voter knows nothing of the longer grant of the voter that it replaces.
    */
   private static boolean outlastsNewGrants(Transition turn, ElectionRole.Leading leading) {
     var granted = turn.now.plus(turn.timing().lease(leading.chosen().record().ttlMs()));

@@ -51,9 +51,9 @@ public record SaveQueue(
   public record Batch(VoterState voter, List<ElectionEffect> effects, ElectionView view) {}
 
   /**
-   * What to do now.
+   * What the caller has to do next.
    *
-   * @param write to be saved; its end is reported by {@link #saved}
+   * @param write the state to save; report its completion with {@link #saved}
    * @param view what the rest of the agent may see
    */
   public record Output(

@@ -11,11 +11,12 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * When a candidate may win in synchronous mode.
+ * Eligibility in synchronous mode.
  *
- * <p>Every acknowledged commit is on {@code copies} members of the set. So among any {@link
- * SyncSet#readQuorum} members, fenced and of the incarnation that the record names, at least one
- * holds it; and whoever holds at least as much as each of them holds all of it.
+ * <p>Every acknowledged commit is on {@code copies} members of the synchronous set. Among any
+ * {@link SyncSet#readQuorum} members that are fenced and have the incarnation named in the record,
+ * at least one therefore has it. A candidate with at least as much WAL as each of them has every
+ * acknowledged commit.
  */
 final class SynchronousWinRules {
   static final Comparator<ElectionMessage.Promise> BY_POSITION =
@@ -24,7 +25,7 @@ final class SynchronousWinRules {
 
   private SynchronousWinRules() {}
 
-  /** What stands in the way; empty: nothing. */
+  /** Why the candidate cannot win with these promises; empty if it can. */
   static Optional<WinCheck> missing(
       Transition turn,
       ClusterRecord adopted,
@@ -44,7 +45,7 @@ final class SynchronousWinRules {
         .map(WinCheck.Behind::new);
   }
 
-  /** A running primary goes on also if it would not be chosen anew. */
+  /** A running primary may be re-elected even if it is not promotable. */
   private static boolean mayLead(Transition turn) {
     return turn.local.able() || turn.local.primaryOn().isPresent();
   }
@@ -57,7 +58,11 @@ final class SynchronousWinRules {
         .flatMap(ElectionMessage.Promise::position);
   }
 
-  /** WAL on a timeline that the record does not know was never acknowledged. */
+  /**
+   * Whether a promise counts toward the read quorum. An unfenced member may still confirm commits,
+   * and another incarnation need not have those confirmed earlier. WAL on a timeline that the
+   * record has not assigned was never acknowledged.
+   */
   private static boolean counts(
       ElectionMessage.Promise promise, SyncSet sync, ClusterRecord adopted) {
     return promise.fenced()
@@ -66,8 +71,8 @@ final class SynchronousWinRules {
   }
 
   /**
-   * The winner is a member from its first record on, in place of an older self. Where one node
-   * alone had acknowledged, and has promised, its place is taken: there the winner is alone.
+   * The set of the winner's first record. The winner joins it, replacing any older incarnation of
+   * itself. If the set was a single node, the winner replaces that node.
    */
   static SyncSet joined(Transition turn, SyncSet sync) {
     if (sync.members().contains(turn.voter.incarnation())) {
@@ -82,7 +87,7 @@ final class SynchronousWinRules {
     return new SyncSet(members, sync.copies());
   }
 
-  /** Nobody else is known to hold what this node has. */
+  /** A set of this node alone, for when no other member is known to have its WAL. */
   static SyncSet alone(Transition turn) {
     return new SyncSet(Set.of(turn.voter.incarnation()), 1);
   }

@@ -27,7 +27,10 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** One step while it is being made: the state so far, and what is to be done about it. */
+/**
+ * The mutable working copy of {@link ElectionState} during one step, and the effects collected so
+ * far. The rules receive it as {@code turn}.
+ */
 final class Transition {
   final ElectionMachine machine;
   final Duration now;
@@ -89,7 +92,7 @@ final class Transition {
     everybody().forEach(node -> send(node, message));
   }
 
-  /** All that may have a vote: configured members, and voters of the stored record. */
+  /** All nodes that may have a vote: the configured members and the voters of the stored record. */
   SortedSet<NodeId> everybody() {
     var voters = voter.record().map(ClusterRecord::voterNodes).orElse(Set.of());
     if (machine.members().containsAll(voters)) {
@@ -120,9 +123,11 @@ final class Transition {
   }
 
   /**
-   * How long a lease or a silence keeps {@code candidate} from this voter's promise. Where commits
-   * wait for standbys it is their fences that keep the old leader from acknowledging, not the
-   * clock.
+   * How long a grant or the quiet period still prevents a promise to {@code candidate}. The stored
+   * leader is exempt from the quiet period, since a forgotten grant would be its own.
+   *
+   * <p>There is no wait if commits need a standby: then the fences, not the clock, stop the old
+   * leader from acknowledging.
    */
   Duration blockedFor(NodeId candidate) {
     if (voter.record().flatMap(ClusterRecord::sync).filter(it -> it.copies() > 1).isPresent()) {
@@ -130,16 +135,16 @@ final class Transition {
     }
     var byGrant = grant.blocks(candidate, now) ? grant.until().minus(now) : Duration.ZERO;
     var exempt = voter.leader().equals(Optional.of(candidate));
-    var bySilence = exempt || reached(silentUntil()) ? Duration.ZERO : silentUntil().minus(now);
-    return byGrant.compareTo(bySilence) > 0 ? byGrant : bySilence;
+    var byQuietPeriod = exempt || reached(silentUntil()) ? Duration.ZERO : silentUntil().minus(now);
+    return byGrant.compareTo(byQuietPeriod) > 0 ? byGrant : byQuietPeriod;
   }
 
-  /** As the newest record stored here says. */
+  /** Whether the stored record has a synchronous set. */
   boolean isSynchronous() {
     return voter.record().flatMap(ClusterRecord::sync).isPresent();
   }
 
-  /** The position that may be told: that of the incarnation which the voter knows. */
+  /** The WAL position to report; empty if the data is not the incarnation in the voter state. */
   Optional<Position> position() {
     var number = local.replication().incarnation();
     var same = number.isEmpty() || number.get() == voter.incarnation().number();
@@ -150,7 +155,7 @@ final class Transition {
     return isSynchronous() && voter.reported().filter(it -> position.compareTo(it) < 0).isPresent();
   }
 
-  /** The right to lead lasts so long from the send time of a beat that a majority answered. */
+  /** The length of the leader's lease, from the send time of a heartbeat that a quorum answered. */
   Duration lease(long ttlMs) {
     var lease = timing().lease(ttlMs);
     return timing()
@@ -159,7 +164,7 @@ final class Transition {
         .orElse(lease);
   }
 
-  /** Whether this node leads, or hears the leader of its record. */
+  /** Whether this node holds the lease, or does not consider the leader of its record lost. */
   boolean hasLeader() {
     return switch (standing) {
       case ElectionRole.Leading(_, var lease, _, _, _, _, _, _) -> lease.isLive(now);
@@ -172,7 +177,11 @@ final class Transition {
     };
   }
 
-  /** Back to following; what was asked for under the old standing has an unknown outcome. */
+  /**
+   * Becomes a follower that does not campaign before {@code tryAfter}. Pending requests are
+   * refused, except one that was already proposed: a later winner may adopt it, so its outcome is
+   * unknown.
+   */
   void idle(Duration tryAfter, String reason) {
     switch (standing) {
       case ElectionRole.Leading(_, _, _, _, _, _, var proposal, var queue) -> {
@@ -206,6 +215,7 @@ final class Transition {
         local.onLeadersSite());
   }
 
+  /** Delivers this node's messages to itself, including any that they cause, and ends the step. */
   ElectionStep end() {
     for (var message = toSelf.pollFirst(); message != null; message = toSelf.pollFirst()) {
       machine.deliver(this, message);

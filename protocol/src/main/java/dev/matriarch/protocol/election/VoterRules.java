@@ -16,37 +16,61 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * What a voter promises, stores and grants.
+ * The voter (Paxos: acceptor): it promises ballots, stores records and grants leases.
  *
- * <p><b>One lease at a time.</b> A voter grants a lease from its receipt of a beat, and until that
- * grant has ended promises nothing to anybody else. The holder counts the lease from when it sent
- * the beat, shortened by the drift of clocks. So when a majority has promised to a new candidate,
- * the lease of the old leader has ended.
+ * <p><b>Leases do not overlap.</b> A voter's grant starts when it receives a heartbeat, and until
+ * it expires the voter promises to no other node. The leader's lease starts earlier, when it sent
+ * the heartbeat, and is shortened for clock drift. Any two majorities share a voter, so the old
+ * lease has expired by the time a majority has promised to a new candidate. If commits need a
+ * standby, {@link FenceRules} replaces this wait.
+ *
+ * <p>The rules change {@code turn.voter} and reply in the same step. {@link SaveQueue} holds the
+ * reply back until the change is on disk.
  */
 final class VoterRules {
   private static final Duration PRIMARY_STOPS_SOON = Duration.ofMillis(100);
 
   private VoterRules() {}
 
+  /**
+   * Answers a request for a promise. A refusal without a delay ends the ballot; after one with a
+   * delay the candidate asks again.
+   */
   static void onPrepare(Transition turn, ElectionMessage.Prepare prepare) {
     var ballot = prepare.ballot();
     var blocked = turn.blockedFor(ballot.candidate());
-    var mine = ballot.candidate().equals(turn.self());
+    var isOwnBallot = ballot.candidate().equals(turn.self());
     if (ballot.equals(turn.voter.promised())) {
+      // A repeated request: the first reply may have been lost. This test comes first, because the
+      // next one would refuse the ballot that this voter has promised.
       answerPromise(turn, ballot);
     } else if (ballot.term() <= Math.max(turn.voter.promised().term(), turn.unfencedTerm)) {
+      // One promise per term, or two candidates could both win it. A term whose fence request was
+      // withdrawn is used up too. Suppose that this voter began to fence for it, the old leader's
+      // heartbeats returned, and the standby resumed streaming. A late report of that fence would
+      // produce a "fenced" promise from a standby that is confirming commits.
       refuse(turn, ballot, Duration.ZERO);
     } else if (blocked.isPositive()) {
+      // Another node may still hold a lease that this voter granted, possibly before a restart. If
+      // that leader is only partitioned, its primary accepts writes until the lease expires.
       refuse(turn, ballot, blocked);
     } else if (PauseRules.refuses(turn, prepare)) {
+      // In a pause the primary runs without a lease, so an expired grant does not show that it has
+      // stopped.
       refuse(turn, ballot, turn.timing().roundTimeout());
     } else if (turn.isSynchronous() || prepare.fence()) {
+      // It is enough that one side knows of synchronous mode: the other may have missed the record
+      // that enabled it.
       promiseOnceFenced(turn, prepare);
-    } else if (!mine
+    } else if (!isOwnBallot
         && turn.local.primaryOn().isPresent()
         && !hasForeignData(turn)
         && !PauseRules.letsGoOn(turn, prepare)) {
-      refuse(turn, ballot, PRIMARY_STOPS_SOON); // without a lease it is being stopped
+      // The local primary may still be accepting writes. It is stopped once it has no lease, so the
+      // candidate retries shortly. The agent never stops the primary of another cluster, or one
+      // that was promoted manually during a pause; waiting for those would withhold this vote
+      // forever.
+      refuse(turn, ballot, PRIMARY_STOPS_SOON);
     } else {
       promise(turn, ballot);
     }
@@ -65,19 +89,27 @@ final class VoterRules {
         && !record.get().supersedes(identifier.get(), turn.local.generation());
   }
 
-  /** The lease may still run: it is this voter's own loss of the leader that counts. */
+  /** Handles a Prepare in synchronous mode, where the old leader's lease may not have expired. */
   private static void promiseOnceFenced(Transition turn, ElectionMessage.Prepare prepare) {
     var ballot = prepare.ballot();
-    var leads = ballot.candidate().equals(turn.self()) || isStoredLeader(turn, ballot.candidate());
-    if (!leads && turn.hasLeader()) {
+    var isSelfOrLeader =
+        ballot.candidate().equals(turn.self()) || isStoredLeader(turn, ballot.candidate());
+    if (!isSelfOrLeader && turn.hasLeader()) {
+      // This voter still has a leader, and a fence could block that leader's commits. The leader's
+      // own re-election is exempt.
       refuse(turn, ballot, turn.timing().resend());
     } else if (turn.local.hasNothing()) {
-      promiseFenced(turn, ballot); // nor may it begin to get data from a leader of old
+      // There is no server to stop. The fence is still recorded, so that this node does not clone
+      // from a deposed leader.
+      promiseFenced(turn, ballot);
     } else if (!FenceRules.mustFence(turn, prepare)) {
+      // A re-election: the candidate's primary and its standbys keep running.
       promise(turn, ballot);
     } else if (FenceRules.isFencedFor(turn, ballot)) {
       promiseFenced(turn, ballot);
     } else if (turn.fencing.filter(it -> it.ballot().isAbove(ballot)).isEmpty()) {
+      // Request the fence, unless a higher ballot is already waiting for one. There is no reply
+      // yet: FenceRules.onLocal promises when PostgreSQL is reported as fenced for this ballot.
       turn.fencing = Optional.of(new ElectionState.Fencing(ballot));
       if (!ballot.candidate().equals(turn.self())) {
         waitForFence(turn, ballot);
@@ -85,18 +117,20 @@ final class VoterRules {
     }
   }
 
-  /** A node that is about to promise does not begin to stand itself, and spoil that candidacy. */
+  /**
+   * Keeps a node that is about to promise from disrupting that ballot with a campaign of its own.
+   */
   private static void waitForFence(Transition turn, Ballot ballot) {
     switch (turn.standing) {
       case ElectionRole.Idle _, ElectionRole.PreVoting _, ElectionRole.Waiting _ ->
-          rest(
+          backOff(
               turn, HandOverRules.patience(turn, ballot, turn.timing().rankStep().multipliedBy(3)));
       case ElectionRole.Preparing _, ElectionRole.Accepting _, ElectionRole.Leading _ -> {}
     }
   }
 
-  /** For so long at the least, and some chance. */
-  private static void rest(Transition turn, Duration atLeast) {
+  /** Backs off for this time plus jitter. A longer back-off in progress is kept. */
+  private static void backOff(Transition turn, Duration atLeast) {
     var until = turn.now.plus(atLeast).plus(turn.jitter);
     var later =
         turn.standing instanceof ElectionRole.Idle(var tryAfter) && tryAfter.compareTo(until) > 0;
@@ -107,7 +141,10 @@ final class VoterRules {
     return turn.voter.leader().equals(Optional.of(candidate));
   }
 
-  /** PostgreSQL is fenced for this ballot: save, then answer. */
+  /**
+   * Promises a ballot for which PostgreSQL is fenced. The term is checked again, because the voter
+   * may have promised another ballot while it was waiting for the fence.
+   */
   static void promiseFenced(Transition turn, Ballot ballot) {
     turn.fencing = Optional.empty();
     if (ballot.term() <= turn.voter.promised().term()) {
@@ -127,9 +164,9 @@ final class VoterRules {
   }
 
   /**
-   * Nobody has gathered promises for this ballot. So that the term has one winner all the same,
-   * whoever has promised it to another does not store its record, and whoever stores that has
-   * promised the term with it.
+   * Handles the first record of a successor that skipped the prepare phase. The term still has only
+   * one winner: a voter that has promised it to another node refuses the record, and storing the
+   * record promises the term.
    */
   static void onInherit(Transition turn, VersionedRecord value) {
     var ballot = value.version().ballot();
@@ -141,6 +178,10 @@ final class VoterRules {
     }
   }
 
+  /**
+   * Stores a record, unless a higher ballot has been promised. As in Paxos, this voter need not
+   * have promised the record's own ballot.
+   */
   static void onAccept(Transition turn, VersionedRecord value) {
     var ballot = value.version().ballot();
     var candidate = ballot.candidate();
@@ -148,12 +189,12 @@ final class VoterRules {
       refuse(turn, ballot, Duration.ZERO);
       return;
     }
-    var begins = ballot.isAbove(turn.voter.version().ballot());
+    var isNewBallot = ballot.isAbove(turn.voter.version().ballot());
     var order = value.version().compareTo(turn.voter.version());
     if (order < 0) {
-      return; // an older state from the same leader, overtaken on the way
+      return; // a delayed message with an older record of the same leader
     }
-    if (begins) {
+    if (isNewBallot) {
       DetectionRules.onNewTerm(turn, value.record());
     }
     if (order > 0) {
@@ -162,62 +203,78 @@ final class VoterRules {
     }
     if (!candidate.equals(turn.self())) {
       stepAside(turn);
-      turn.hearing = begins ? turn.hearing.begun(turn.now) : heard(turn, Optional.empty());
-      var primary = !begins && turn.suspicion.evidence() != Evidence.NO_PRIMARY;
+      turn.hearing =
+          isNewBallot ? turn.hearing.begun(turn.now) : renewedContact(turn, Optional.empty());
+      var primary = !isNewBallot && turn.suspicion.evidence() != Evidence.NO_PRIMARY;
       turn.suspicion = turn.suspicion.cleared(turn.now, primary);
     }
     if (value.record().leader().equals(Optional.of(candidate))) {
+      // The winner's first lease starts with this record, before any heartbeat, so storing it must
+      // grant the lease too. A caretaker's record has no leader.
       grant(turn, candidate, value.record().ttlMs());
     }
     turn.send(
         candidate, new ElectionMessage.Accepted(turn.self(), turn.voter.store(), value.version()));
   }
 
-  static void onBeat(Transition turn, ElectionMessage.Beat beat) {
-    var ballot = beat.version().ballot();
+  /** Renews the grant, unless a higher ballot has been promised. */
+  static void onBeat(Transition turn, ElectionMessage.Beat heartbeat) {
+    var ballot = heartbeat.version().ballot();
     if (turn.voter.promised().isAbove(ballot)) {
       refuse(turn, ballot, Duration.ZERO);
       return;
     }
-    var knows =
+    // Grant only what the stored record covers: after a restart, the quiet period is derived from
+    // the stored leader and ttl. Otherwise the version in the reply makes the leader send its
+    // record.
+    var hasRecord =
         ballot.equals(turn.voter.version().ballot())
-            && turn.voter.record().filter(it -> beat.ttlMs() <= it.ttlMs()).isPresent();
-    if (knows && beat.ttlMs() != ElectionMessage.Beat.NOTHING) {
-      grant(turn, beat.from(), beat.ttlMs());
+            && turn.voter.record().filter(it -> heartbeat.ttlMs() <= it.ttlMs()).isPresent();
+    if (hasRecord && heartbeat.ttlMs() != ElectionMessage.Beat.NOTHING) {
+      grant(turn, heartbeat.from(), heartbeat.ttlMs());
       LatencyRules.onHeartbeat(turn);
-      if (!beat.from().equals(turn.self())) {
+      if (!heartbeat.from().equals(turn.self())) {
         // This node backed off so that another could win. One has, so the back-off ends.
         turn.idle(turn.now, "another member is the leader");
-        turn.hearing = heard(turn, beat.position());
-        turn.suspicion = turn.suspicion.cleared(turn.now, beat.primary());
-        if (isPrimaryAsRecorded(turn, beat) || turn.voter.record().orElseThrow().followsSource()) {
+        turn.hearing = renewedContact(turn, heartbeat.position());
+        turn.suspicion = turn.suspicion.cleared(turn.now, heartbeat.primary());
+        if (isPrimaryAsRecorded(turn, heartbeat)
+            || turn.voter.record().orElseThrow().followsSource()) {
           FenceRules.released(turn);
         }
       }
-    } else if (knows && !beat.primary()) {
-      DetectionRules.onProbe(turn, beat.from(), turn.now, Evidence.NO_PRIMARY);
+    } else if (hasRecord && !heartbeat.primary()) {
+      // The leader requests no lease and reports no primary, as when it resigns. An open port of
+      // its hung PostgreSQL must not delay the election.
+      DetectionRules.onProbe(turn, heartbeat.from(), turn.now, Evidence.NO_PRIMARY);
     }
     turn.send(
-        beat.from(),
+        heartbeat.from(),
         new ElectionMessage.Granted(
             turn.self(),
             turn.voter.store(),
             ballot,
-            knows ? beat.number() : ElectionMessage.Granted.NOTHING,
+            hasRecord ? heartbeat.number() : ElectionMessage.Granted.NOTHING,
             turn.voter.version(),
-            knows && AddressLeaseRules.grant(turn, beat.from())));
+            hasRecord && AddressLeaseRules.grant(turn, heartbeat.from())));
   }
 
-  private static LeaderContact heard(Transition turn, Optional<Position> position) {
+  private static LeaderContact renewedContact(Transition turn, Optional<Position> position) {
     return turn.hearing.heard(turn.now, position, turn.timing().suspicion());
   }
 
-  private static boolean isPrimaryAsRecorded(Transition turn, ElectionMessage.Beat beat) {
+  private static boolean isPrimaryAsRecorded(Transition turn, ElectionMessage.Beat heartbeat) {
     var timeline = turn.voter.record().map(ClusterRecord::timeline);
-    return beat.primary()
-        && beat.position().filter(it -> timeline.equals(Optional.of(it.timeline()))).isPresent();
+    return heartbeat.primary()
+        && heartbeat
+            .position()
+            .filter(it -> timeline.equals(Optional.of(it.timeline())))
+            .isPresent();
   }
 
+  /**
+   * Ends the grant early. A delayed release from an earlier term must not end the current grant.
+   */
   static void onRelease(Transition turn, ElectionMessage.Release release) {
     if (!release.ballot().equals(turn.voter.version().ballot())
         || !turn.grant.holder().equals(Optional.of(release.from()))) {
@@ -225,31 +282,31 @@ final class VoterRules {
     }
     turn.grant = new Grant(turn.grant.holder(), turn.now);
     AddressLeaseRules.released(turn, release.from());
-    var word =
+    var switchover =
         release
             .successor()
             .map(it ->
                 new HandOver(release.from(), it, release.upTo(), release.last(), turn.now, false))
             .filter(it ->
-                release.because().isEmpty() // else nobody waits for a leader that is not well
+                release.because().isEmpty() // a failing leader is not preferred as the fallback
                     || it.successor().equals(turn.self()));
     turn.hearing =
         turn.hearing
-            .releasedBy(word)
+            .releasedBy(switchover)
             .endedAt(release.upTo())
             .goneFor(release.because().or(release::occasion));
     if (release.successor().equals(Optional.of(turn.self()))
         && turn.standing instanceof ElectionRole.Idle) {
-      // Whoever does not know yet would refuse, for it still hears the leader.
+      // Forward the release first: a voter that has not received it would refuse the successor.
       turn.everybody().stream()
           .filter(it -> !it.equals(turn.self()) && !it.equals(release.from()))
           .forEach(it -> turn.send(it, release));
       turn.standing = new ElectionRole.Idle(turn.now);
-      CandidateRules.tick(turn); // clients wait: not at the next tick
+      CandidateRules.tick(turn); // at once, because clients are waiting
     } else if (release.successor().isPresent()
-        && word.isEmpty()
+        && switchover.isEmpty()
         && turn.standing instanceof ElectionRole.Idle) {
-      rest(turn, turn.timing().rankStep()); // a head start: two candidates would lose more time
+      backOff(turn, turn.timing().rankStep()); // a head start for the successor avoids a split vote
     }
   }
 
@@ -268,11 +325,11 @@ final class VoterRules {
     stepAside(turn, turn.timing().rankStep());
   }
 
-  /** Somebody else stands or leads: an own candidacy of a lower ballot is over. */
+  /** Ends this node's campaign or leadership in favor of another node's ballot, and backs off. */
   private static void stepAside(Transition turn, Duration atLeast) {
     switch (turn.standing) {
       case ElectionRole.Idle _, ElectionRole.PreVoting _, ElectionRole.Waiting _ ->
-          rest(turn, atLeast);
+          backOff(turn, atLeast);
       case ElectionRole.Preparing _, ElectionRole.Accepting _, ElectionRole.Leading _ -> {
         var until = turn.now.plus(turn.timing().roundTimeout()).plus(turn.jitter);
         turn.idle(until, "another member started an election");

@@ -34,16 +34,17 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
- * A cluster of three in memory that founds itself, hands over, and loses its leader.
+ * Warms up the JVM with an in-memory cluster of three nodes that bootstraps, switches over and
+ * fails over. It has no external effects.
  *
- * <p>Code that has never run is slow: its classes are initialised, its switches and lambdas linked,
- * and then it is interpreted. An agent elects so rarely that without a rehearsal its first election
- * would always be its slowest, and clients wait for it. Nothing outside is touched.
+ * <p>Code is slow on its first run: classes are initialized, switches and lambdas are linked, and
+ * the bytecode is interpreted. Elections are so rare that clients would otherwise wait for all that
+ * during a real failover.
  */
 public final class WarmUp {
   private static final Duration TICK = Duration.ofMillis(25);
 
-  /** Enough for some beats. */
+  /** Enough for several heartbeats. */
   private static final int TICKS_MIN = 12;
 
   private static final int TICKS_MAX = 400;
@@ -51,24 +52,24 @@ public final class WarmUp {
   private static final String DATABASE = "rehearsal";
 
   private final UnaryOperator<ElectionMessage> wire;
-  private final SortedMap<NodeId, Actor> actors = new TreeMap<>();
-  private final Deque<ElectionEffect.Send> mail = new ArrayDeque<>();
+  private final SortedMap<NodeId, Member> cluster = new TreeMap<>();
+  private final Deque<ElectionEffect.Send> inFlight = new ArrayDeque<>();
   private Duration now = Duration.ofMinutes(1);
 
-  /** What a primary's commits wait for. */
+  /** The primary's synchronous setting. */
   private Optional<SyncSet> setting = Optional.empty();
 
   private long proposals;
 
-  /** One part; what it holds of PostgreSQL is what its machine makes of it. */
-  private static final class Actor {
+  /** One node. Its PostgreSQL is derived from the view of its election machine. */
+  private static final class Member {
     final ElectionMachine machine;
     final Duration jitter;
     ElectionState state;
     Position position = new Position(1, new Lsn(1_000));
     boolean down;
 
-    Actor(ElectionMachine machine, Duration jitter, ElectionState state) {
+    Member(ElectionMachine machine, Duration jitter, ElectionState state) {
       this.machine = machine;
       this.jitter = jitter;
       this.state = state;
@@ -86,17 +87,17 @@ public final class WarmUp {
           new ElectionMachine(
               node, nodes, ElectionTiming.FAST, new BootstrapConfig(TTL_MS, Map.of("ttl", 2)));
       var voter = VoterState.fresh(node, new StoreId("store-" + node), 1);
-      var jitter = TICK.multipliedBy(actors.size());
-      actors.put(node, new Actor(machine, jitter, machine.booted(voter, now)));
+      var jitter = TICK.multipliedBy(cluster.size());
+      cluster.put(node, new Member(machine, jitter, machine.booted(voter, now)));
     }
   }
 
   /**
-   * Plays it, in a fraction of a second.
+   * Runs the warm-up, in a fraction of a second.
    *
-   * @param wire what a message becomes on its way to another node
-   * @return the term at the end, after three elections
-   * @throws IllegalStateException if a scene does not come to its end, which is a bug
+   * @param wire applied to each message between two nodes
+   * @return the final term, after three elections
+   * @throws IllegalStateException if a phase does not finish, which is a bug
    */
   public static long play(UnaryOperator<ElectionMessage> wire) {
     return new WarmUp(wire).play();
@@ -105,38 +106,38 @@ public final class WarmUp {
   private long play() {
     until("founding", () -> leader().isPresent());
     propose(new RecordChange.Identify(DATABASE), record -> record.systemIdentifier().isPresent());
-    synchronise(2);
+    enableSynchronousMode(2);
     var first = leader().orElseThrow();
-    handOver(first);
+    switchOver(first);
     until("a hand-over", () -> leader().filter(it -> !it.equals(first)).isPresent());
     var second = leader().orElseThrow();
-    actor(second).down = true;
+    member(second).down = true;
     until("a fail-over", () -> leader().filter(it -> !it.equals(second)).isPresent());
-    actor(second).down = false;
+    member(second).down = false;
     var third = leader().orElseThrow();
-    until("the return", () -> record(actor(second)).leader().equals(Optional.of(third)));
-    return record(actor(third)).term();
+    until("the return", () -> record(member(second)).leader().equals(Optional.of(third)));
+    return record(member(third)).term();
   }
 
-  /** What asks for more copies is in force before the record says so. */
-  private void synchronise(int copies) {
-    var members = actors.keySet().stream().map(it -> new Incarnation(it, 1)).toList();
+  /** Enables synchronous mode in the required order: first the setting, then the record. */
+  private void enableSynchronousMode(int copies) {
+    var members = cluster.keySet().stream().map(it -> new Incarnation(it, 1)).toList();
     setting = Optional.of(new SyncSet(OrderedCopy.set(members), copies));
     until("a setting", () -> true);
     propose(new RecordChange.Synchronise(setting), record -> record.sync().isPresent());
   }
 
-  private void handOver(NodeId from) {
-    var actor = actor(from);
+  private void switchOver(NodeId from) {
+    var member = member(from);
     var nobody = replication(Optional.empty(), Optional.empty(), Set.of(), Optional.empty());
-    step(actor, new ElectionInput.LocalChanged(now, local(actor, Optional.empty(), nobody)));
-    var to = actors.keySet().stream().filter(it -> !it.equals(from)).findFirst();
+    step(member, new ElectionInput.LocalChanged(now, local(member, Optional.empty(), nobody)));
+    var to = cluster.keySet().stream().filter(it -> !it.equals(from)).findFirst();
     step(
-        actor,
+        member,
         new ElectionInput.GiveUp(
             now,
             to,
-            Optional.of(actor.position),
+            Optional.of(member.position),
             Optional.of("a rehearsal"),
             Optional.empty(),
             Optional.empty(),
@@ -144,7 +145,7 @@ public final class WarmUp {
   }
 
   private void propose(RecordChange change, Predicate<ClusterRecord> made) {
-    var leader = actor(leader().orElseThrow());
+    var leader = member(leader().orElseThrow());
     step(leader, new ElectionInput.Propose(now, ++proposals, change));
     until("a change", () -> made.test(record(leader)));
   }
@@ -155,44 +156,44 @@ public final class WarmUp {
         throw new IllegalStateException("the rehearsal of %s does not end".formatted(what));
       }
       now = now.plus(TICK);
-      for (var actor : actors.values()) {
-        if (!actor.down) {
-          look(actor);
-          step(actor, new ElectionInput.Tick(now, actor.jitter));
+      for (var member : cluster.values()) {
+        if (!member.down) {
+          observe(member);
+          step(member, new ElectionInput.Tick(now, member.jitter));
         }
       }
     }
   }
 
-  /** PostgreSQL does at once what it is told. */
-  private void look(Actor actor) {
-    var local = local(actor);
-    if (!local.equals(actor.state.local())) {
-      step(actor, new ElectionInput.LocalChanged(now, local));
+  /** Reports a PostgreSQL that has carried out all orders instantly. */
+  private void observe(Member member) {
+    var local = local(member);
+    if (!local.equals(member.state.local())) {
+      step(member, new ElectionInput.LocalChanged(now, local));
     }
   }
 
-  private LocalPostgres local(Actor actor) {
-    var outlook = actor.machine.outlook(actor.state, now);
+  private LocalPostgres local(Member member) {
+    var outlook = member.machine.outlook(member.state, now);
     var fence = outlook.orders().fenceFor();
     return switch (fence.isPresent() ? new LeaseView.Vacant(Optional.empty()) : outlook.lease()) {
       case LeaseView.Mine(_, _, var record) -> {
-        actor.position =
-            new Position(record.timeline(), new Lsn(actor.position.lsn().bytes() + 100));
+        member.position =
+            new Position(record.timeline(), new Lsn(member.position.lsn().bytes() + 100));
         yield local(
-            actor,
+            member,
             Optional.of(record.timeline()),
             replication(fence, Optional.empty(), Set.of(setting), setting));
       }
       case LeaseView.Theirs(var leader, var record) -> {
-        actor.position = actor(leader).position;
+        member.position = member(leader).position;
         var source = Optional.of(new WalSource(leader, record.timeline()));
         yield local(
-            actor, Optional.empty(), replication(fence, source, Set.of(), Optional.empty()));
+            member, Optional.empty(), replication(fence, source, Set.of(), Optional.empty()));
       }
       case LeaseView.Vacant _, LeaseView.Loading _, LeaseView.Mute _ ->
           local(
-              actor,
+              member,
               Optional.empty(),
               replication(fence, Optional.empty(), Set.of(), Optional.empty()));
     };
@@ -207,42 +208,42 @@ public final class WarmUp {
   }
 
   private static LocalPostgres local(
-      Actor actor, Optional<Integer> primaryOn, LocalPostgres.Replication replication) {
+      Member member, Optional<Integer> primaryOn, LocalPostgres.Replication replication) {
     return new LocalPostgres(
         true,
         Optional.of(true),
         primaryOn,
-        Optional.of(actor.position),
+        Optional.of(member.position),
         Optional.of(DATABASE),
         1,
         Long.MAX_VALUE,
         replication);
   }
 
-  private void step(Actor actor, ElectionInput input) {
-    accept(actor, input);
-    while (!mail.isEmpty()) {
-      var send = mail.removeFirst();
-      var to = actor(send.to());
+  private void step(Member member, ElectionInput input) {
+    accept(member, input);
+    while (!inFlight.isEmpty()) {
+      var send = inFlight.removeFirst();
+      var to = member(send.to());
       if (!to.down) {
         accept(to, new ElectionInput.Received(now, wire.apply(send.message()), Duration.ZERO));
       }
     }
   }
 
-  private void accept(Actor actor, ElectionInput input) {
-    var step = actor.machine.step(actor.state, input);
-    actor.state = step.state();
+  private void accept(Member member, ElectionInput input) {
+    var step = member.machine.step(member.state, input);
+    member.state = step.state();
     for (var effect : step.effects()) {
       switch (effect) {
-        case ElectionEffect.Send send -> mail.addLast(send);
-        case ElectionEffect.Decided _ -> {} // nobody waits for it
+        case ElectionEffect.Send send -> inFlight.addLast(send);
+        case ElectionEffect.Decided _ -> {}
       }
     }
   }
 
   private Optional<NodeId> leader() {
-    return actors.entrySet().stream()
+    return cluster.entrySet().stream()
         .filter(it -> !it.getValue().down)
         .filter(
             it -> it.getValue().machine.view(it.getValue().state, now) instanceof LeaseView.Mine)
@@ -250,11 +251,11 @@ public final class WarmUp {
         .findFirst();
   }
 
-  private Actor actor(NodeId node) {
-    return Optional.ofNullable(actors.get(node)).orElseThrow();
+  private Member member(NodeId node) {
+    return Optional.ofNullable(cluster.get(node)).orElseThrow();
   }
 
-  private static ClusterRecord record(Actor actor) {
-    return actor.state.voter().record().orElseThrow();
+  private static ClusterRecord record(Member member) {
+    return member.state.voter().record().orElseThrow();
   }
 }

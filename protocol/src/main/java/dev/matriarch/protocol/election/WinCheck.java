@@ -3,20 +3,21 @@ package dev.matriarch.protocol.election;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.record.ClusterRecord;
 
-/** What the promises that a candidate has gathered allow it to do. */
+/** The result of checking a candidate's eligibility against its promises. */
 sealed interface WinCheck {
-  /** It may propose its first record. */
+  /** The candidate may propose this first record. */
   record Wins(ClusterRecord record) implements WinCheck {}
 
-  /** More promises are needed. */
+  /** More promises or newer positions are needed. */
   record Waits() implements WinCheck {}
 
   /**
-   * A voter that promised holds WAL that is missing here, and may have been acknowledged. If it
-   * could lead it is let go first once; in asynchronous mode only such a one is in the way.
+   * A voter has WAL that the candidate is missing and that may have been acknowledged. The
+   * candidate yields once to a promotable voter, and otherwise fetches the WAL. In asynchronous
+   * mode it only yields.
    */
   record Behind(ElectionMessage.Promise better) implements WinCheck {}
 
-  /** It must not lead with these data. */
+  /** The candidate must not become the leader with its current data. */
   record Unfit(String reason) implements WinCheck {}
 }

@@ -21,11 +21,20 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** What a candidate does with the promises of others: its first record, and its leadership. */
+/**
+ * The accept phase: a candidate with a quorum of promises proposes the first record of its term,
+ * and becomes the leader once a quorum has stored it.
+ *
+ * <p>The candidate builds on the newest record among the promises. Its quorum shares a voter with
+ * the quorum of any chosen record, so no chosen record is lost.
+ */
 final class WinRules {
   private WinRules() {}
 
-  /** The newest record among the promises; empty before they are a quorum for it. */
+  /**
+   * The newest record among the promises; empty until they include this node's own and are a quorum
+   * of that record's voters.
+   */
   private static Optional<ClusterRecord> adopted(
       Transition turn, ElectionRole.Preparing preparing) {
     var promises = preparing.promises();
@@ -37,12 +46,17 @@ final class WinRules {
             .flatMap(it -> it.accepted().stream())
             .max(Comparator.comparing(VersionedRecord::version))
             .map(VersionedRecord::record);
-    var answered = voters(promises.values(), newest.isPresent() || isWhole(turn, promises));
+    var answered =
+        voters(promises.values(), newest.isPresent() || allMembersPromised(turn, promises));
     return Optional.of(newest.orElseGet(() -> FirstRecord.virgin(turn, answered)))
         .filter(it -> it.isQuorum(answered));
   }
 
-  /** Those that may have forgotten a record do not found a cluster, unless nobody is missing. */
+  /**
+   * The voters behind the promises. One that may have lost a record counts for a bootstrap only if
+   * all members have promised; otherwise it could start a second cluster with a new member while
+   * the leader is unreachable.
+   */
   private static Set<Voter> voters(
       Collection<ElectionMessage.Promise> promises, boolean forgetfulToo) {
     return promises.stream()
@@ -51,7 +65,8 @@ final class WinRules {
         .collect(Collectors.toSet());
   }
 
-  private static boolean isWhole(Transition turn, Map<NodeId, ElectionMessage.Promise> promises) {
+  private static boolean allMembersPromised(
+      Transition turn, Map<NodeId, ElectionMessage.Promise> promises) {
     return promises.keySet().containsAll(turn.machine.members());
   }
 
@@ -64,7 +79,8 @@ final class WinRules {
     var promises = preparing.promises();
     var adopted = found.get();
     if (adopted.sync().isPresent() && !preparing.fence()) {
-      // Only now it is known that fences are needed; what was promised without does not count.
+      // This node had missed the record that enabled synchronous mode. Unfenced promises do not
+      // count, so it starts again with a new ballot that requires fences.
       CandidateRules.prepare(turn, preparing.purpose(), true, preparing.held());
       return;
     }
@@ -82,10 +98,10 @@ final class WinRules {
         switch (FirstRecord.of(turn, adopted, promises.values(), preparing.ballot(), lead)) {
           case WinCheck.Wins(var record) -> propose(turn, record);
           case WinCheck.Waits() -> {}
-          case WinCheck.Behind(var better) when goesFirst(turn, better) ->
-              letGoFirst(turn, preparing, better);
-          case WinCheck.Behind _ -> {} // it cannot lead, or did not: its WAL is fetched
-          case WinCheck.Unfit _ -> notFit(turn);
+          case WinCheck.Behind(var better) when shouldYieldTo(turn, better) ->
+              yieldTo(turn, preparing, better);
+          case WinCheck.Behind _ -> {} // the voter cannot win or did not: see fetch
+          case WinCheck.Unfit _ -> withdraw(turn);
         }
       }
       case ElectionRole.Purpose.Inherit _ ->
@@ -93,56 +109,60 @@ final class WinRules {
     }
   }
 
-  /** It could have had the majority, but must not lead now; others go first for a while. */
-  private static void notFit(Transition turn) {
+  /** Withdraws an ineligible candidate for long enough that the others can campaign. */
+  private static void withdraw(Transition turn) {
     if (turn.local.primaryOn().isPresent()) {
       CandidateRules.backOff(turn, "another member has been elected since");
     } else {
-      var rest =
+      var delay =
           turn.timing()
               .roundTimeout()
               .multipliedBy(3)
               .plus(LatencyRules.extra(turn).multipliedBy(2))
               .plus(turn.jitter);
-      turn.idle(turn.now.plus(rest), "another member has WAL that would be lost");
+      turn.idle(turn.now.plus(delay), "another member has WAL that would be lost");
     }
   }
 
-  private static boolean goesFirst(Transition turn, ElectionMessage.Promise better) {
+  private static boolean shouldYieldTo(Transition turn, ElectionMessage.Promise better) {
     return better.able() && !turn.hearing.hasLetGo();
   }
 
   /**
-   * Whoever holds most and can lead is asked to stand. Should that not be heard: it has noticed the
-   * same loss, and stands soon; also one whose own candidacy this one has just ended.
+   * Withdraws, and asks the promotable voter with the most WAL to campaign. If the message is lost,
+   * that voter campaigns by itself: the back-off here outlasts the one that this ballot has caused
+   * there.
    */
-  private static void letGoFirst(
+  private static void yieldTo(
       Transition turn, ElectionRole.Preparing preparing, ElectionMessage.Promise better) {
     var most =
         preparing.promises().values().stream()
             .filter(ElectionMessage.Promise::able)
-            .filter(it -> isMore(it.position(), turn.position()))
+            .filter(it -> isAhead(it.position(), turn.position()))
             .max(SynchronousWinRules.BY_POSITION)
-            .orElse(better); // on an older timeline, which lives on in a newer one
-    if (!turn.hearing.released()) { // a hand-over has an order of its own
+            .orElse(better); // its extra WAL is on an older timeline
+    if (!turn.hearing.released()) { // a switchover has its own order
       turn.send(most.from(), new ElectionMessage.Yield(preparing.ballot()));
     }
     turn.hearing = turn.hearing.lettingGo();
-    var rest =
+    var delay =
         turn.timing()
             .roundTimeout()
-            .multipliedBy(HandOverRules.hasSucceeded(turn) ? 2 : 1) // they gave it as much
+            .multipliedBy(HandOverRules.hasSucceeded(turn) ? 2 : 1) // voters wait longer too
             .plus(turn.timing().rankStep().multipliedBy(3))
             .plus(LatencyRules.extra(turn))
             .plus(turn.jitter);
-    turn.idle(turn.now.plus(rest), "a better candidate is available");
+    turn.idle(turn.now.plus(delay), "a better candidate is available");
   }
 
-  private static boolean isMore(Optional<Position> other, Optional<Position> mine) {
+  private static boolean isAhead(Optional<Position> other, Optional<Position> mine) {
     return other.isPresent() && mine.filter(it -> it.compareTo(other.get()) >= 0).isEmpty();
   }
 
-  /** The WAL that only stands between this candidate and its win, as long as its promise holds. */
+  /**
+   * The WAL that this candidate must fetch in order to win. It fetches only while its own promise
+   * is still for this ballot, because receiving WAL would break the fence of a newer promise.
+   */
   static Optional<ElectionOrders.Fetch> fetch(Transition turn) {
     return turn.standing instanceof ElectionRole.Preparing preparing
             && preparing.purpose() instanceof ElectionRole.Purpose.Lead lead
@@ -154,7 +174,7 @@ final class WinRules {
                             turn, it, preparing.promises().values(), preparing.ballot(), lead))
                     .orElseGet(WinCheck.Waits::new)
                 instanceof WinCheck.Behind(var better)
-            && !goesFirst(turn, better)
+            && !shouldYieldTo(turn, better)
         ? better.position().map(it -> new ElectionOrders.Fetch(better.from(), it))
         : Optional.empty();
   }
@@ -165,7 +185,7 @@ final class WinRules {
     turn.sendToAll(new ElectionMessage.Accept(value));
   }
 
-  /** The first record of the next term, without a vote on it. */
+  /** Proposes the first record of the next term as the named successor, without a prepare phase. */
   static void inherit(Transition turn, NodeId from, String reason) {
     var ballot = CandidateRules.nextBallot(turn).asHeirOf(from);
     turn.saw(ballot.term());
@@ -193,7 +213,7 @@ final class WinRules {
     var proposal = accepting.proposal();
     var isOver = LatencyRules.isOver(turn, proposal.sentAt().plus(turn.timing().roundTimeout()));
     if (isOver && accepting.purpose() instanceof ElectionRole.Purpose.Inherit(var reason)) {
-      // Some have promised the term to another, or are not heard: now it takes a vote.
+      // Too many voters are unreachable or have promised the term. Fall back to a full election.
       CandidateRules.prepare(turn, ElectionRole.Purpose.Lead.because(reason), Optional.empty());
     } else if (isOver) {
       LateAnswerRules.timeOut(
@@ -228,6 +248,8 @@ final class WinRules {
       return;
     }
     if (!turn.voter.promised().equals(accepted.version().ballot())) {
+      // The record is chosen, but this node has since promised a higher ballot, whose candidate
+      // relies on that promise.
       turn.idle(turn.now, "this member has voted in a newer election");
       return;
     }
@@ -236,11 +258,12 @@ final class WinRules {
         turn.standing = new ElectionRole.Idle(turn.now);
         turn.decided(request.id(), new ElectionEffect.Verdict.Chosen(accepted.version()));
       }
-      case ElectionRole.Purpose.Lead _, ElectionRole.Purpose.Inherit _ -> begin(turn, more, held);
+      case ElectionRole.Purpose.Lead _, ElectionRole.Purpose.Inherit _ ->
+          becomeLeader(turn, more, held);
     }
   }
 
-  private static void begin(
+  private static void becomeLeader(
       Transition turn, ElectionRole.Proposal chosen, Optional<ElectionRole.Held> held) {
     FenceRules.released(turn);
     var value = chosen.value();

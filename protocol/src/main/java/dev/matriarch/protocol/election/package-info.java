@@ -1,6 +1,6 @@
 /**
- * How one node, and only one, becomes the primary: ballots, the cluster record as a replicated
- * register, and the lease. All of it is a function from state and input to state and effects.
+ * Leader election: ballots, the cluster record as a replicated register, and the leader lease.
+ * Start with {@link dev.matriarch.protocol.election.ElectionMachine}.
  */
 @NullMarked
 package dev.matriarch.protocol.election;

@@ -9,9 +9,9 @@ import java.util.Optional;
  * The right to hold the virtual IP addresses. It is renewed by the same heartbeats as the leader
  * lease, but lasts only for {@code suspicion}, so it has about expired when a successor is elected.
  *
- * @param startedAt a voter that has restarted may have made a grant that it does not remember
- * @param grant this voter's
- * @param granted on a leader, for each voter when the last heartbeat that it granted was sent
+ * @param startedAt when the agent started; it may have forgotten an earlier grant
+ * @param grant the grant that this voter has made
+ * @param granted on a leader, for each voter the send time of the last heartbeat that it granted
  * @param until on a leader, the end of the right; empty if no majority has granted it
  */
 public record AddressLease(

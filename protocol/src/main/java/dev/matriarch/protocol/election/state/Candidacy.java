@@ -8,15 +8,15 @@ import java.util.Comparator;
 import java.util.Optional;
 
 /**
- * What a node has to offer as leader.
+ * The facts by which candidates are ranked. Sent between agents.
  *
- * @param able whether it may and could lead now
- * @param hasData whether there are data of PostgreSQL here, whoever's; absent: not looked yet
- * @param primary whether its PostgreSQL runs as primary
- * @param position of its WAL; absent: not known, or no data
- * @param priority among equal positions the larger goes first
- * @param receives whether WAL still comes in here, so that the position is that of a moment
- * @param onLeadersSite among equal priorities it goes first, so that clients stay on their site
+ * @param able whether the node is eligible to be the leader
+ * @param hasData whether it has PostgreSQL data of any cluster; empty if not inspected yet
+ * @param primary whether its PostgreSQL is running as a primary
+ * @param position the end of its WAL; empty if unknown or without data
+ * @param priority its {@code failover_priority}; the higher one wins among equal positions
+ * @param receives whether it is still receiving WAL, so that the position is only a sample
+ * @param onLeadersSite breaks ties in priority, so that the primary stays on its site
  */
 public record Candidacy(
     NodeId node,
@@ -29,7 +29,7 @@ public record Candidacy(
     @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean onLeadersSite) {
   private static final Position NOTHING = new Position(0, Lsn.ZERO);
 
-  /** The best first: those with more WAL, a running primary, the priority, the site, the name. */
+  /** Orders by most WAL, then a running primary, priority, site and name. */
   private static final Comparator<Candidacy> BEST_FIRST =
       Comparator.comparing((Candidacy it) -> it.position().orElse(NOTHING))
           .thenComparing(Candidacy::primary)
@@ -44,7 +44,7 @@ public record Candidacy(
           .reversed()
           .thenComparing(Candidacy::node);
 
-  /** Of a node without a site. */
+  /** For a node without a site. */
   public Candidacy(
       NodeId node,
       boolean able,
@@ -57,9 +57,9 @@ public record Candidacy(
   }
 
   /**
-   * Whether this one is to stand before {@code other}. As long as both receive, their positions say
-   * only when each has looked, and each would wait for the other: who holds more is seen once both
-   * are fenced.
+   * Whether this node should campaign before {@code other}. While both are receiving WAL, their
+   * positions show only which one sampled later, and each would wait for the other. Positions are
+   * then compared only in the promises.
    */
   public boolean goesBefore(Candidacy other) {
     var order = receives && other.receives ? PREFERRED_FIRST : BEST_FIRST;

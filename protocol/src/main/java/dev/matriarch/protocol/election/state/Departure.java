@@ -4,9 +4,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * How the last leader went away. Leadership does not depend on it.
+ * How the last leadership ended. No election rule depends on it.
  *
- * @param released it gave its lease up; otherwise it counts as lost
+ * @param released whether the leader released its lease; otherwise it is considered lost
  * @param because the reason that it gave, or the evidence of its loss
  */
 public record Departure(boolean released, Optional<String> because) {

@@ -3,14 +3,16 @@ package dev.matriarch.protocol.election.state;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.Version;
 
-/** What is to be done. */
+/** An action that the caller of the election machine performs. */
 public sealed interface ElectionEffect {
   record Send(NodeId to, ElectionMessage message) implements ElectionEffect {}
 
-  /** The change {@code id} is chosen, or will not be proposed, or nobody knows. */
+  /** Reports the outcome of the change request {@code id}. */
   record Decided(long id, Verdict verdict) implements ElectionEffect {}
 
-  /** What became of a change. */
+  /**
+   * The outcome of a change request. If it is unknown, a later leader may still adopt the change.
+   */
   sealed interface Verdict {
     record Chosen(Version version) implements Verdict {}
 

@@ -6,7 +6,7 @@ import dev.matriarch.protocol.record.RecordChange;
 import java.time.Duration;
 import java.util.Optional;
 
-/** What happens to a node. {@code now} is the host's monotonic clock. */
+/** An event for the election machine. {@code now} is the host's monotonic clock. */
 public sealed interface ElectionInput {
   Duration now();
 
@@ -22,24 +22,24 @@ public sealed interface ElectionInput {
   record Probed(Duration now, NodeId host, Duration startedAt, Evidence found)
       implements ElectionInput {}
 
-  /** Somebody wants the record changed; the outcome is an {@link ElectionEffect.Decided}. */
+  /** A request to change the record; the outcome is an {@link ElectionEffect.Decided}. */
   record Propose(Duration now, long id, RecordChange change) implements ElectionInput {}
 
   /**
-   * An operator makes this node the leader, and accepts that commits are lost which only others
-   * hold. Nothing happens while a leader is heard.
+   * A forced failover to this node, which may lose commits that only other nodes have. It is
+   * ignored while there is a leader.
    *
    * @param reason for the history
    */
   record Force(Duration now, String reason) implements ElectionInput {}
 
   /**
-   * The own PostgreSQL has stopped, and the lease shall go.
+   * The local PostgreSQL has stopped, and the leader is to release its lease.
    *
-   * @param upTo the end of its WAL, after an orderly shutdown; absent: not known
-   * @param because what made the leader go, for the history; absent: nothing wrong
-   * @param occasion what it goes for although nothing is wrong, for the history
-   * @param stopTook how long PostgreSQL was being stopped, for the history; absent: not known
+   * @param upTo the end of its WAL after a clean shutdown; empty if unknown
+   * @param because the failure that makes the leader step down; empty if there is none
+   * @param occasion the reason for a planned step-down, for the history
+   * @param stopTook how long PostgreSQL took to stop, for the history; empty if unknown
    */
   record GiveUp(
       Duration now,
@@ -52,8 +52,8 @@ public sealed interface ElectionInput {
       implements ElectionInput {}
 
   /**
-   * The own PostgreSQL can neither serve nor be ended, so the lease cannot be released; it shall
-   * not be renewed any more.
+   * The leader is to let its lease expire. It cannot release the lease, because its PostgreSQL
+   * neither works nor stops.
    */
   record Resign(Duration now) implements ElectionInput {}
 }

@@ -13,8 +13,9 @@ import dev.matriarch.protocol.record.VersionedRecord;
 import java.util.Optional;
 
 /**
- * What nodes say to each other about leadership. The network may lose, delay, reorder and double
- * any of it. For rolling upgrades a field is only added, and has a meaning when absent.
+ * The election's messages between agents. The network may drop, delay, reorder or duplicate any of
+ * them. For rolling upgrades, fields are never renamed or removed, and a new field must have a
+ * meaning when it is absent.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "t")
 @JsonSubTypes({
@@ -33,18 +34,17 @@ import java.util.Optional;
 })
 public sealed interface ElectionMessage {
 
-  /** The node that says it. */
+  /** The sender. */
   NodeId from();
 
   /**
-   * The leader is there, and asks for its lease to be renewed.
+   * The leader's heartbeat, which requests a renewal of its lease.
    *
-   * @param version of the record that the leader has stored last
-   * @param number never the same twice from one leadership
-   * @param ttlMs how long the lease shall last, milliseconds; {@link #NOTHING}: the leader only
-   *     wants to be answered, and counts as silent
-   * @param position of the leader's WAL, if its PostgreSQL runs
-   * @param primary whether it runs as primary
+   * @param version of the newest record that the leader has stored
+   * @param number unique within a leadership, so that a late reply cannot renew a later heartbeat
+   * @param ttlMs the requested lease in milliseconds, or {@link #NOTHING}
+   * @param position the end of the leader's WAL, if its PostgreSQL is running
+   * @param primary whether its PostgreSQL is running as a primary
    */
   record Beat(
       NodeId from,
@@ -54,17 +54,17 @@ public sealed interface ElectionMessage {
       Optional<Position> position,
       boolean primary)
       implements ElectionMessage {
-    /** In place of a time to live. */
+    /** As {@code ttlMs}: requests only a reply. Voters treat the leader as silent. */
     public static final long NOTHING = 0;
   }
 
   /**
-   * The voter has granted the lease from the receipt of the beat {@code number}, and has {@code
-   * version} of the record.
+   * The reply to a heartbeat: the voter has granted the lease from its receipt of heartbeat {@code
+   * number}, and has {@code version} of the record.
    *
-   * @param patient absent: the voter is an agent of release 0.2.0, whose default {@code suspicion}
-   *     is too short for today's default {@code heartbeat}
-   * @param address it has also granted the {@link AddressLease}
+   * @param patient false from an agent of release 0.2.0, whose default {@code suspicion} is too
+   *     short for the current default {@code heartbeat}
+   * @param address whether the voter has also granted the {@link AddressLease}
    */
   record Granted(
       NodeId from,
@@ -75,7 +75,7 @@ public sealed interface ElectionMessage {
       boolean patient,
       boolean address)
       implements ElectionMessage {
-    /** The number of no beat: nothing is granted, since the record is missing here. */
+    /** As {@code number}: nothing is granted, because the voter lacks the leader's record. */
     public static final long NOTHING = 0;
 
     /** From an agent of this version. */
@@ -85,29 +85,29 @@ public sealed interface ElectionMessage {
     }
   }
 
-  /** Have you lost the leader too? Changes nothing. */
+  /** Asks whether the receiver has also lost the leader. The reply binds no voter. */
   record PreVote(NodeId from, long round, long knownTerm) implements ElectionMessage {
-    /** The round of no candidacy: the sender only wants to know who is reachable. */
+    /** As {@code round}: the sender is not campaigning, and only checks who is reachable. */
     public static final long INQUIRY = 0;
   }
 
   /**
-   * The answer to a pre-vote.
+   * The reply to a pre-vote.
    *
-   * @param lost whether this node has no leader either
-   * @param highestTerm the highest term seen in any message
-   * @param standing what this node has to offer as a candidate
+   * @param lost whether the sender has no leader either
+   * @param highestTerm the highest term that it has seen in any message
+   * @param standing its qualifications as a candidate
    */
   record Opinion(NodeId from, long round, boolean lost, long highestTerm, Candidacy standing)
       implements ElectionMessage {}
 
   /**
-   * Promise me this ballot. Sent by its candidate.
+   * A candidate's request for a promise (Paxos phase 1a; Raft's RequestVote).
    *
-   * @param primaryOn the timeline on which the candidate's PostgreSQL runs as primary
-   * @param fence whether the cluster is in synchronous mode as far as the candidate knows: also
-   *     voters that do not know it are fenced first
-   * @param ordered whether an operator wants it, also in a paused cluster; absent: nobody asked
+   * @param primaryOn the timeline on which the candidate's PostgreSQL is running as a primary
+   * @param fence whether the candidate knows of synchronous mode; a voter then fences even if its
+   *     own record is asynchronous
+   * @param ordered whether an operator requested the campaign, which allows it during a pause
    * @param replaces whether the candidate is a caretaker that is going to replace the data
    */
   record Prepare(
@@ -122,7 +122,7 @@ public sealed interface ElectionMessage {
       this(ballot, primaryOn, fence, ordered, false);
     }
 
-    /** That nobody asked for. */
+    /** For a campaign that no operator requested. */
     public Prepare(Ballot ballot, Optional<Integer> primaryOn, boolean fence) {
       this(ballot, primaryOn, fence, false);
     }
@@ -134,13 +134,13 @@ public sealed interface ElectionMessage {
   }
 
   /**
-   * The ballot is promised; the promise is on disk.
+   * A vote (Paxos phase 1b): the voter has durably promised to reject lower ballots.
    *
-   * @param position absent: not known yet, or no data
-   * @param able whether the voter could lead itself
-   * @param fenced whether under this promise no WAL reaches the voter but the candidate's
-   * @param forgetful whether this store has no record, and an earlier one beside the same data may
-   *     have had one; absent: it has not
+   * @param accepted the newest record that it has stored
+   * @param position the end of its WAL; empty if not known yet or without data
+   * @param able whether the voter is eligible to be the leader itself
+   * @param fenced whether it gets WAL from no node other than the candidate under this promise
+   * @param forgetful whether it has no record, but may have lost one with an earlier state file
    */
   record Promise(
       NodeId from,
@@ -153,7 +153,7 @@ public sealed interface ElectionMessage {
       boolean fenced,
       boolean forgetful)
       implements ElectionMessage {
-    /** Of a voter that has forgotten nothing. */
+    /** From a voter that has not lost a record. */
     public Promise(
         NodeId from,
         StoreId store,
@@ -168,17 +168,17 @@ public sealed interface ElectionMessage {
   }
 
   /**
-   * A ballot, or a leadership that has been overtaken, is refused.
+   * Rejects the ballot of a candidate or of a superseded leader.
    *
-   * @param refused the ballot that is refused
-   * @param highestTerm a candidate needs a higher one
-   * @param retryAfterMs a lease or a silence that is in the way ends then, milliseconds; 0: a
-   *     higher ballot is in the way
+   * @param refused the rejected ballot
+   * @param highestTerm the term that a new ballot must exceed
+   * @param retryAfterMs the milliseconds after which the same ballot may be tried again; 0 if only
+   *     a higher ballot can succeed
    */
   record Refused(NodeId from, Ballot refused, long highestTerm, long retryAfterMs)
       implements ElectionMessage {}
 
-  /** Store this record. Sent by the candidate of its ballot. */
+  /** A request to store this record (Paxos phase 2a), from the candidate of its ballot. */
   record Accept(VersionedRecord value) implements ElectionMessage {
     @Override
     public NodeId from() {
@@ -187,9 +187,8 @@ public sealed interface ElectionMessage {
   }
 
   /**
-   * Store this record, the first of a term that nobody has promised to its candidate. Sent by the
-   * one that the last leader has left its place to. It is answered like {@link Accept}; but who has
-   * promised the term, or a higher one, to another refuses.
+   * An {@link Accept} without a prepare phase, from the successor that the last leader named. A
+   * voter refuses it if it has promised this or a higher term to another node.
    */
   record Inherit(VersionedRecord value) implements ElectionMessage {
     @Override
@@ -198,19 +197,17 @@ public sealed interface ElectionMessage {
     }
   }
 
-  /** The version is stored, on disk; the lease is granted from its receipt. */
+  /** The version is on disk (Paxos phase 2b), and its leader has a grant from its receipt. */
   record Accepted(NodeId from, StoreId store, Version version) implements ElectionMessage {}
 
   /**
-   * The leader's PostgreSQL has stopped, and it gives its lease up.
+   * The leader's PostgreSQL has stopped, and the leader releases its lease.
    *
-   * @param upTo the end of its WAL, after an orderly shutdown; absent: not known
-   * @param because what made it go, for the history; absent: nothing wrong
-   * @param occasion what it goes for although nothing is wrong, for the history
-   * @param stopMs how long PostgreSQL was being stopped before, milliseconds, for the history;
-   *     absent: not known
-   * @param last the newest record that was chosen, if nothing was proposed after it; nothing will
-   *     be any more. Absent: something was
+   * @param upTo the end of its WAL after a clean shutdown; empty if unknown
+   * @param because the failure that made it step down; empty if there is none
+   * @param occasion the reason for a planned step-down, for the history
+   * @param stopMs the milliseconds that PostgreSQL took to stop, for the history; empty if unknown
+   * @param last the leader's final chosen record; empty if a later proposal is in flight
    */
   record Release(
       Ballot ballot,
@@ -221,7 +218,7 @@ public sealed interface ElectionMessage {
       Optional<Long> stopMs,
       Optional<Version> last)
       implements ElectionMessage {
-    /** After a stop that was not measured, with something on its way. */
+    /** Without the duration of the stop, and without a final record. */
     public Release(
         Ballot ballot,
         Optional<NodeId> successor,
@@ -238,8 +235,8 @@ public sealed interface ElectionMessage {
   }
 
   /**
-   * Stand: with your promise of {@code ballot} you have told of more WAL than its candidate has.
-   * Sent by that candidate. Without it the receiver stands some moments later.
+   * Tells a voter to campaign at once, like Raft's TimeoutNow: its promise showed more WAL than the
+   * candidate of {@code ballot} has. If this is lost, the voter campaigns a little later.
    */
   record Yield(Ballot ballot) implements ElectionMessage {
     @Override

@@ -6,15 +6,16 @@ import dev.matriarch.protocol.record.Ballot;
 import java.util.Optional;
 
 /**
- * What the election needs done to the local PostgreSQL. It is a wish that stands until {@link
- * LocalPostgres} says that it is fulfilled, so it survives a restart of either side.
+ * What the election requires of the local PostgreSQL. Orders describe a desired state and are
+ * derived again at every step, so they survive a restart of either side. {@link LocalPostgres}
+ * reports what has been done.
  *
- * @param fenceFor no WAL may be received, and none be written as primary, since this ballot is, or
- *     shall be, promised; nothing is followed before the wish is gone
- * @param fetch WAL that a candidate lacks, from a node that has it and cannot lead
- * @param incarnation the number to be kept in the data directory from now on, which has another
- * @param guardFor a change with this number ends a pause: the guardian is to have the deadline of
- *     the lease again before it is proposed, and keep it
+ * @param fenceFor the ballot, promised or about to be, for which PostgreSQL must neither receive
+ *     WAL nor write it as a primary; it follows no leader until the order is withdrawn
+ * @param fetch WAL that this candidate must get from another voter
+ * @param incarnation the new number to write into the data directory
+ * @param guardFor the ID of a request that ends a pause; the guardian must get the lease deadline
+ *     before that is proposed, and keep it
  * @param awaitsTimeline no heartbeat has reported the timeline of the record yet, so the leader may
  *     still serve part of a WAL record that its promotion discards
  */
@@ -24,7 +25,6 @@ public record ElectionOrders(
     Optional<Long> incarnation,
     Optional<Long> guardFor,
     boolean awaitsTimeline) {
-  /** Nothing is asked for. */
   public static final ElectionOrders NONE =
       new ElectionOrders(Optional.empty(), Optional.empty(), Optional.empty());
 
@@ -43,10 +43,10 @@ public record ElectionOrders(
   }
 
   /**
-   * What is to be done with data that have the number {@code found}. A new one that was wanted for
-   * others is out of date: taken all the same, it would be taken for yet another life of the data.
+   * The orders for a data directory with the number {@code found}. A new number that was meant for
+   * other data is dropped: writing it would make the election see yet another incarnation.
    *
-   * @param told the number that the election has heard of last
+   * @param told the number that was last reported to the election
    */
   public ElectionOrders forData(Optional<Long> found, Optional<Long> told) {
     return found.equals(told) || incarnation.isEmpty()
@@ -58,6 +58,6 @@ public record ElectionOrders(
     return new ElectionOrders(Optional.empty(), fetch, incarnation, guardFor, awaitsTimeline);
   }
 
-  /** Stream from {@code from} until {@code upTo} is held, and be fenced again. */
+  /** Stream from {@code from} up to {@code upTo}, then fence again. */
   public record Fetch(NodeId from, Position upTo) {}
 }

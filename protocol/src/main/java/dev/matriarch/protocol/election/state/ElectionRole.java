@@ -12,13 +12,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 
-/** A node as candidate or leader. */
+/** A node's role: follower, one of the phases of a campaign, or leader. It votes in every role. */
 public sealed interface ElectionRole {
 
   /**
-   * Following, or waiting for a better moment.
+   * A follower, with or without a leader.
    *
-   * @param tryAfter it does not stand before
+   * @param tryAfter the end of its back-off; it does not campaign earlier
    */
   record Idle(Duration tryAfter) implements ElectionRole {}
 
@@ -34,15 +34,15 @@ public sealed interface ElectionRole {
       Duration askAgainAt)
       implements ElectionRole {}
 
-  /** The pre-vote went well; better candidates go first, until {@code until}. */
+  /** The pre-vote succeeded. The node waits for its grant to expire and for better candidates. */
   record Waiting(Duration until, String reason) implements ElectionRole {}
 
   /**
-   * Gathering promises.
+   * Collecting promises (Paxos phase 1).
    *
-   * @param held what is left of the own earlier term
-   * @param fence whether the voters were told to be fenced first
-   * @param askAgainAt when to ask those who have not promised yet
+   * @param held in a re-election, the lease of this node's previous term
+   * @param fence whether the voters were told to fence first
+   * @param askAgainAt when to ask each voter again that has not promised
    */
   record Preparing(
       Ballot ballot,
@@ -54,19 +54,19 @@ public sealed interface ElectionRole {
       Optional<Held> held)
       implements ElectionRole {}
 
-  /** Having the first record of the own term stored. */
+  /** Waiting for a quorum to store the first record of this node's term (Paxos phase 2). */
   record Accepting(Proposal proposal, Purpose purpose, Optional<Held> held)
       implements ElectionRole {}
 
   /**
-   * Leading.
+   * The leader.
    *
-   * @param chosen the newest record that a majority has stored
-   * @param lease the lease as of the newest beat that a majority answered
-   * @param beats those sent after it, by number
-   * @param inVain how many were sent since a majority last answered one, as far as that matters
-   * @param proposal the next record, on its way
-   * @param queue changes that wait for it
+   * @param chosen the newest record that a quorum has stored
+   * @param lease the lease as of the newest heartbeat that a quorum answered
+   * @param beats recent and unanswered heartbeats, by number
+   * @param inVain the number of heartbeats sent since a quorum last replied, capped
+   * @param proposal the next record, while it is in flight
+   * @param queue the requests that wait for that proposal
    */
   record Leading(
       VersionedRecord chosen,
@@ -79,7 +79,7 @@ public sealed interface ElectionRole {
       List<Request> queue)
       implements ElectionRole {}
 
-  /** The right to run PostgreSQL as primary until {@code until}, on the own clock. */
+  /** The right to run PostgreSQL as the primary until {@code until}, on this node's clock. */
   record Lease(Ballot ballot, Duration until) {
     /** The end of a lease that has not been granted yet. */
     public static final Duration AWAITED = Duration.ZERO;
@@ -90,19 +90,19 @@ public sealed interface ElectionRole {
   }
 
   /**
-   * The lease of an own earlier term that has not ended.
+   * The lease that a leader keeps from its previous term during a re-election.
    *
-   * @param chosen the record that it was held with; what was proposed after it may never be chosen
+   * @param chosen the last chosen record of that term; a later proposal may never be chosen
    */
   record Held(Lease lease, VersionedRecord chosen) {}
 
-  /** Why a node stands. */
+  /** Why a node campaigns. */
   sealed interface Purpose {
     /**
-     * To lead.
+     * To become the leader.
      *
      * @param reason for the history
-     * @param acceptsLoss an operator has said that acknowledged commits may be lost
+     * @param acceptsLoss whether an operator has accepted that acknowledged commits may be lost
      */
     record Lead(String reason, boolean acceptsLoss) implements Purpose {
       public static Lead because(String reason) {
@@ -111,23 +111,25 @@ public sealed interface ElectionRole {
     }
 
     /**
-     * To lead in place of one that has left its leadership to this node: no promises were gathered.
+     * To become the leader as the named successor, without a prepare phase.
      *
      * @param reason for the history
      */
     record Inherit(String reason) implements Purpose {}
 
-    /** To apply one change while nobody leads. */
+    /**
+     * To act as a caretaker: to apply one change while there is no leader, without becoming one.
+     */
     record Care(Request request) implements Purpose {}
   }
 
-  /** A change somebody asked for; {@code id} names it in the outcome. */
+  /** A requested change of the record; {@code id} identifies it in the outcome. */
   record Request(long id, RecordChange change) {}
 
   /**
-   * A record that is being stored.
+   * A record that has been sent to the voters and is not chosen yet.
    *
-   * @param request empty: the leader's own change
+   * @param request empty for a change that the node makes on its own
    */
   record Proposal(
       Optional<Request> request,
@@ -136,6 +138,6 @@ public sealed interface ElectionRole {
       Duration sentAt,
       Duration sendAgainAt) {}
 
-  /** A beat and who has answered it. */
+  /** A heartbeat, and the voters that have replied to it. */
   record SentBeat(Duration sentAt, long ttlMs, Set<Voter> answeredBy) {}
 }

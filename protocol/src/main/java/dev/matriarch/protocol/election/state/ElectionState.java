@@ -6,12 +6,13 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * One node's part in the election. Only {@code voter} survives a crash.
+ * The state of one node's election machine. Only {@code voter} survives a crash.
  *
- * @param silentUntil a voter that has restarted may have granted a lease it does not remember
- * @param fencing a ballot that is promised as soon as PostgreSQL is fenced for it
- * @param unfencedTerm up to this one nothing is promised any more: an order to fence was taken
- *     back, and what is still said to have been done for it is no fence
+ * @param silentUntil the end of the quiet period after a restart, in which the voter honors a grant
+ *     that it may have forgotten
+ * @param fencing the ballot to promise as soon as PostgreSQL is fenced for it
+ * @param unfencedTerm the last term whose fence request was withdrawn. No term up to it is
+ *     promised, because a late report of that fence would no longer be true
  * @param highestTerm the highest term seen in any message
  * @param rounds how many pre-votes this node has begun
  */
@@ -30,7 +31,7 @@ public record ElectionState(
     AddressLease address,
     Latency latency) {
 
-  /** What is to be promised. */
+  /** A ballot that is waiting for the fence. */
   public record Fencing(Ballot ballot) {}
 
   /** See {@link Latency#saveTime}. */

@@ -68,9 +68,9 @@ public record ElectionTiming(
     return Duration.ofNanos((long) (ttlMs * 1e6 * (1 - drift)));
   }
 
-  /** How often a message that found no answer is sent again. */
+  /** The interval after which an unanswered message is resent. */
   public Duration resend() {
-    var twice = heartbeat.plus(heartbeat); // a product goes by way of BigDecimal
+    var twice = heartbeat.plus(heartbeat); // multipliedBy would use BigDecimal
     return twice.compareTo(RESEND_MAX) < 0 ? twice : RESEND_MAX;
   }
 

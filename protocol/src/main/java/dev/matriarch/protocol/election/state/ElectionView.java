@@ -8,20 +8,20 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What the election lets a node do, and wants it to do, at one moment.
+ * A snapshot of what the election permits and requires, for the rest of the agent.
  *
- * @param incarnation the number of the data directory that it was told of last; unless that is the
- *     directory's own, what the orders say of it is out of date
- * @param present on a leader, the voters that have answered a recent heartbeat; it is one of them
- * @param quiet how much WAL there is here may be asked for soon: the leader was not heard for half
- *     of the time after which it counts as lost, or this node leads and stands again
- * @param heir this node is to lead next, and waits a moment to be seen to hold all WAL of the old
- *     leader
- * @param lost while nobody leads, the last position that was heard of a leader
+ * @param incarnation the number of the data directory as last reported to the election; if the
+ *     directory has another one now, an order to renumber it is outdated
+ * @param present on a leader, the voters that have answered a recent heartbeat, including itself
+ * @param quiet whether a fresh WAL position will soon be needed: the leader has been silent for
+ *     half of {@code suspicion}, or this node is seeking re-election
+ * @param heir whether this node is the named successor, and is waiting for an observation that
+ *     shows all WAL of the old leader
+ * @param lost while there is no leader, the last position that a leader reported
  * @param overdueSince when the leader's last heartbeat arrived, if the next one is overdue
- * @param departure while there is no leader, how another member ceased to be it, if that is known
- * @param storeFull etcd is full, so no member could take over a lease that this node gave up
- * @param addressUntil how long this leader may hold the virtual IP addresses
+ * @param departure while there is no leader, how another member's leadership ended, if known
+ * @param storeFull etcd is full, so no member could take over a lease that this node released
+ * @param addressUntil until when this leader may hold the virtual IP addresses
  * @param saveTime for operators: how long a recent write of the voter state took; zero if there was
  *     none
  */
@@ -113,7 +113,7 @@ public record ElectionView(
         time);
   }
 
-  /** A sentence without its subject, which is the member. */
+  /** A warning about a slow save, to be prefixed with the member's name. */
   public Optional<String> diskProblem() {
     return Optional.of(saveTime)
         .filter(it -> it.compareTo(SLOW_SAVE) >= 0)
@@ -139,7 +139,10 @@ public record ElectionView(
         saveTime);
   }
 
-  /** What a voter reports while it cannot use its state file. A fence outlives the vote. */
+  /**
+   * The view of a voter that cannot use its state file. The orders remain, so a fence stays in
+   * place.
+   */
   public static ElectionView mute(ElectionView last) {
     return new ElectionView(
         new LeaseView.Mute(last.lease().known()),

@@ -5,9 +5,9 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The lease as a voter has granted it.
+ * A voter's side of the leader lease: until it expires, the voter promises only to the holder.
  *
- * @param until end on the voter's own clock
+ * @param until the expiry on the voter's own clock
  */
 public record Grant(Optional<NodeId> holder, Duration until) {
   static final Grant NONE = new Grant(Optional.empty(), Duration.ZERO);

@@ -7,17 +7,17 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * A leader has stopped its PostgreSQL, and has said who is to lead next.
+ * A switchover in progress: the leader has stopped its PostgreSQL and named a successor.
  *
- * <p>Whoever knows of it stands in this order: the successor at once; the old leader, which holds
- * everything, once the successor has had its time; the others a while later. The order is a
- * preference, kept by each node for itself. Nothing is safe because of it, and nobody waits for a
- * node that is gone for longer than {@link #turnOf}.
+ * <p>The successor campaigns at once. If it fails, the old leader is next because it has all WAL,
+ * and then the others. Each node applies this order by itself. It is only a preference: safety does
+ * not depend on it, and no node waits longer than {@link #turnOf} for one that is down.
  *
- * @param upTo the end of the old leader's WAL; absent: not known
- * @param last the record that the successor goes on from; absent: there may be a newer one
- * @param at when this node learned of it, or last heard that the successor is still at work
- * @param taken this node is the successor, and has stood
+ * @param upTo the end of the old leader's WAL; empty if unknown
+ * @param last the old leader's final record; empty if a newer one may exist
+ * @param at when this node learned of the switchover, or last heard that the successor is still
+ *     saving its record
+ * @param taken whether this node is the successor and has begun to take over
  */
 public record HandOver(
     NodeId from,
@@ -27,7 +27,7 @@ public record HandOver(
     Duration at,
     boolean taken) {
 
-  /** How long after it {@code node} may stand. */
+  /** How long after {@code at} the node may campaign. */
   public Duration turnOf(NodeId node, ElectionTiming timing) {
     if (node.equals(successor)) {
       return Duration.ZERO;
@@ -37,7 +37,7 @@ public record HandOver(
         : timing.roundTimeout().multipliedBy(2);
   }
 
-  /** As the successor sees it once it knows that it lacks WAL: the old leader is to lead again. */
+  /** Makes the old leader the successor, on a successor that has found that it lacks WAL. */
   public HandOver declined() {
     return new HandOver(from, from, upTo, Optional.empty(), at, false);
   }
@@ -50,17 +50,17 @@ public record HandOver(
     return new HandOver(from, successor, upTo, last, at, true);
   }
 
-  /** How long a successor that stands may take, also where its fence takes long. */
+  /** The timeout of the successor's prepare phase, which allows for a slow fence. */
   public static Duration round(ElectionTiming timing) {
     return timing.roundTimeout().multipliedBy(2);
   }
 
-  /** How long {@code node}, which has heard the successor stand, gives it. */
+  /** How long {@code node} backs off after it has received the successor's Prepare. */
   public Duration roundFor(NodeId node, ElectionTiming timing) {
     return node.equals(from) ? round(timing) : round(timing).plus(timing.roundTimeout());
   }
 
-  /** Until when a successor that lacks WAL waits for another look at what it has. */
+  /** Until when a successor that seems to lack WAL waits for a newer position. */
   public Duration lookedAgainBy(ElectionTiming timing) {
     return at.plus(timing.rankStep());
   }

@@ -5,16 +5,16 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * What a node hears of its leader.
+ * What a follower has heard from its leader.
  *
- * @param lastAt when the leader was last heard
- * @param widestGap the widest gap between two beats, fading away; a longer gap was an outage, and
- *     counts only as long as this node was willing to wait; negative: no heartbeat has arrived yet
- * @param released the leader gave its lease up
- * @param handOver what it said then, as long as that decides who stands first
- * @param because what it went for; empty: not known
- * @param leaderPosition how far its WAL went when it told that last
- * @param hasLetGo since then, a better candidate was let go first
+ * @param lastAt when the last heartbeat or record arrived
+ * @param widestGap a decaying maximum of the gaps between heartbeats, each capped at the timeout
+ *     then in effect; negative until the first heartbeat
+ * @param released whether the leader has released its lease
+ * @param handOver the switchover that the release began, while it determines who campaigns first
+ * @param because the reason for the release; empty if unknown
+ * @param leaderPosition the last WAL position that a leader reported
+ * @param hasLetGo whether this node has yielded to a better candidate since the last contact
  */
 public record LeaderContact(
     Duration lastAt,
@@ -63,13 +63,13 @@ public record LeaderContact(
         lastAt, widestGap, released, handOver, cause, leaderPosition, hasLetGo);
   }
 
-  /** A leader that goes says where its WAL ends, if it knows. */
+  /** Records the end of WAL from a lease release, if the leader knew it. */
   public LeaderContact endedAt(Optional<Position> end) {
     return new LeaderContact(
         lastAt, widestGap, released, handOver, because, end.or(() -> leaderPosition), hasLetGo);
   }
 
-  /** For the history. */
+  /** Appends the reason for the release to {@code what}, for the history. */
   public String whyGone(String what) {
     return because.map(it -> what + ": " + it).orElse(what);
   }
@@ -79,12 +79,12 @@ public record LeaderContact(
   }
 
   /**
-   * A link that is known to be rough earns more, up to four times as much.
+   * The timeout for this link: 1.5 times the widest recent gap, but between one and four times
+   * {@code suspicion}.
    *
-   * <p>What lasts longer was an outage, of the link or of this host: how long it took until
-   * somebody mended it says nothing about how evenly beats come. So it counts for no more than
-   * this, which is half as much patience again: a host that has too little to do its work gets to
-   * any patience in a few gaps, and one cut that was healed is forgotten within seconds.
+   * <p>A gap beyond the timeout was an outage, whose length says nothing about the jitter of
+   * heartbeats, so it is capped. Each gap thus extends the timeout by half at most. An overloaded
+   * host reaches the maximum after a few gaps, while a single partition is soon forgotten.
    */
   public Duration patience(Duration suspicion) {
     var earned = widestGap.plus(widestGap.dividedBy(2));

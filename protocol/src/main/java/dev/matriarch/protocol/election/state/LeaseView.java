@@ -8,14 +8,13 @@ import java.util.Optional;
 
 /** Leadership as one node knows it at one moment. */
 public sealed interface LeaseView {
-  /** The newest record stored here. */
+  /** The newest record that this view knows. */
   Optional<ClusterRecord> known();
 
   /**
-   * This node may run PostgreSQL as primary until {@code until}, on the host's clock.
+   * This node may run PostgreSQL as the primary until {@code until}, on the host's clock.
    *
-   * @param record the newest chosen record of the own term; while the leader stands again, the
-   *     newest that it has stored: what it had proposed last may be in it, and never be chosen
+   * @param record the newest chosen record of the lease's term, also during a re-election
    */
   record Mine(Ballot ballot, Duration until, ClusterRecord record) implements LeaseView {
     @Override
@@ -38,7 +37,7 @@ public sealed interface LeaseView {
     }
   }
 
-  /** Another node leads and is heard. */
+  /** Another node is the leader, and is not considered lost. */
   record Theirs(NodeId leader, ClusterRecord record) implements LeaseView {
     @Override
     public Optional<ClusterRecord> known() {
@@ -46,10 +45,10 @@ public sealed interface LeaseView {
     }
   }
 
-  /** Nobody leads, as far as this node knows. */
+  /** There is no leader, as far as this node knows. */
   record Vacant(Optional<ClusterRecord> known) implements LeaseView {}
 
-  /** The agent has just started and has not read yet what its voter had stored. */
+  /** The agent has just started, and has not read its voter state yet. */
   record Loading() implements LeaseView {
     @Override
     public Optional<ClusterRecord> known() {
@@ -58,10 +57,10 @@ public sealed interface LeaseView {
   }
 
   /**
-   * The voter's store has failed: this node takes no part in elections until its agent is
-   * restarted, and does not hear any more who leads.
+   * The voter state file has failed or a write to it has stalled, so this node neither votes nor
+   * reports a leader. After a failure this lasts until the agent restarts.
    *
-   * @param known the newest record that was stored; empty if it could not even be read
+   * @param known the newest stored record; empty if the file could not be read
    */
   record Mute(Optional<ClusterRecord> known) implements LeaseView {}
 }

@@ -11,20 +11,20 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What the election has to know of the local PostgreSQL.
+ * What the election needs to know about the local PostgreSQL.
  *
- * @param able whether this node may and could lead: by its tags, and with usable data or none at
- *     all; never on a witness
- * @param hasData whether there are data of PostgreSQL here, whoever's; absent: not looked yet
- * @param primaryOn the timeline on which PostgreSQL runs as primary or is being promoted
- * @param position of the WAL held; absent: not known yet, or no data
- * @param systemIdentifier of the data; absent: no data
- * @param priority among equal positions the larger goes first
- * @param lagMaxBytes how much WAL of a lost leader may be missing here, bytes; asynchronous mode
- * @param replication what synchronous mode has to know besides
- * @param guardedFor the change for which no primary here can outlive the lease, and will not be let
- *     before {@link ElectionOrders#guardFor} has gone
- * @param onLeadersSite whether it is on the site of the last leader
+ * @param able whether this node is promotable: its tags allow it, and it has usable data or none at
+ *     all; never true on a witness
+ * @param hasData whether it has PostgreSQL data of any cluster; empty if not inspected yet
+ * @param primaryOn the timeline on which PostgreSQL is running as a primary or is being promoted
+ * @param position the end of its WAL; empty if not known yet or without data
+ * @param systemIdentifier of the data; empty without data
+ * @param priority its {@code failover_priority}; the higher one wins among equal positions
+ * @param lagMaxBytes {@code maximum_lag_on_failover}, for asynchronous mode
+ * @param replication the additional facts for synchronous mode
+ * @param guardedFor confirms {@link ElectionOrders#guardFor}: until that order is withdrawn, no
+ *     local primary can outlive the lease
+ * @param onLeadersSite whether this node is on the site of the last leader
  * @param generation the ID in the data directory, or {@link Generation#NONE}
  */
 public record LocalPostgres(
@@ -77,18 +77,18 @@ public record LocalPostgres(
   }
 
   /**
-   * What synchronous mode has to know.
+   * The replication state, for synchronous mode.
    *
-   * @param incarnation the number kept in the data directory; absent: there is none
-   * @param fencedFor the ballot for which PostgreSQL was brought to receive nothing and to write
-   *     nothing; from then on nothing is followed until {@link ElectionOrders#fenceFor} has gone,
-   *     and the end of the fence has been told
-   * @param streamsFrom whom it receives WAL from: a primary, or one that is about to be it
-   * @param receives whether something has come from there just now
-   * @param settings on a primary, every setting that some process of it may still go by; absent
-   *     ones wait for nobody
-   * @param proven the setting that all processes go by, and under which all WAL written before is
-   *     on as many members as it says
+   * @param incarnation the number in the data directory, if any
+   * @param fencedFor the ballot for which PostgreSQL has stopped receiving and writing WAL. It
+   *     follows no leader until {@link ElectionOrders#fenceFor} is withdrawn and the end of the
+   *     fence has been reported
+   * @param streamsFrom its upstream: a primary, or a node that is being promoted
+   * @param receives whether it has just received something from the upstream
+   * @param settings on a primary, every synchronous setting that one of its processes may still be
+   *     using; an empty element waits for no standby
+   * @param proven the setting that all processes use, once all earlier WAL is on as many members as
+   *     it requires
    */
   public record Replication(
       Optional<Long> incarnation,
@@ -116,7 +116,7 @@ public record LocalPostgres(
     return systemIdentifier.equals(record.systemIdentifier()) && record.isOfGeneration(generation);
   }
 
-  /** Whether there is nothing here that WAL could reach. */
+  /** Whether this node is known to have no data. */
   public boolean hasNothing() {
     return !hasData.orElse(true);
   }

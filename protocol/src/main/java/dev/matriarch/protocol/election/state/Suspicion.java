@@ -24,12 +24,12 @@ public record Suspicion(
     Duration askAt,
     Duration cautiousUntil) {
 
-  /** Of an agent that has just started. */
+  /** The state of an agent that has just started. */
   public static Suspicion since(Duration now) {
     return new Suspicion(Evidence.NO_ANSWER, now, now, Set.of(), now, now, now);
   }
 
-  /** The leader was heard; it has said whether it runs a primary. */
+  /** Resets the suspicion on contact with the leader, which reports whether it runs a primary. */
   public Suspicion cleared(Duration now, boolean primary) {
     var known = primary ? Evidence.NO_ANSWER : Evidence.NO_PRIMARY;
     return new Suspicion(known, now, now, Set.of(), now, now, cautiousUntil);

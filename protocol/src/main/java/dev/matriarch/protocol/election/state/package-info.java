@@ -1,4 +1,4 @@
-/** What the election knows, hears and asks for. */
+/** The state, inputs, messages and effects of the election machine. */
 @NullMarked
 package dev.matriarch.protocol.election.state;
 

@@ -9,14 +9,15 @@ import java.util.Comparator;
 import java.util.Optional;
 
 /**
- * One candidacy. A voter promises a term to one candidate only, so a term has at most one leader.
+ * Identifies one campaign, like a Paxos proposal number. A voter promises each term to only one
+ * candidate, so a term has at most one leader.
  *
  * @param term 1 or more; 0 only in {@link #NONE}
- * @param store of the candidate's own vote: a node that has lost its store does not remember which
- *     ballots it has used, and must not use one of them again
- * @param heirOf the leader of the term before, which has named this candidate. Its first record is
- *     stored without promises, so it must count for less than that of whoever has gathered some in
- *     the same term
+ * @param store the ID of the candidate's voter state file. A node that has lost the file does not
+ *     know which ballots it has used, and the new ID keeps it from reusing one
+ * @param heirOf the previous leader, if the candidate takes over as its named successor without a
+ *     prepare phase. Such a ballot sorts below the others of its term: another node may win that
+ *     term with promises, unaware of the successor's record, and its record must prevail
  */
 public record Ballot(
     long term, NodeId candidate, StoreId store, @JsonInclude(NON_ABSENT) Optional<NodeId> heirOf)
@@ -30,7 +31,7 @@ public record Ballot(
           .thenComparing(Ballot::candidate)
           .thenComparing(it -> it.store().value());
 
-  /** A candidacy like any other. */
+  /** The ballot of an ordinary election. */
   public Ballot(long term, NodeId candidate, StoreId store) {
     this(term, candidate, store, Optional.empty());
   }

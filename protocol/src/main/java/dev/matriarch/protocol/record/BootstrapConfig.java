@@ -5,12 +5,12 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What the first record of a new cluster says.
+ * The content of a cluster's first record.
  *
- * @param ttlMs length of the lease, milliseconds
- * @param config the dynamic configuration, in JSON's types
- * @param origin the record of a cluster that lives already, and has had no voters so far; absent:
- *     the cluster is new
+ * @param ttlMs the length of the lease in milliseconds
+ * @param config the dynamic configuration, as JSON values
+ * @param origin the record of an existing cluster that has had no voters because it used etcd;
+ *     empty for a new cluster
  */
 public record BootstrapConfig(
     long ttlMs, Map<String, Object> config, Optional<ClusterRecord> origin) {
@@ -22,7 +22,7 @@ public record BootstrapConfig(
     this(ttlMs, config, Optional.empty());
   }
 
-  /** Of a cluster that goes on, with its history and its settings. */
+  /** For an existing cluster, which keeps its history and configuration. */
   public static BootstrapConfig of(ClusterRecord origin) {
     return new BootstrapConfig(origin.ttlMs(), origin.config(), Optional.of(origin));
   }

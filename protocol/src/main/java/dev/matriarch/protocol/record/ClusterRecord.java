@@ -16,22 +16,24 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The cluster's whole consensus state. It is replaced as a whole; kilobytes, changed rarely.
+ * The cluster's entire consensus state. It has a few kilobytes, changes rarely, and is replaced as
+ * a whole.
  *
- * @param term of the leadership that wrote it
- * @param leader who may run PostgreSQL as primary, as long as the lease lasts; empty after a
- *     caretaker's change
- * @param elected the last one that was really elected; a caretaker leaves it alone
- * @param timeline PostgreSQL's timeline under {@code elected}; 0 before the first
- * @param voters whose votes count; none: a shared store keeps the lease
- * @param outgoing the voters before a change that is under way: every quorum needs both
- * @param sync absent in asynchronous mode
+ * @param term of the ballot that wrote it
+ * @param leader the node that may run the primary while its lease lasts; empty after a change by a
+ *     caretaker, which wins a ballot only to change the record
+ * @param elected the last elected leader; a caretaker does not replace it
+ * @param timeline PostgreSQL's timeline under {@code elected}; 0 before the first election
+ * @param voters the voting members; none if etcd holds the lease
+ * @param outgoing the old voters during a membership change. A quorum then needs a majority of both
+ *     sets, as in Raft's joint consensus
+ * @param sync the synchronous set; empty in asynchronous mode
  * @param history the last {@link #HISTORY_MAX} leaderships that began a timeline in this
  *     generation, oldest first
- * @param ttlMs length of the lease, milliseconds
- * @param systemIdentifier of the database cluster; absent until it has been made
- * @param config the dynamic configuration, in JSON's types
- * @param generation absent until the data is replaced for the first time
+ * @param ttlMs the length of the lease in milliseconds
+ * @param systemIdentifier of the database cluster; empty until it has been initialized
+ * @param config the dynamic configuration, as JSON values
+ * @param generation empty until the data is replaced for the first time
  */
 public record ClusterRecord(
     long term,
@@ -47,10 +49,7 @@ public record ClusterRecord(
     Map<String, Object> config,
     @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Generation> generation) {
 
-  /**
-   * The record travels as one message, so it must not grow for ever: this many entries are well
-   * below the largest message.
-   */
+  /** Keeps the record, which is sent as one message, well below the maximum message size. */
   public static final int HISTORY_MAX = 500;
 
   public ClusterRecord {
@@ -59,7 +58,7 @@ public record ClusterRecord(
     config = OrderedCopy.map(config);
   }
 
-  /** Of a cluster whose data has never been replaced. */
+  /** For a cluster whose data has never been replaced. */
   public ClusterRecord(
       long term,
       Optional<NodeId> leader,
@@ -104,8 +103,8 @@ public record ClusterRecord(
   }
 
   /** Whether a leader of the current generation can have written WAL on this timeline. */
-  public boolean isInGeneration(int held) {
-    return generation.filter(it -> held <= it.lastTimeline()).isEmpty();
+  public boolean isInGeneration(int walTimeline) {
+    return generation.filter(it -> walTimeline <= it.lastTimeline()).isEmpty();
   }
 
   /** Whether the data has been replaced, and no leader has been elected since. */
@@ -125,7 +124,7 @@ public record ClusterRecord(
         && outgoing.map(old -> old.hasMajority(answered)).orElse(true);
   }
 
-  /** Whether these nodes are a majority of its voters, whatever stores they have. */
+  /** Whether these nodes are a quorum if store IDs are ignored. */
   public boolean isMajority(Set<NodeId> nodes) {
     return isMajority(nodes, voters) && outgoing.map(it -> isMajority(nodes, it)).orElse(true);
   }
@@ -134,16 +133,16 @@ public record ClusterRecord(
     return of.stores().keySet().stream().filter(nodes::contains).count() > of.stores().size() / 2;
   }
 
-  /** Whether operators have taken PostgreSQL into their own hands; a new cluster is made first. */
+  /** Whether the cluster is in maintenance mode. A pause takes effect only after the bootstrap. */
   @JsonIgnore
   public boolean isPaused() {
     return systemIdentifier.isPresent() && isPause(config);
   }
 
-  /** Whether a dynamic configuration asks for a pause, in any way in which people write that. */
+  /** Whether a dynamic configuration sets {@code pause}, in any accepted spelling of true. */
   public static boolean isPause(Map<String, Object> config) {
-    var said = String.valueOf(config.get("pause")).strip().toLowerCase(Locale.ROOT);
-    return Set.of("true", "on", "yes", "1").contains(said);
+    var value = String.valueOf(config.get("pause")).strip().toLowerCase(Locale.ROOT);
+    return Set.of("true", "on", "yes", "1").contains(value);
   }
 
   /** Whether this is a standby cluster, and no demotion is waiting for its synchronous standbys. */
@@ -151,7 +150,7 @@ public record ClusterRecord(
     return sync.isEmpty() && StandbyCluster.isIn(config);
   }
 
-  /** Whether the members elect their leader; else a shared store says who it is. */
+  /** Whether the cluster uses the built-in election rather than etcd. */
   @JsonIgnore
   public boolean isElected() {
     return !voters.stores().isEmpty();
@@ -199,6 +198,9 @@ public record ClusterRecord(
         generation);
   }
 
+  /**
+   * The record of a caretaker's term: it has no leader, and the last elected leader is unchanged.
+   */
   public ClusterRecord inCare(long newTerm) {
     return new ClusterRecord(
         newTerm,

@@ -6,13 +6,13 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * How a fail-over went, as its winner measured it. For people only: nothing is decided by it.
+ * The timing and outcome of a failover, as measured by its winner. It is only for display.
  *
- * @param released the old leader gave its lease up, after its PostgreSQL had stopped: a hand-over
- * @param ballots how many ballots the winner stood with
+ * @param released whether the old leader stopped PostgreSQL and released its lease
+ * @param ballots how many ballots the winner needed
  * @param state the {@link #outcome} and the {@link #evidence}. They share a field because release
  *     0.2.0 refuses a voter file with an unknown key, which would prevent a downgrade
- * @param phasesMs how long each phase lasted, milliseconds, by its name in lower case
+ * @param phasesMs the duration of each phase in milliseconds, by its name in lower case
  */
 public record FailoverSummary(
     boolean released, int ballots, String state, Map<String, Long> phasesMs) {
@@ -37,7 +37,10 @@ public record FailoverSummary(
     return Stream.of(state.split(EVIDENCE, 2)).skip(1).findFirst();
   }
 
-  /** {@code fail-over}, or {@code hand-over} where the old leader had given its lease up. */
+  /**
+   * The value of {@code kind} in JSON and metrics: {@code hand-over} after a lease release,
+   * otherwise {@code fail-over}.
+   */
   public static String kind(boolean released) {
     return released ? "hand-over" : "fail-over";
   }

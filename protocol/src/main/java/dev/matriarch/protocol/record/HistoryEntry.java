@@ -9,16 +9,15 @@ import java.util.Optional;
 /**
  * One leadership that began a timeline.
  *
- * @param timeline the timeline that begins here
- * @param fork where it leaves its parent; what the winner held when it was elected, until the
- *     promotion tells exactly
- * @param at ISO 8601 with zone, by the leader's wall clock; for people only
+ * @param timeline the new timeline
+ * @param fork where it branches from its parent; the winner's position at the election, until the
+ *     promotion reports the exact LSN
+ * @param at ISO 8601 with zone, by the leader's wall clock; only for display
  * @param reason why the leader was elected
- * @param parent the timeline that was left; absent: none, or not known. It need not be the one
- *     before: a winner may not have received anything of that.
- * @param parentEnd the end of all that there is of the parent, as who wrote it had stopped before;
- *     absent: not known
- * @param course how the fail-over went; absent until that is known, and for the older ones
+ * @param parent the parent timeline; empty if there is none or it is unknown. It need not be that
+ *     of the previous entry, of which the winner may have received nothing
+ * @param parentEnd the final end of the parent's WAL, known if its primary had stopped first
+ * @param course the failover's timing and outcome; empty until measured, and in old entries
  */
 public record HistoryEntry(
     long term,
@@ -44,7 +43,7 @@ public record HistoryEntry(
     this(term, timeline, fork, leader, at, reason, Optional.empty());
   }
 
-  /** Before its course is known. */
+  /** Without a failover summary. */
   public HistoryEntry(
       long term,
       int timeline,
@@ -78,13 +77,13 @@ public record HistoryEntry(
     return new HistoryEntry(newTerm, timeline, fork, leader, at, reason, parent, parentEnd, course);
   }
 
-  /** The winner held all that there is of the parent. */
+  /** Records that the parent timeline has no WAL beyond the fork. */
   public HistoryEntry endingParent() {
     return new HistoryEntry(
         term, timeline, fork, leader, at, reason, parent, Optional.of(fork), course);
   }
 
-  public HistoryEntry withCourse(Optional<FailoverSummary> newCourse) {
-    return new HistoryEntry(term, timeline, fork, leader, at, reason, parent, parentEnd, newCourse);
+  public HistoryEntry withCourse(Optional<FailoverSummary> summary) {
+    return new HistoryEntry(term, timeline, fork, leader, at, reason, parent, parentEnd, summary);
   }
 }

@@ -4,16 +4,16 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import dev.matriarch.protocol.model.NodeId;
 
 /**
- * One life of a data directory. A directory that was made anew is another incarnation: what the old
- * one had confirmed says nothing about it.
+ * The identity of a data directory. A recreated or rolled-back directory is a new incarnation,
+ * because it may lack commits that the old one confirmed.
  *
- * <p>Where a shared store keeps the lease it knows members by their names alone, and so do the
- * leaders of other kinds that go by it. There all data of a member are one incarnation.
+ * <p>The keys in etcd identify members only by name, as Patroni does. With etcd, all data
+ * directories of a member are therefore one incarnation.
  *
- * @param number random, but for {@link #OF_MEMBER}
+ * @param number random, or {@link #OF_MEMBER}
  */
 public record Incarnation(NodeId node, long number) {
-  /** Stands for whatever data the member has. It spells "member". */
+  /** Matches any data directory of the member. The value is "member" in ASCII. */
   public static final long OF_MEMBER = 0x6D65_6D62_6572L;
 
   public static Incarnation ofMember(NodeId node) {

@@ -4,38 +4,38 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * How a cluster goes on that has lost a majority of its voters for good: with one survivor, which
- * the others that are left, and new ones, join.
+ * Recovers a cluster that has permanently lost a majority of its voters. One survivor becomes the
+ * only voter, and the remaining and new members join it.
  *
- * <p>Its terms are beyond all that came before. Whoever has heard of such a term, and has no record
- * of the recovered cluster, does not stand; so voters that return after all cannot go on as if
- * nothing had happened, but get the new record and follow.
+ * <p>Each recovery starts a new range of terms, far above all earlier ones. A node that has seen
+ * such a term does not campaign until it has a record of the recovered cluster. Lost voters that
+ * return therefore follow the new leader instead of reviving the old record.
  */
 public final class MajorityRecovery {
-  private static final long TERMS = 1_000_000_000L;
+  private static final long TERMS_PER_RECOVERY = 1_000_000_000L;
 
   /**
-   * The lost majority may have had leaders that the survivor has not heard of: their timelines are
-   * not begun again.
+   * The timeline numbers to skip. The lost majority may have used some that the survivor does not
+   * know of.
    */
-  private static final int TIMELINES = 20;
+  private static final int SKIPPED_TIMELINES = 20;
 
   private MajorityRecovery() {}
 
-  /** How often the cluster had been recovered in this term. */
+  /** The number of recoveries up to this term. */
   public static long count(long term) {
-    return term / TERMS;
+    return term / TERMS_PER_RECOVERY;
   }
 
   /** Whether a record is the first of a recovered cluster. */
   public static boolean isBegunBy(ClusterRecord record) {
-    return record.term() > 0 && record.term() % TERMS == 0;
+    return record.term() > 0 && record.term() % TERMS_PER_RECOVERY == 0;
   }
 
   /**
-   * What the survivor goes on with. It votes alone, and commits need nobody else at first.
+   * The survivor's new state: it is the only voter, and there is no synchronous set.
    *
-   * @throws IllegalArgumentException if it knows of no cluster
+   * @throws IllegalArgumentException if it has no record of an initialized cluster
    */
   public static VoterState of(VoterState survivor) {
     var record =
@@ -44,15 +44,16 @@ public final class MajorityRecovery {
             .filter(it -> it.systemIdentifier().isPresent())
             .orElseThrow(() -> new IllegalArgumentException("it has no cluster record"));
     var newest = Math.max(survivor.promised().term(), record.term());
-    var ballot = new Ballot((count(newest) + 1) * TERMS, survivor.node(), survivor.store());
+    var ballot =
+        new Ballot((count(newest) + 1) * TERMS_PER_RECOVERY, survivor.node(), survivor.store());
     var alone = VoterSet.ofUnheard(Set.of()).with(survivor.voter());
 
     var recovered =
         record
-            .resumed() // somebody wants a leader
+            .resumed() // a pause would prevent the election
             .withVoters(alone, Optional.empty())
-            .withSync(Optional.empty()) // its leader makes a new set, as in a new cluster
-            .withTimeline(record.timeline() + TIMELINES)
+            .withSync(Optional.empty()) // the next leader builds a new set
+            .withTimeline(record.timeline() + SKIPPED_TIMELINES)
             .inCare(ballot.term());
     return survivor.accepting(new VersionedRecord(new Version(ballot, 1), recovered)).fenced(false);
   }

@@ -13,15 +13,16 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** A change of the cluster record that somebody asks for. */
+/** A change of the cluster record. */
 public sealed interface RecordChange {
 
   ClusterRecord apply(ClusterRecord record);
 
   /**
-   * The database cluster exists now.
+   * Records the system identifier once the database cluster exists.
    *
-   * @param timeline that it begins on: one that came out of a backup brings its own
+   * @param timeline the timeline of the data, which may be above the record's if it came from a
+   *     backup
    */
   record Identify(String systemIdentifier, int timeline) implements RecordChange {
     /** On the record's own timeline. */
@@ -44,11 +45,10 @@ public sealed interface RecordChange {
   }
 
   /**
-   * The promotion told where its timeline really begins.
+   * Records the exact fork point after a promotion.
    *
    * @param at ISO 8601 with zone
-   * @param way to it, as PostgreSQL knows it: all timelines that it came from, and where each was
-   *     left; empty: not known
+   * @param way PostgreSQL's timeline history: each ancestor and its switch point; empty if unknown
    */
   record Forked(int timeline, Lsn fork, String at, SortedMap<Integer, Lsn> way)
       implements RecordChange {
@@ -56,7 +56,7 @@ public sealed interface RecordChange {
       way = Collections.unmodifiableSortedMap(new TreeMap<>(way));
     }
 
-    /** Of a timeline whose ancestors are not known. */
+    /** For a timeline whose ancestors are unknown. */
     public Forked(int timeline, Lsn fork, String at) {
       this(timeline, fork, at, new TreeMap<>());
     }
@@ -82,9 +82,11 @@ public sealed interface RecordChange {
     }
   }
 
-  /** The winner of {@code term} has seen its fail-over to the end. */
+  /** Adds the summary of a completed failover to the history entry of {@code term}. */
   record Measured(long term, FailoverSummary course) implements RecordChange {
-    /** As many of the newest keep theirs: the record travels as one message. */
+    /**
+     * Only this many recent entries keep their summary, because the record is sent as one message.
+     */
     public static final int COURSES_MAX = 50;
 
     @Override
@@ -100,11 +102,11 @@ public sealed interface RecordChange {
   }
 
   /**
-   * A new dynamic configuration.
+   * Replaces the dynamic configuration.
    *
-   * @param ttlMs the length of the lease that it asks for, milliseconds
-   * @param over the configuration that it was made from: in place of another one it would undo
-   *     somebody's change; empty: in place of any
+   * @param ttlMs the length of the lease that it sets, in milliseconds
+   * @param over the expected current configuration, so that a concurrent change is not overwritten;
+   *     empty to replace any
    */
   record Configure(Map<String, Object> config, long ttlMs, Optional<Map<String, Object>> over)
       implements RecordChange {
@@ -130,9 +132,9 @@ public sealed interface RecordChange {
   }
 
   /**
-   * Another synchronous set.
+   * Replaces the synchronous set.
    *
-   * @param set absent: asynchronous mode
+   * @param set empty for asynchronous mode
    */
   record Synchronise(Optional<SyncSet> set) implements RecordChange {
     @Override
@@ -255,7 +257,7 @@ public sealed interface RecordChange {
     }
   }
 
-  /** A voter that does not come back. */
+  /** Removes a voter permanently. This begins a joint consensus, which {@link Settle} ends. */
   record Disenfranchise(NodeId node) implements RecordChange {
     @Override
     public ClusterRecord apply(ClusterRecord record) {
@@ -263,7 +265,10 @@ public sealed interface RecordChange {
     }
   }
 
-  /** A configured member whose store the record does not name yet begins to count. */
+  /**
+   * Adds a voter or replaces its store ID. This begins a joint consensus, which {@link Settle}
+   * ends.
+   */
   record Enfranchise(Voter voter) implements RecordChange {
     @Override
     public ClusterRecord apply(ClusterRecord record) {
@@ -271,7 +276,7 @@ public sealed interface RecordChange {
     }
   }
 
-  /** The voters before the last change no longer count. */
+  /** Ends the joint consensus of a membership change: the outgoing voters are dropped. */
   record Settle() implements RecordChange {
     @Override
     public ClusterRecord apply(ClusterRecord record) {

@@ -4,11 +4,11 @@ import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonValue;
 
 /**
- * Names one life of a voter's store. A store that was lost and made anew has another id, and its
- * voter does not count until the record names the new one: the lost promises may have mattered.
+ * The identity of a voter state file. A recreated file has a new ID, and its node has no vote until
+ * the record names that ID, because it could break the promises that it has forgotten.
  */
 public record StoreId(@JsonValue String value) {
-  /** A configured member that has not been heard yet; equal to no real store. */
+  /** For a configured member that has never replied. It matches no real file. */
   public static final StoreId UNKNOWN = new StoreId("");
 
   @JsonCreator(mode = JsonCreator.Mode.DELEGATING)

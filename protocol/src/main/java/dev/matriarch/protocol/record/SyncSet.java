@@ -8,8 +8,8 @@ import java.util.Set;
 /**
  * The synchronous set: a commit is acknowledged once it is on {@code copies} of the members.
  *
- * @param members the leader's own incarnation included
- * @param copies leader included; 1 only when the leader is the only member
+ * @param members the data directories, including the leader's
+ * @param copies the write quorum, including the leader; 1 only if the leader is the only member
  */
 public record SyncSet(Set<Incarnation> members, int copies) {
   /**
@@ -29,12 +29,12 @@ public record SyncSet(Set<Incarnation> members, int copies) {
     return members.stream().anyMatch(it -> it.node().equals(node));
   }
 
-  /** Whether no commit is acknowledged without this standby: there is none to spare. */
+  /** Whether every commit needs a confirmation from this standby. */
   public boolean needs(Incarnation standby) {
     return copies == members.size() && members.contains(standby);
   }
 
-  /** How many members must be fenced to know every acknowledged commit. */
+  /** The smallest number of members that always includes a copy of each acknowledged commit. */
   @JsonIgnore
   public int readQuorum() {
     return members.size() - copies + 1;

@@ -18,16 +18,16 @@ public final class TimelineReservation {
    * The timeline for the winner of an election.
    *
    * @param last the timeline of the previous election, which its winner may have used
-   * @param held the timeline of the winner's WAL
+   * @param walTimeline the timeline of the winner's WAL
    */
-  public static int next(int last, int held) {
+  public static int next(int last, int walTimeline) {
     // A demoted cluster stays clear of the number that the promoted one has reserved.
-    return Math.max(last + 1, held + (last > 0 && last == held ? 2 * GAP : GAP));
+    return Math.max(last + 1, walTimeline + (last > 0 && last == walTimeline ? 2 * GAP : GAP));
   }
 
   /** Whether the source has come so close that the leader needs a new reservation. */
-  public static boolean isUsedUp(ClusterRecord record, int held) {
-    return record.timeline() - held < GAP_MIN;
+  public static boolean isUsedUp(ClusterRecord record, int walTimeline) {
+    return record.timeline() - walTimeline < GAP_MIN;
   }
 
   /** Whether the record's timeline is missing in the history, because it was only reserved. */

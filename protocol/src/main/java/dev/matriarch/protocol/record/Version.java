@@ -3,7 +3,7 @@ package dev.matriarch.protocol.record;
 import java.util.Comparator;
 
 /**
- * Which state of the cluster record: the leadership that wrote it, and its count of writes.
+ * The version of a cluster record: the ballot that wrote it, and a counter within that ballot.
  *
  * @param counter from 1; 0 only in {@link #NONE}
  */

@@ -2,5 +2,5 @@ package dev.matriarch.protocol.record;
 
 import dev.matriarch.protocol.model.NodeId;
 
-/** A node with the store it votes from; only both together count. */
+/** A node and the ID of its voter state file. A vote is valid only if both match the record. */
 public record Voter(NodeId node, StoreId store) {}

@@ -9,7 +9,7 @@ import java.util.Collections;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** The nodes whose votes count, each with the store it must vote from. */
+/** The voting members, each with the ID of the state file that it must vote with. */
 public record VoterSet(@JsonValue SortedMap<NodeId, StoreId> stores) {
 
   @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
@@ -17,7 +17,7 @@ public record VoterSet(@JsonValue SortedMap<NodeId, StoreId> stores) {
     stores = Collections.unmodifiableSortedMap(new TreeMap<>(stores));
   }
 
-  /** Configured members, none of them heard yet. */
+  /** A set of configured members whose store IDs are not known yet. */
   public static VoterSet ofUnheard(Collection<NodeId> members) {
     var stores = new TreeMap<NodeId, StoreId>();
     members.forEach(member -> stores.put(member, StoreId.UNKNOWN));

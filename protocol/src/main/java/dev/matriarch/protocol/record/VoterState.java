@@ -7,18 +7,18 @@ import dev.matriarch.protocol.model.Position;
 import java.util.Optional;
 
 /**
- * What a voter must not forget: on disk before any answer that depends on it.
+ * A voter's durable state. It is on disk before any reply that depends on it is sent.
  *
- * @param promised nothing below it is accepted any more
- * @param accepted the newest record stored here
- * @param longestTtlMs the longest lease ever granted from here, milliseconds; a voter that restarts
- *     keeps silent for so long
- * @param incarnation of the data directory beside this store
- * @param reported the newest position ever told to a candidate: data that end below it are another
- *     incarnation
- * @param fenced whether the standby has stopped to receive WAL for {@code promised}
- * @param predecessor the number under which an earlier store knew the data directory, as long as
- *     this one has no record: the earlier one may have had one; absent: there was none
+ * @param promised the highest promised ballot; lower ones are rejected
+ * @param accepted the newest stored record
+ * @param longestTtlMs the longest lease that this voter may have granted, in milliseconds; the
+ *     length of its quiet period after a restart
+ * @param incarnation of the local data directory
+ * @param reported the highest WAL position at the time of a promise. In synchronous mode, data that
+ *     ends before it is a new incarnation
+ * @param fenced whether PostgreSQL must stay fenced for {@code promised}
+ * @param predecessor the incarnation number that an earlier state file gave the data directory. It
+ *     shows that a record may have been lost, and is cleared when one is stored
  */
 public record VoterState(
     NodeId node,
@@ -94,7 +94,7 @@ public record VoterState(
         node, store, promised, accepted, longestTtlMs, incarnation, newest, fenced, predecessor);
   }
 
-  /** Fenced for the promise, or free to follow again. */
+  /** Sets or lifts the fence of the current promise. */
   public VoterState fenced(boolean isFenced) {
     return new VoterState(
         node,
@@ -108,7 +108,7 @@ public record VoterState(
         predecessor);
   }
 
-  /** Other data than before: nothing was reported of them. */
+  /** Switches to a new incarnation, for which no position has been reported. */
   public VoterState holding(Incarnation other) {
     return new VoterState(
         node,
@@ -122,7 +122,7 @@ public record VoterState(
         predecessor);
   }
 
-  /** There may have been a record in an earlier store; there is none in this one. */
+  /** Notes that an earlier state file existed, unless this one already has a record. */
   public VoterState succeeding(long number) {
     return new VoterState(
         node,

@@ -1,4 +1,7 @@
-/** What a majority stores: ballots, the cluster record, and what a voter saves. */
+/**
+ * The durable consensus state: ballots, the cluster record and the voter state. The component names
+ * of stored records are keys in files and messages, and must not change.
+ */
 @NullMarked
 package dev.matriarch.protocol.record;
 

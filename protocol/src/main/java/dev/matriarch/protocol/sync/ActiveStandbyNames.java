@@ -8,20 +8,21 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The values of {@code synchronous_standby_names} that some process of PostgreSQL may still go by,
- * and over which of them the way leads to another one.
+ * The values of {@code synchronous_standby_names} that PostgreSQL processes may still be using, and
+ * the safe sequence of values to a new one.
  *
- * <p>A change is not one point in time. Each walsender counts by its own copy of the number, but it
- * counts every connection that finds <em>itself</em> named ({@code SyncRepGetCandidateStandbys},
- * {@code syncrep.c}). So while values are mixed, commits may be acknowledged by the smallest number
- * of any of them, on any connection that one of them names: between {@code ANY 2 (a, b)} and {@code
- * ANY 1 (a)} a commit that only b holds. No record allows for such a mixture, so there must not be
- * one that is weaker than each of its values: where there would be, the way leads over the largest
- * number of the names that all have.
+ * <p>A reload is not atomic. Each WAL sender takes the required count from its own copy of the
+ * setting, but counts every WAL sender that finds <em>itself</em> named in its copy ({@code
+ * SyncRepGetCandidateStandbys}, {@code syncrep.c}). A mixture of values thus enforces the smallest
+ * count over the union of the names. Between {@code ANY 2 (a, b)} and {@code ANY 1 (a)}, a commit
+ * that only b has can be acknowledged, which neither value allows.
  *
- * @param settled whether the first of the values was once in force in every process
- * @param goal what was asked for last
- * @param values oldest first; the last one is on disk
+ * <p>Where the mixture would be weaker than each of its values, the change passes through an
+ * intermediate value: the largest count over the names that all values share.
+ *
+ * @param settled whether the first value was once in effect in every process
+ * @param goal the last requested value
+ * @param values oldest first; the last one is in the configuration file
  */
 public record ActiveStandbyNames(boolean settled, StandbyNames goal, List<StandbyNames> values) {
   private static final int VALUES_MAX = 16;
@@ -33,27 +34,27 @@ public record ActiveStandbyNames(boolean settled, StandbyNames goal, List<Standb
     }
   }
 
-  /** All processes go by it. */
+  /** All processes use {@code value}. */
   public static ActiveStandbyNames only(StandbyNames goal, StandbyNames value) {
     return new ActiveStandbyNames(true, goal, List.of(value));
   }
 
-  /** Nobody has noted what was there before; {@code shown} is what a new connection says. */
+  /** The earlier values are unknown; {@code shown} is the value that a new session reports. */
   public static ActiveStandbyNames unknown(StandbyNames shown) {
     return new ActiveStandbyNames(false, shown, List.of(StandbyNames.NONE, shown));
   }
 
-  /** The one on disk. */
+  /** The value in the configuration file. */
   public StandbyNames newest() {
     return values.getLast();
   }
 
-  /** Whether no process goes by any other. */
+  /** Whether every process is known to use {@code value}. */
   public boolean isOnly(StandbyNames value) {
     return settled && values.size() == 1 && newest().sameAs(value);
   }
 
-  /** The next value is about to be written. */
+  /** Adds a value that is about to be written. */
   public ActiveStandbyNames with(StandbyNames newGoal, StandbyNames next) {
     if (newest().sameAs(next)) {
       return new ActiveStandbyNames(settled, newGoal, values);
@@ -72,28 +73,28 @@ public record ActiveStandbyNames(boolean settled, StandbyNames goal, List<Standb
     return new ActiveStandbyNames(settled, goal, sorted);
   }
 
-  /** Whether the server may hold that commits wait for nobody. */
+  /** Whether the server may still be acknowledging commits without any standby. */
   public boolean mayBeUnset() {
     return values.contains(StandbyNames.NONE);
   }
 
   /**
-   * Whether a commit that waits shows that all commits wait from then on. Not so if the value was
-   * taken away meanwhile: then the checkpointer may be about to let go.
+   * Whether one waiting commit proves that all later commits wait. It does not if the setting was
+   * cleared in between, because the checkpointer may be about to apply the empty value.
    */
   public boolean waitingIsProof() {
     return settled && values.lastIndexOf(StandbyNames.NONE) <= 0;
   }
 
   /**
-   * Whether a commit that does not wait shows that none does from then on: the value is taken away
-   * for the first time since all had another one.
+   * Whether one commit that does not wait proves that no later commit does. It does if only the
+   * newest value is empty.
    */
   public boolean returningIsProof() {
     return settled && values.indexOf(StandbyNames.NONE) == values.size() - 1;
   }
 
-  /** What to write next on the way to {@code target}; once that is all there is, it is reached. */
+  /** The next value to write: {@code target} itself, or a safe intermediate value. */
   public StandbyNames next(StandbyNames target) {
     if (target.names().isEmpty() || isOnly(target)) {
       return target;
@@ -109,11 +110,11 @@ public record ActiveStandbyNames(boolean settled, StandbyNames goal, List<Standb
     all.forEach(it -> union.addAll(folded(it)));
     var isOneOfThem =
         all.stream().anyMatch(it -> it.count() == count && folded(it).containsAll(union));
-    return isOneOfThem ? target : between(target, all);
+    return isOneOfThem ? target : intermediate(target, all);
   }
 
-  /** As strong as each of them. */
-  private static StandbyNames between(StandbyNames target, List<StandbyNames> all) {
+  /** A value that is at least as strict as each of {@code all}. */
+  private static StandbyNames intermediate(StandbyNames target, List<StandbyNames> all) {
     var names =
         target.names().stream()
             .filter(name -> all.stream().allMatch(it -> folded(it).contains(fold(name))))

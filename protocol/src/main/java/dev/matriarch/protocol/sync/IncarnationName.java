@@ -6,12 +6,12 @@ import java.util.HexFormat;
 import java.util.Optional;
 
 /**
- * The {@code application_name} by which a standby's incarnation is known to the primary: {@code
- * <node>_<number>}, the number as 16 hexadecimal digits. Data that stand for their member have its
- * name alone, by which leaders of other kinds look for it.
+ * The {@code application_name} of a standby's incarnation: {@code <node>_<number>}, with 16
+ * hexadecimal digits. For {@link Incarnation#OF_MEMBER} it is the plain member name, which a
+ * Patroni leader expects.
  *
- * <p>It never is a word that {@code synchronous_standby_names} gives a meaning to, such as {@code
- * *}: that matches everybody, quoted or not.
+ * <p>The suffix keeps a name from having a special meaning in {@code synchronous_standby_names},
+ * such as {@code *}, which matches every standby even when quoted.
  */
 public final class IncarnationName {
   private static final int DIGITS = Long.BYTES * 2;
@@ -22,8 +22,8 @@ public final class IncarnationName {
   private IncarnationName() {}
 
   /**
-   * Whether PostgreSQL keeps the name as it is: it cuts long ones and replaces what is not
-   * printable ASCII (PostgreSQL documentation, "application_name").
+   * Whether PostgreSQL keeps the name unchanged. It truncates long names and replaces characters
+   * that are not printable ASCII (PostgreSQL documentation, "application_name").
    */
   public static boolean canName(NodeId node) {
     var name = node.value();
@@ -63,7 +63,7 @@ public final class IncarnationName {
     return node + " starting";
   }
 
-  /** Whose data stream under {@code name}; empty: nobody's. */
+  /** The incarnation with this application name; empty if none can have it. */
   public static Optional<Incarnation> parse(String name) {
     return numbered(name)
         .or(() ->

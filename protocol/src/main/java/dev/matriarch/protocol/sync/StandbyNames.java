@@ -13,17 +13,17 @@ import java.util.stream.Collectors;
  * A value of {@code synchronous_standby_names}.
  *
  * @param inOrder {@code FIRST} instead of {@code ANY}
- * @param count for how many of the names commits wait; 0 only without names
+ * @param count the number of standbys that a commit waits for; 0 only without names
  * @param names application names, unquoted
  */
 public record StandbyNames(boolean inOrder, int count, List<String> names) {
-  /** No standby has this name, for it is no incarnation's. */
+  /** A name that no standby has. */
   public static final String PLACEHOLDER = "matriarch holds commits";
 
-  /** Commits wait for nobody. */
+  /** The empty value: commits wait for no standby. */
   public static final StandbyNames NONE = new StandbyNames(false, 0, List.of());
 
-  /** Commits wait for a standby that does not exist. */
+  /** Blocks all commits, by waiting for a standby that does not exist. */
   public static final StandbyNames HOLD = new StandbyNames(false, 1, List.of(PLACEHOLDER));
 
   public StandbyNames {
@@ -36,8 +36,7 @@ public record StandbyNames(boolean inOrder, int count, List<String> names) {
   /**
    * The value for a setting of the primary {@code leader}.
    *
-   * @throws IllegalArgumentException if a member's node is no standby's name ({@link
-   *     IncarnationName#canName})
+   * @throws IllegalArgumentException if a member's name fails {@link IncarnationName#canName}
    */
   public static StandbyNames of(SyncSetting setting, NodeId leader) {
     return switch (setting) {
@@ -55,12 +54,12 @@ public record StandbyNames(boolean inOrder, int count, List<String> names) {
     };
   }
 
-  /** Empty: PostgreSQL would not accept the text, or the number has more than 31 bits. */
+  /** Parses a value; empty if PostgreSQL would reject it, or the count has more than 31 bits. */
   public static Optional<StandbyNames> parse(String text) {
     return text.isEmpty() ? Optional.of(NONE) : new StandbyNamesReader(text).read();
   }
 
-  /** The setting that has this value; empty: none of ours has. */
+  /** The setting with this value; empty if no {@link SyncSetting} has it. */
   public Optional<SyncSetting> setting(Incarnation leader) {
     if (names.isEmpty()) {
       return Optional.of(new SyncSetting.Unset());
@@ -80,9 +79,8 @@ public record StandbyNames(boolean inOrder, int count, List<String> names) {
   }
 
   /**
-   * What a process that goes by this value does. More standbys than there are names are waited for
-   * only on the way between two values, and hold all commits; a value that is none of ours promises
-   * nothing.
+   * What this value guarantees. A count above the number of names, as in some intermediate values,
+   * blocks all commits. Any other value that is not the agent's guarantees nothing.
    */
   public SyncSetting meaning(Incarnation leader) {
     return !names.contains("*") && count > names.size()
@@ -101,13 +99,13 @@ public record StandbyNames(boolean inOrder, int count, List<String> names) {
                     ", ", "%s %d (".formatted(inOrder ? "FIRST" : "ANY", count), ")"));
   }
 
-  /** Whether a connection with this application name may count. */
+  /** Whether this value matches the application name. */
   public boolean names(String applicationName) {
     return names.stream()
         .anyMatch(it -> it.equals("*") || folded(it).equals(folded(applicationName)));
   }
 
-  /** Whether PostgreSQL does the same by both. */
+  /** Whether PostgreSQL treats both values alike. */
   public boolean sameAs(StandbyNames other) {
     return inOrder == other.inOrder
         && count == other.count
@@ -119,7 +117,7 @@ public record StandbyNames(boolean inOrder, int count, List<String> names) {
     return (inOrder ? folded : folded.sorted()).toList();
   }
 
-  /** PostgreSQL compares them without regard to case. */
+  /** PostgreSQL compares standby names case-insensitively. */
   private static String folded(String name) {
     return name.toLowerCase(Locale.ROOT);
   }

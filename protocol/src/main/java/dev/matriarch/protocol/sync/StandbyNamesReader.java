@@ -72,7 +72,7 @@ final class StandbyNamesReader {
     return tokens.size() > 1 && tokens.getFirst().kind() == Kind.NUMBER && tokens.get(1).is("(");
   }
 
-  /** {@code 2 (a, b)} */
+  /** Parses the form {@code 2 (a, b)}. */
   private Optional<StandbyNames> counted(boolean inOrder) {
     var bracketed =
         tokens.size() > next + 3
@@ -96,7 +96,7 @@ final class StandbyNamesReader {
     }
   }
 
-  /** {@code a, b}, to the end. */
+  /** Parses the remaining tokens as {@code a, b}. */
   private Optional<List<String>> list() {
     var names = new ArrayList<String>();
     for (var i = next; i < tokens.size(); i++) {

@@ -5,41 +5,46 @@ import dev.matriarch.protocol.record.SyncSet;
 import java.util.Optional;
 
 /**
- * What one synchronous setting says about another.
+ * The invariant of synchronous mode: every setting that a process of the primary may be using
+ * guarantees every record that an election winner may adopt.
  *
- * <p>A setting is what PostgreSQL waits for before it acknowledges a commit; a record says where
- * every acknowledged commit is. The invariant of all changes: every setting that is in force
- * anywhere guarantees every record that a winner may adopt.
+ * <p>A <em>setting</em> is what PostgreSQL waits for before it acknowledges a commit. The record's
+ * set is where an election looks for acknowledged commits. For example, with leader a, {@code ANY 1
+ * (b)} guarantees two copies on {a, b, c}. But {@code ANY 1 (b, c)} does not guarantee two copies
+ * on {a, b}: b could win without a commit that only c confirmed.
  */
 public final class SyncGuarantee {
   private SyncGuarantee() {}
 
   /**
-   * Whether every commit that {@code leader} acknowledges under {@code setting} lies on {@code
-   * record.copies()} of the members of {@code record}.
+   * Whether every commit that {@code leader} acknowledges under {@code setting} is on {@code
+   * record.copies()} members of {@code record}.
    *
-   * @param setting absent: PostgreSQL waits for nobody
-   * @param record absent: nothing is asked for, since the mode is asynchronous
+   * @param setting empty if PostgreSQL waits for no standby
+   * @param record empty in asynchronous mode, which requires nothing
    */
   public static boolean holds(NodeId leader, Optional<SyncSet> setting, Optional<SyncSet> record) {
     if (record.isEmpty()) {
       return true;
     }
-    var asked = record.get();
-    if (asked.members().stream().noneMatch(it -> it.node().equals(leader))) {
+    var required = record.get();
+    if (required.members().stream().noneMatch(it -> it.node().equals(leader))) {
       return false;
     }
-    return 1 + confirmedInside(leader, setting, asked) >= asked.copies();
+    return 1 + confirmedInside(leader, setting, required) >= required.copies();
   }
 
-  /** How many members of {@code asked} beside the leader certainly have confirmed a commit. */
-  private static int confirmedInside(NodeId leader, Optional<SyncSet> setting, SyncSet asked) {
+  /**
+   * How many standbys of {@code required} have confirmed a commit in the worst case, in which the
+   * standbys outside it confirm first.
+   */
+  private static int confirmedInside(NodeId leader, Optional<SyncSet> setting, SyncSet required) {
     if (setting.isEmpty()) {
       return 0;
     }
     var outside =
         setting.get().members().stream()
-            .filter(it -> !it.node().equals(leader) && !asked.members().contains(it))
+            .filter(it -> !it.node().equals(leader) && !required.members().contains(it))
             .count();
     return (int) Math.max(0, setting.get().copies() - 1 - outside);
   }

@@ -2,10 +2,10 @@ package dev.matriarch.protocol.sync;
 
 /** Whether commits wait for standbys, and for which. */
 public enum SyncMode {
-  /** Commits wait for nobody. */
+  /** Asynchronous replication. */
   OFF,
-  /** Commits wait for each of a few chosen standbys. */
+  /** Commits wait for each of the selected standbys ({@code FIRST}). */
   PRIORITY,
-  /** Commits wait for any few of all standbys that are fit. */
+  /** Commits wait for a number of any of the eligible standbys ({@code ANY}). */
   QUORUM
 }

@@ -4,26 +4,31 @@ import dev.matriarch.protocol.record.SyncSet;
 import java.util.Optional;
 
 /**
- * How the leader changes the synchronous set: one step at a time, from whatever state it finds.
+ * Plans the leader's next step in changing the synchronous set.
  *
- * <p>Every setting that PostgreSQL may go by guarantees every record that may be adopted. So a
- * change that the settings in use guarantee begins with the record; one that a new setting
- * guarantees begins with PostgreSQL, and the record follows once that setting is in force
- * everywhere and what was written before has caught up. PostgreSQL may be left with any setting
- * that guarantees the record; which change that once belonged to does not matter, so another leader
- * goes on from every point.
+ * <p>The record and PostgreSQL cannot change atomically, and the leader may fail in between. The
+ * order therefore preserves {@link SyncGuarantee} after each step:
+ *
+ * <ul>
+ *   <li>If the settings in use guarantee the new set, as when a member is added, the record changes
+ *       first.
+ *   <li>Otherwise, as when more copies are required, PostgreSQL changes first. The record follows
+ *       once all processes use the setting and the earlier WAL is replicated.
+ * </ul>
+ *
+ * <p>The planner keeps no state, so a restarted agent or a new leader can continue from any point.
  */
 public final class SyncPlan {
   private final SyncPolicy policy;
   private final SyncView view;
   private final SyncView.Postgres postgres;
-  private final SyncSetting own;
+  private final SyncSetting recordSetting;
 
   private SyncPlan(SyncPolicy policy, SyncView view) {
     this.policy = policy;
     this.view = view;
     this.postgres = view.postgres();
-    this.own =
+    this.recordSetting =
         isKept(postgres.asked())
             ? postgres.asked()
             : policy.settingFor(view.record(), view.unchecked());
@@ -36,13 +41,13 @@ public final class SyncPlan {
         && view.record().filter(policy.placement()::mayBeOnTwoSites).isPresent();
   }
 
-  /** The next step towards what the policy wants. */
+  /** The next step toward the set that the policy calls for. */
   public static SyncStep next(SyncPolicy policy, SyncView view) {
     var step =
         view.proposed()
             ? new SyncStep.Wait("a change of the cluster record is in progress")
             : new SyncPlan(policy, view).next();
-    // What nobody watches is waited for in vain.
+    // The wait would never end if no rollout is tracking the setting, so apply it again.
     return step instanceof SyncStep.Wait(var because) && !view.postgres().watched()
         ? new SyncStep.SetPostgres(view.postgres().asked(), because)
         : step;
@@ -55,10 +60,10 @@ public final class SyncPlan {
     if (view.record().isPresent() && !view.isMember(view.leader())) {
       return new SyncStep.Wait("the cluster record does not list this data directory yet");
     }
-    if (!isCovered()) {
-      return postgres.asked().equals(own)
+    if (!guaranteesRecord()) {
+      return postgres.asked().equals(recordSetting)
           ? new SyncStep.Wait("the recorded setting is not in effect yet")
-          : new SyncStep.SetPostgres(own, "the cluster record requires it");
+          : new SyncStep.SetPostgres(recordSetting, "the cluster record requires it");
     }
     if (policy.mode() != SyncMode.OFF && !IncarnationName.canName(view.leader().node())) {
       return new SyncStep.Wait(
@@ -67,12 +72,12 @@ public final class SyncPlan {
     }
     var wanted = SyncTarget.of(policy, view);
     if (wanted.isEmpty() || wanted.equals(view.record())) {
-      return rest(restingReason());
+      return keepRecord(idleReason());
     }
     var next = practicable(next(wanted.get()));
     var recordFirst = SyncRoute.recordFirst(view.leader().node(), view.record(), next);
     if (!mayStart(next, recordFirst)) {
-      return rest(
+      return keepRecord(
           "%d of %d members are available; waiting for %d"
               .formatted(view.present(next), next.members().size(), needed(next)));
     }
@@ -80,8 +85,8 @@ public final class SyncPlan {
   }
 
   /**
-   * Where a store keeps the lease a standby of priority mode leads without asking for votes. So it
-   * must hold all commits by being in the set.
+   * The next set on the route. With etcd in priority mode, any member of the set may be promoted
+   * without comparing positions, so each member must have every commit.
    */
   private SyncSet next(SyncSet wanted) {
     var leader = view.leader().node();
@@ -96,7 +101,8 @@ public final class SyncPlan {
    * except to the leader alone, from where any set is one step away.
    */
   private SyncSet practicable(SyncSet next) {
-    var mayBeHeld = policy.requiresTwoSites() || !own.equals(policy.settingFor(view.record()));
+    var mayBeHeld =
+        policy.requiresTwoSites() || !recordSetting.equals(policy.settingFor(view.record()));
     if (!mayBeHeld || view.record().isEmpty()) {
       return next;
     }
@@ -108,23 +114,24 @@ public final class SyncPlan {
     return relied instanceof SyncSetting.Held ? SyncRoute.alone(leader, view.record().get()) : next;
   }
 
-  private String restingReason() {
+  private String idleReason() {
     var waiting =
-        own instanceof SyncSetting.Held
+        recordSetting instanceof SyncSetting.Held
             || view.record().filter(it -> view.present(it) < it.copies()).isPresent();
     return waiting ? "commits are blocked until a synchronous standby is available" : "settled";
   }
 
-  /** Whether what PostgreSQL does keeps the record's promise. */
-  private boolean isCovered() {
+  /** Whether every setting that PostgreSQL may be using guarantees the record. */
+  private boolean guaranteesRecord() {
     return postgres.possible().stream()
         .allMatch(it -> it.guarantees(view.leader().node(), view.record()));
   }
 
   /**
-   * Enough members are there to commit and to be elected. Where they are not even now, a change
-   * that makes neither worse is the way out, once nobody is waited for any more: to a new leader
-   * all are missing at first, and whom it would keep may be those that are lost.
+   * Whether enough members of {@code next} are available for commits and for an election. If the
+   * current set has too few as well, a record change that makes neither worse is allowed, but only
+   * when no member's grace period is running. A new leader sees all standbys as missing at first,
+   * and might otherwise keep exactly those that are lost.
    */
   private boolean mayStart(SyncSet next, boolean recordFirst) {
     return view.present(next) >= needed(next)
@@ -155,12 +162,12 @@ public final class SyncPlan {
                 .allMatch(it -> SyncRoute.recordFirst(view.leader().node(), it.waitsFor(), next));
     return guaranteed
         ? new SyncStep.ProposeRecord(Optional.of(next), "changing to " + text(next))
-        : rest("the current setting does not allow %s yet".formatted(text(next)));
+        : keepRecord("the current setting does not allow %s yet".formatted(text(next)));
   }
 
   private SyncStep postgresFirst(SyncSet next) {
     if (view.unchecked().stream().anyMatch(next::names)) {
-      return rest("a standby has not been checked for divergence yet");
+      return keepRecord("a standby has not been checked for divergence yet");
     }
     var setting = policy.settingFor(Optional.of(next));
     if (postgres.asked().equals(setting)) {
@@ -173,24 +180,24 @@ public final class SyncPlan {
     }
     return postgres.inForce(postgres.asked())
         ? new SyncStep.SetPostgres(setting, "changing to " + text(next))
-        : rest("another setting is not in effect yet");
+        : keepRecord("another setting is not in effect yet");
   }
 
-  /** What there is to do while the record stays as it is. */
-  private SyncStep rest(String because) {
-    if (postgres.inForce(own)) {
+  /** The step while the record stays unchanged: return PostgreSQL to the record's setting. */
+  private SyncStep keepRecord(String because) {
+    if (postgres.inForce(recordSetting)) {
       return view.record().equals(SyncTarget.of(policy, view))
           ? new SyncStep.Nothing(because)
           : new SyncStep.Wait(because);
     }
-    if (postgres.asked().equals(own)) {
+    if (postgres.asked().equals(recordSetting)) {
       return new SyncStep.Wait("the recorded setting is not in effect yet");
     }
     var proven =
         postgres.inForce(postgres.asked()) && postgres.asked().waitsFor().equals(postgres.proven());
     return proven
-        ? new SyncStep.SetPostgres(own, "the cluster record requires it")
-        : new SyncStep.GiveUp(own, because);
+        ? new SyncStep.SetPostgres(recordSetting, "the cluster record requires it")
+        : new SyncStep.GiveUp(recordSetting, because);
   }
 
   private static String text(SyncSet set) {

@@ -9,15 +9,16 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * What the operator asks of synchronous replication.
+ * The configuration of synchronous replication.
  *
- * @param strict no commit is acknowledged by the leader alone: without a standby commits wait
- * @param nodeCount {@code synchronous_node_count}: on how many standbys a commit is, if there are
- *     as many; at least 1
- * @param lagMaxBytes {@code maximum_lag_on_syncnode}: a standby that is further behind the best one
- *     is not used; absent: no limit
- * @param patience for how long a member that is suspected to be dead stays in the set
- * @param placement {@code synchronous_cross_site}, with the sites that are known
+ * @param strict whether commits block without a standby, instead of being acknowledged by the
+ *     leader alone
+ * @param nodeCount {@code synchronous_node_count}: how many standbys confirm a commit, if that many
+ *     are available; at least 1
+ * @param lagMaxBytes {@code maximum_lag_on_syncnode}: a standby that lags the best one by more is
+ *     not used; empty for no limit
+ * @param patience how long a member that is suspected to have failed stays in the set
+ * @param placement {@code synchronous_cross_site}, with the known sites
  */
 public record SyncPolicy(
     SyncMode mode,
@@ -26,10 +27,15 @@ public record SyncPolicy(
     OptionalLong lagMaxBytes,
     Duration patience,
     Placement placement) {
-  /** Commits may wait for a standby so long that has gone; a slow answer is no reason to leave. */
+  /**
+   * The default grace period. Commits may stall for this long, but one slow reply removes no
+   * standby.
+   */
   public static final Duration PATIENCE = Duration.ofMillis(500);
 
-  /** The leader commits alone once all others of the set have been suspected for so long. */
+  /**
+   * The set shrinks to the leader alone once all its standbys have been suspected for this long.
+   */
   public static final Duration ALONE_AFTER = Duration.ofSeconds(1);
 
   /** Asynchronous replication. */
@@ -37,8 +43,10 @@ public record SyncPolicy(
       new SyncPolicy(SyncMode.OFF, false, 1, OptionalLong.empty(), PATIENCE);
 
   /**
-   * @throws IllegalArgumentException if fewer than one standby is asked for, the lag allowed is
-   *     negative, or the patience is
+   * Validates the policy.
+   *
+   * @throws IllegalArgumentException if the node count is below 1, or the lag or the grace period
+   *     is negative
    */
   public SyncPolicy {
     if (nodeCount < 1) {
@@ -71,8 +79,7 @@ public record SyncPolicy(
   }
 
   /**
-   * The setting of PostgreSQL that belongs to a record. Whoever is elected has it in force before
-   * it promotes.
+   * The PostgreSQL setting for a record's set. An election winner applies it before the promotion.
    */
   public SyncSetting settingFor(Optional<SyncSet> record) {
     if (record
@@ -99,9 +106,8 @@ public record SyncPolicy(
   }
 
   /**
-   * With which setting PostgreSQL starts again as a primary. A change of the record may be on its
-   * way, and be adopted later: the last setting was made for that one too, and stays if it keeps
-   * the promise of the record that is known.
+   * The setting with which a primary restarts. The last setting is kept if it guarantees the known
+   * record, because it also covers a proposal that may be in flight and be adopted later.
    */
   public SyncSetting settingAtRestart(NodeId leader, Optional<SyncSet> record, SyncSetting last) {
     var isMeant = mode != SyncMode.OFF || record.isPresent();

@@ -11,47 +11,52 @@ import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 
 /**
- * The way from the record's set to the wanted one, in changes of which each is safe.
+ * Splits a change of the synchronous set into safe steps.
  *
- * <p>A change is safe if one of the two sets, as a setting, guarantees the other as a record. Where
- * neither does: first add whom the wanted set has besides, with as many copies as now; then, if
- * fewer copies are wanted, remove as many members as copies; then remove the rest. No copies are
- * given up on the way, and no change makes it harder to find a read quorum.
+ * <p>A step is safe if one of its two sets, used as a setting, guarantees the other as a record. If
+ * neither does, the route first adds the new members, with the same number of copies. If fewer
+ * copies are wanted, it then removes one member for each copy. Finally it removes the other old
+ * members. No step gives up more copies than necessary.
  */
 final class SyncRoute {
   private SyncRoute() {}
 
   /**
-   * The set that the record gets next.
+   * The next set for the record.
    *
-   * @param wanted not the record's own
-   * @param worth of a member: those of less leave first
+   * @param wanted the target, which differs from the record's set
+   * @param retentionRank members with a lower value are removed first
    */
   static SyncSet next(
-      NodeId leader, Optional<SyncSet> record, SyncSet wanted, ToIntFunction<Incarnation> worth) {
+      NodeId leader,
+      Optional<SyncSet> record,
+      SyncSet wanted,
+      ToIntFunction<Incarnation> retentionRank) {
     if (record.isEmpty() || isOneChange(leader, record.get(), wanted)) {
       return wanted;
     }
-    var now = record.get();
-    var newcomers = newcomers(now, wanted);
+    var current = record.get();
+    var newcomers = newcomers(current, wanted);
     if (!newcomers.isEmpty()) {
-      var more = new HashSet<>(now.members());
+      var more = new HashSet<>(current.members());
       more.addAll(newcomers);
-      return new SyncSet(more, now.copies());
+      return new SyncSet(more, current.copies());
     }
     var staying = new HashSet<>(wanted.members());
-    staying.retainAll(now.members());
+    staying.retainAll(current.members());
     if (staying.size() == wanted.members().size()) {
-      return remove(now, wanted, worth);
+      return remove(current, wanted, retentionRank);
     }
-    // Data directories were made anew: the old incarnations have to leave before the new ones come.
+    // Some members were reinitialized. Their old incarnations must leave before the new ones join.
     var without = new SyncSet(staying, Math.min(wanted.copies(), staying.size()));
-    return isOneChange(leader, now, without) ? without : remove(now, without, worth);
+    return isOneChange(leader, current, without)
+        ? without
+        : remove(current, without, retentionRank);
   }
 
   /**
-   * The same over sets with a copy on each member: from one standby to another the way leads over
-   * those that both sets have, at worst over the leader alone.
+   * Like {@link #next}, but only through sets in which every member has every commit. The route
+   * passes through the members that both sets share, at worst the leader alone.
    */
   static SyncSet nextWhole(NodeId leader, Optional<SyncSet> record, SyncSet wanted) {
     if (record.isEmpty() || isOneChange(leader, record.get(), wanted)) {
@@ -76,33 +81,33 @@ final class SyncRoute {
     return SyncGuarantee.holds(leader, record, Optional.of(next));
   }
 
-  private static boolean isOneChange(NodeId leader, SyncSet now, SyncSet next) {
-    return recordFirst(leader, Optional.of(now), next)
-        || SyncGuarantee.holds(leader, Optional.of(next), Optional.of(now));
+  private static boolean isOneChange(NodeId leader, SyncSet current, SyncSet next) {
+    return recordFirst(leader, Optional.of(current), next)
+        || SyncGuarantee.holds(leader, Optional.of(next), Optional.of(current));
   }
 
-  /** Whom the wanted set has besides, except new incarnations of nodes that are members. */
-  private static Set<Incarnation> newcomers(SyncSet now, SyncSet wanted) {
-    var nodes = now.members().stream().map(Incarnation::node).collect(Collectors.toSet());
+  /** The members to add, except new incarnations of nodes that are already in the set. */
+  private static Set<Incarnation> newcomers(SyncSet current, SyncSet wanted) {
+    var nodes = current.members().stream().map(Incarnation::node).collect(Collectors.toSet());
     return wanted.members().stream()
         .filter(it -> !nodes.contains(it.node()))
         .collect(Collectors.toSet());
   }
 
   /**
-   * With each member that leaves one copy less is certain, and as many members as before are a read
-   * quorum. First those leave whose directory was made anew, for they never come back; then those
-   * that are not there.
+   * Removes one member for each copy that is dropped, which keeps the size of the read quorum.
+   * Replaced incarnations go first, because they never return, and then unavailable members.
    */
-  private static SyncSet remove(SyncSet now, SyncSet smaller, ToIntFunction<Incarnation> worth) {
-    var members = new HashSet<>(now.members());
-    now.members().stream()
+  private static SyncSet remove(
+      SyncSet current, SyncSet smaller, ToIntFunction<Incarnation> retentionRank) {
+    var members = new HashSet<>(current.members());
+    current.members().stream()
         .filter(it -> !smaller.members().contains(it))
         .sorted(
-            Comparator.comparingInt(worth)
+            Comparator.comparingInt(retentionRank)
                 .thenComparing(Incarnation::node)
                 .thenComparingLong(Incarnation::number))
-        .limit(now.copies() - smaller.copies())
+        .limit(current.copies() - smaller.copies())
         .forEach(members::remove);
     return new SyncSet(members, smaller.copies());
   }

@@ -6,39 +6,40 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * When a standby that is to stop may do so. One that commits cannot do without leaves the
- * synchronous set first; else they would wait until the leader has missed it.
+ * Decides when a standby may shut down. A standby that every commit needs leaves the synchronous
+ * set first; otherwise commits would stall until the leader detects its absence.
  */
 public final class SyncSetExit {
-  private static final Duration PATIENCE = Duration.ofSeconds(2);
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   private SyncSetExit() {}
 
-  /** What the stop has to do with. */
+  /** Whether the shutdown may proceed. */
   public enum Verdict {
-    /** Commits do not need it. */
+    /** Commits do not need this standby. */
     FREE,
     WAIT,
-    /** It has waited, and is out. */
+    /** The standby has waited, and has left the set. */
     OUT,
-    /** It has waited for long enough. */
+    /** The wait has timed out. */
     OVERDUE
   }
 
   /**
-   * Judges a stop.
+   * Decides whether the standby {@code me} may stop now.
    *
-   * @param set of the leader from which {@code me} streams; empty: there is none
-   * @param waitedFor empty: it has not begun to wait
+   * @param set the synchronous set of its leader, if any
+   * @param waitedFor empty if it has not begun to wait
    */
   public static Verdict judge(Optional<SyncSet> set, Incarnation me, Optional<Duration> waitedFor) {
     if (waitedFor.isEmpty()) {
       return set.filter(it -> it.needs(me)).isPresent() ? Verdict.WAIT : Verdict.FREE;
     }
-    // On the way out there may be one member more, for whom no commit waits yet.
+    // Test membership, not need: an intermediate set may already name a replacement that PostgreSQL
+    // does not use yet.
     if (set.filter(it -> it.members().contains(me)).isEmpty()) {
       return Verdict.OUT;
     }
-    return waitedFor.get().compareTo(PATIENCE) < 0 ? Verdict.WAIT : Verdict.OVERDUE;
+    return waitedFor.get().compareTo(TIMEOUT) < 0 ? Verdict.WAIT : Verdict.OVERDUE;
   }
 }

@@ -4,19 +4,23 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.SyncSet;
 import java.util.Optional;
 
-/** For whom PostgreSQL's commits wait. */
+/** Which standbys PostgreSQL waits for before it acknowledges a commit. */
 public sealed interface SyncSetting {
 
   /**
-   * The set as the election machine counts it; absent: for nobody. Held commits are reported as
-   * weaker than they are, which is the safe side.
+   * The setting as a set, for the election; empty if it names no standby. Blocked commits are thus
+   * reported as a weaker guarantee than they are, which is safe.
    */
   Optional<SyncSet> waitsFor();
 
-  /** Whether every commit acknowledged under this setting is where the record says. */
+  /**
+   * Whether every commit acknowledged under this setting has the copies that the record requires.
+   */
   boolean guarantees(NodeId leader, Optional<SyncSet> record);
 
-  /** For nobody; a value that the operator has set by hand counts as this too. */
+  /**
+   * Commits wait for no standby. A value that the agent cannot interpret is treated the same way.
+   */
   record Unset() implements SyncSetting {
     @Override
     public Optional<SyncSet> waitsFor() {
@@ -29,7 +33,7 @@ public sealed interface SyncSetting {
     }
   }
 
-  /** For a standby that does not exist: none is acknowledged. */
+  /** Commits wait for a standby that does not exist, so none is acknowledged. */
   record Held() implements SyncSetting {
     @Override
     public Optional<SyncSet> waitsFor() {
@@ -43,15 +47,18 @@ public sealed interface SyncSetting {
   }
 
   /**
-   * For members of a set.
+   * Commits wait for members of a set.
    *
-   * @param set the leader's own incarnation included
-   * @param inOrder written as {@code FIRST}, which is what tools expect of chosen standbys; used
-   *     only where all are waited for, so that it means the same as {@code ANY}
+   * @param set includes the leader's incarnation
+   * @param inOrder written as {@code FIRST}, which tools expect in priority mode; used only if all
+   *     members must confirm, so that it is equivalent to {@code ANY}
    */
   record Members(SyncSet set, boolean inOrder) implements SyncSetting {
     /**
-     * @throws IllegalArgumentException if nobody is waited for, or some in order
+     * Validates the setting.
+     *
+     * @throws IllegalArgumentException if no standby must confirm, or only some with {@code
+     *     inOrder}
      */
     public Members {
       if (set.copies() < 2 || (inOrder && set.copies() < set.members().size())) {

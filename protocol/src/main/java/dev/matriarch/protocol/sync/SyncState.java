@@ -7,19 +7,18 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * What the local PostgreSQL waits for before it acknowledges commits.
+ * What is known about {@code synchronous_standby_names} on the local PostgreSQL.
  *
- * @param possible all values that some process may still go by
- * @param asked the value that was asked for last
- * @param proven the value that all go by, if all WAL written before is on as many standbys as it
- *     says
- * @param seen whether PostgreSQL has been looked at at all; it may say the same that is assumed
- *     before
+ * @param possible all values that a process may still be using
+ * @param asked the last requested value
+ * @param proven the value that all processes use, once all earlier WAL is on as many standbys as it
+ *     requires
+ * @param seen whether this was observed; an observation may otherwise equal {@link #UNKNOWN}
  */
 public record SyncState(
     List<StandbyNames> possible, StandbyNames asked, Optional<StandbyNames> proven, boolean seen) {
 
-  /** Nothing is known: it may wait for nobody. */
+  /** Before the first observation, commits are assumed to wait for no standby. */
   public static final SyncState UNKNOWN =
       new SyncState(List.of(StandbyNames.NONE), StandbyNames.NONE, Optional.empty(), false);
 
@@ -27,12 +26,12 @@ public record SyncState(
     possible = List.copyOf(possible);
   }
 
-  /** As seen. */
+  /** An observed state. */
   public SyncState(List<StandbyNames> possible, StandbyNames asked, Optional<StandbyNames> proven) {
     this(possible, asked, proven, true);
   }
 
-  /** Where it cannot be seen any more, nothing is proven. */
+  /** Drops the proof, for a server that can no longer be observed. */
   public SyncState unproven() {
     return new SyncState(possible, asked, Optional.empty(), seen);
   }

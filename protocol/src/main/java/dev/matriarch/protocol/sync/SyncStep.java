@@ -4,27 +4,27 @@ import dev.matriarch.protocol.record.SyncSet;
 import java.util.Optional;
 
 /**
- * One safe step towards the wanted synchronous set, and why. The shell carries it out, looks again
- * and asks again; nothing is remembered between two steps.
+ * One safe step toward the target set, with its reason. The caller performs it, observes the result
+ * and asks the planner again.
  */
 public sealed interface SyncStep {
   String because();
 
-  /** All is as it should be. */
+  /** The record and PostgreSQL both match the target. */
   record Nothing(String because) implements SyncStep {}
 
-  /** Let the cluster agree on another set; absent: asynchronous mode. */
+  /** Propose this set for the record; empty for asynchronous mode. */
   record ProposeRecord(Optional<SyncSet> set, String because) implements SyncStep {}
 
   /**
-   * Ask PostgreSQL for this setting, then bring it into force in every process and prove it. From
-   * nobody to members the way leads over the placeholder.
+   * Apply this setting, and prove that every process uses it. A change from the empty value passes
+   * through {@link StandbyNames#HOLD}.
    */
   record SetPostgres(SyncSetting setting, String because) implements SyncStep {}
 
-  /** Something under way has to end first, or somebody has to be there. */
+  /** Wait for a change in progress, or for a standby. */
   record Wait(String because) implements SyncStep {}
 
-  /** Leave a change that was not proposed: ask PostgreSQL for the record's setting again. */
+  /** Abandon a change that has not been proposed, and return PostgreSQL to the record's setting. */
   record GiveUp(SyncSetting setting, String because) implements SyncStep {}
 }

@@ -13,59 +13,62 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** The set that should be, with the standbys that are there now. */
+/** Chooses the target synchronous set from the available standbys. */
 final class SyncTarget {
   private SyncTarget() {}
 
-  /** Absent: asynchronous mode, or, in strict mode, that there never was a standby. */
+  /**
+   * The target set; empty in asynchronous mode, and in strict mode until there has been a standby.
+   */
   static Optional<SyncSet> of(SyncPolicy policy, SyncView view) {
     if (policy.mode() == SyncMode.OFF) {
       return Optional.empty();
     }
     var placement = policy.placement();
-    var fit = withoutSpareCascaded(policy, fit(policy, view));
-    if (fit.isEmpty()) {
+    var eligible = withoutSpareCascaded(policy, eligible(policy, view));
+    if (eligible.isEmpty()) {
       return policy.strict() || mayReturn(view, _ -> true)
           ? view.record()
           : Optional.of(new SyncSet(Set.of(view.leader()), 1));
     }
     var spans = placement.rule().spansSites();
-    var hasRemote = fit.stream().anyMatch(it -> placement.isRemote(it.node()));
+    var hasRemote = eligible.stream().anyMatch(it -> placement.isRemote(it.node()));
     if (spans
         && !hasRemote
         && (policy.requiresTwoSites() || mayReturn(view, placement::isRemote))) {
       return view.record();
     }
-    var copies = Math.min(policy.nodeCount(), fit.size()) + 1;
+    var copies = Math.min(policy.nodeCount(), eligible.size()) + 1;
     var members = new HashSet<Incarnation>();
     members.add(view.leader());
-    for (var it : policy.mode() == SyncMode.QUORUM ? fit : fit.subList(0, copies - 1)) {
+    for (var it : policy.mode() == SyncMode.QUORUM ? eligible : eligible.subList(0, copies - 1)) {
       members.add(it.incarnation());
     }
     if (spans && hasRemote) {
-      // More copies than any site has members: any of them span two sites, whoever leads.
+      // With more copies than any site has members, each commit is on two sites under any leader.
       copies = Math.min(placement.mostOnOneSite(members) + policy.nodeCount(), members.size());
     }
     return Optional.of(new SyncSet(members, copies));
   }
 
   /** A standby that could return to its parent stays only if the set lacks a copy or a site. */
-  private static List<Standby> withoutSpareCascaded(SyncPolicy policy, List<Standby> fit) {
+  private static List<Standby> withoutSpareCascaded(SyncPolicy policy, List<Standby> eligible) {
     var kept = new HashSet<NodeId>();
-    fit.stream()
+    eligible.stream()
         .filter(it -> it.tags().replicateFrom().isEmpty())
         .forEach(it -> kept.add(it.node()));
-    for (var it : fit) {
+    for (var it : eligible) {
       if (kept.size() < policy.nodeCount() || policy.placement().addsSite(it.node(), kept)) {
         kept.add(it.node());
       }
     }
-    return fit.stream().filter(it -> kept.contains(it.node())).toList();
+    return eligible.stream().filter(it -> kept.contains(it.node())).toList();
   }
 
   /**
-   * With the last standby goes all that a fail-over could be made with, and no commit gets any
-   * sooner to anybody else: a new leader's standbys, say, are just about to connect.
+   * Whether a member has been suspected only briefly, like the standbys of a new leader that are
+   * about to connect. The last standby gets this longer grace period because no failover is
+   * possible without it, and no other standby could take its place.
    */
   private static boolean mayReturn(SyncView view, Predicate<NodeId> among) {
     return view.standbys().stream()
@@ -77,23 +80,24 @@ final class SyncTarget {
                     .isPresent());
   }
 
-  /** The best one first, one incarnation of each node. */
-  private static List<Standby> fit(SyncPolicy policy, SyncView view) {
+  /** The eligible standbys, best first, with one incarnation of each node. */
+  private static List<Standby> eligible(SyncPolicy policy, SyncView view) {
     var usable = view.standbys().stream().filter(it -> isUsable(policy, view, it)).toList();
     var best = usable.stream().map(Standby::confirmed).max(Comparator.naturalOrder());
     var nodes = new HashSet<NodeId>();
-    var fit = new ArrayList<Standby>();
+    var eligible = new ArrayList<Standby>();
     for (var it : usable.stream().sorted(order(policy.placement(), view)).toList()) {
       if (keepsUp(policy, it, best.orElse(Lsn.ZERO)) && nodes.add(it.incarnation().node())) {
-        fit.add(it);
+        eligible.add(it);
       }
     }
-    return List.copyOf(fit);
+    return List.copyOf(eligible);
   }
 
   /**
-   * A member may reconnect; a newcomer has to be well from the start, and to keep its number: a
-   * member that is never there again costs a later election one of those it has to read.
+   * Whether a standby may be in the set. A member gets time to reconnect. A new standby must be
+   * healthy and have its final incarnation number: a number that is then replaced would stay in the
+   * set as a member that can never count toward a read quorum.
    */
   private static boolean isUsable(SyncPolicy policy, SyncView view, Standby standby) {
     var node = standby.incarnation().node();
@@ -116,9 +120,9 @@ final class SyncTarget {
   }
 
   /**
-   * Members before others, so that equal standbys are not exchanged for each other; those that
-   * PostgreSQL was already asked for next, so that a change is not given up because another standby
-   * got a few bytes ahead.
+   * The order of preference. Current members rank above equal standbys, so that the set does not
+   * flap. Standbys in the requested setting come next, so that a change is not abandoned because
+   * another standby is a few bytes ahead.
    */
   private static Comparator<Standby> order(Placement placement, SyncView view) {
     var asked = view.postgres().asked().waitsFor();

@@ -13,15 +13,15 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What the leader knows when it decides about the synchronous set.
+ * The leader's input to {@link SyncPlan}.
  *
- * @param record the chosen record's set; absent: asynchronous
- * @param proposed a change of the set was proposed and its outcome is not known; one whose outcome
- *     nobody knows, since the leader had to stand again meanwhile, counts until it is elected anew:
- *     a winner may adopt the record with or without it
- * @param standbys one row per incarnation; a member of the record without a row counts as gone
+ * @param record the set of the chosen record; empty in asynchronous mode
+ * @param proposed whether a proposed change of the set has no known outcome. After a re-election
+ *     has interrupted it, this lasts until the leader has won, because a winner may adopt either
+ *     record
+ * @param standbys one entry per incarnation; a member without one is unavailable
  * @param unchecked members whose WAL may have diverged; no setting may name them
- * @param now monotonic, the clock of {@link Standby#suspectedSince}
+ * @param now monotonic, on the clock of {@link Standby#suspectedSince}
  */
 public record SyncView(
     Incarnation leader,
@@ -48,14 +48,14 @@ public record SyncView(
   }
 
   /**
-   * The primary's own state.
+   * The state of the primary.
    *
-   * @param inUse every setting that some process of it may still go by; empty: not known
-   * @param asked the setting that was asked for last
-   * @param proven the set that all processes go by, and under which all WAL written before is on as
-   *     many members as it says
-   * @param watched whether it would be seen that a set is proven; if not, the setting has to be
-   *     brought again, also where it is in force: another agent brought it, or a promotion
+   * @param inUse every setting that one of its processes may still be using; empty if unknown
+   * @param asked the last requested setting
+   * @param proven the set that all processes use, once all earlier WAL is on as many members as it
+   *     requires
+   * @param watched whether a rollout is tracking that proof. If not, as after an agent restart or a
+   *     promotion, the setting must be applied again even if it is in effect
    */
   public record Postgres(
       Set<SyncSetting> inUse, SyncSetting asked, Optional<SyncSet> proven, boolean watched) {
@@ -67,7 +67,7 @@ public record SyncView(
       return asked.equals(setting) && inUse.equals(Set.of(setting));
     }
 
-    /** Everything that commits are, or are about to be, acknowledged by. */
+    /** The settings in use, and the requested one. */
     Set<SyncSetting> possible() {
       var all = new HashSet<>(inUse);
       all.add(asked);
@@ -78,11 +78,11 @@ public record SyncView(
   /**
    * A standby as the leader sees it.
    *
-   * @param streaming it receives WAL from this primary, and has caught up once
-   * @param confirmed up to where it is known to have done what commits wait for
-   * @param settled its agent has said that these data have this number, and where they end: they
-   *     are not about to get another one
-   * @param suspectedSince when it fell silent or lost its connection; absent: it is well
+   * @param streaming whether it receives WAL from this primary, and has caught up once
+   * @param confirmed its flush position, or its replay position with {@code remote_apply}
+   * @param settled whether its agent has reported this incarnation number and the end of its WAL,
+   *     so that the number is not about to change
+   * @param suspectedSince when it stopped replying or disconnected; empty if it is healthy
    */
   public record Standby(
       Incarnation incarnation,
@@ -100,7 +100,7 @@ public record SyncView(
       return streaming && suspectedSince.isEmpty();
     }
 
-    /** It is suspected, and not for longer than a reconnection may take. */
+    /** Whether it is suspected, but still within the grace period for reconnecting. */
     boolean mayReturn(Duration now, Duration patience) {
       return suspectedSince.filter(it -> now.minus(it).compareTo(patience) < 0).isPresent();
     }
@@ -110,12 +110,14 @@ public record SyncView(
     return record.filter(it -> it.members().contains(incarnation)).isPresent();
   }
 
-  /** How many of the set are there: the leader, and standbys that are well. */
+  /** The number of available members of the set: the leader and the healthy standbys. */
   long present(SyncSet set) {
     return set.members().stream().filter(this::isPresent).count();
   }
 
-  /** 2: it is there; 1: it is not; 0: its node is there with other data. */
+  /**
+   * Returns 2 for an available member, 1 for an unavailable one, and 0 for a replaced incarnation.
+   */
   int worth(Incarnation member) {
     if (isPresent(member)) {
       return 2;

@@ -1,7 +1,6 @@
 /**
- * Which members hold a commit before it is acknowledged, and how that set is changed while commits
- * go on: pure decisions over an immutable view. What they keep true is said at {@link
- * dev.matriarch.protocol.sync.SyncGuarantee}.
+ * Pure rules that choose the synchronous standbys and change them while commits continue. {@link
+ * dev.matriarch.protocol.sync.SyncGuarantee} states their invariant.
  */
 @NullMarked
 package dev.matriarch.protocol.sync;

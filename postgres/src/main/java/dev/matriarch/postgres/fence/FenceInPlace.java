@@ -17,99 +17,100 @@ import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Makes a running standby take the empty setting, which is on disk already, and looks on until
- * nothing can come in any more.
+ * Fences a running standby without a restart. The empty {@code primary_conninfo} and {@code
+ * restore_command} are already on disk; this applies them and waits until no WAL can arrive.
  *
- * <p>A reload alone does not do: while replay is paused or held up, the process that replays does
- * not stop the WAL receiver, which goes on to receive and to confirm. So the receiver is ended
- * here, and the fence holds once there is none <em>and</em> the replaying process waits before it
- * looks for more log: to get there it has read the new setting, or reads it before it asks for
- * another receiver (xlogrecovery.c, WaitForWALToBecomeAvailable). One that has much to replay has
- * read it too once it has gone on from one record to the next (PerformWalRecovery), and is left to
- * its work: to start again would have it replay more.
+ * <p>A reload is not enough. While replay is paused or blocked, the startup process does not stop
+ * the WAL receiver, which keeps receiving and confirming WAL. So the receiver is terminated here.
+ * The fence holds once there is no receiver <em>and</em> the startup process is waiting to retry:
+ * it has then read the new settings, or reads them before it requests another receiver
+ * (xlogrecovery.c, WaitForWALToBecomeAvailable).
+ *
+ * <p>A startup process with a replay backlog has also read them once it has advanced by a record
+ * (PerformWalRecovery). It is left running, since a restart would have more to replay.
  *
  * @param running the postmaster of the standby
  */
 record FenceInPlace(RunningPostmaster running, FenceSessions sessions) {
-  /** More often, and the looks would take the processor from what they wait for. */
+  /** Faster polling would take CPU time from the processes that it waits for. */
   private static final Duration POLL = Duration.ofMillis(2);
 
-  /** On a busy host the empty setting may take long to be in force, and replay its time then. */
+  /** Extends the time limit for a busy host, where the reload and the replay may be slow. */
   private static final int PROOF_FACTOR = 5;
 
   private static final Duration REPLAY_MIN = Duration.ofMillis(50);
 
-  /** Replay gets on if it has done so within this time. */
+  /** Replay is making progress if it has advanced within this time. */
   private static final Duration MOVES_WITHIN = Duration.ofMillis(100);
 
   /**
-   * The end of all that a server holds without any source.
+   * The end of the WAL of a fenced server.
    *
-   * @param position of the last whole record
-   * @param whole whether nothing was received behind it, not even a part of another record
+   * @param position the end of the last complete record
+   * @param whole whether no partial record was received after it
    */
   record End(Position position, boolean whole) {}
 
   /** How an attempt ended. */
   sealed interface Attempt {
-    record Shut(End end) implements Attempt {}
+    record Fenced(End end) implements Attempt {}
 
     /**
      * The server has to be stopped.
      *
-     * @param noted all that it holds; empty: not known, or more may have come in since
+     * @param noted the end of its WAL; empty if unknown, or if more may have arrived since
      */
-    record NotShut(String why, Optional<Position> noted) implements Attempt {}
+    record NeedsStop(String why, Optional<Position> noted) implements Attempt {}
   }
 
   /**
-   * Tries it.
+   * Attempts the fence.
    *
-   * @param limit for the end of replay; a server that hangs is given up after some times as long
+   * @param limit the time for replay to finish; a slow or hung server gets {@link #PROOF_FACTOR}
+   *     times as long
    */
   Attempt run(Duration limit) {
     var began = System.nanoTime();
     var untilNanos = began + limit.toNanos();
-    var patience = limit.multipliedBy(PROOF_FACTOR);
-    var proofUntil = began + patience.toNanos();
+    var timeout = limit.multipliedBy(PROOF_FACTOR);
+    var proofUntil = began + timeout.toNanos();
     try {
-      return attempt(untilNanos, proofUntil, patience);
+      return attempt(untilNanos, proofUntil, timeout);
     } catch (SQLException e) {
-      // One that was kept open may have died with an earlier server; a second error is the
-      // server's.
+      // A cached session may belong to an earlier postmaster, so retry once with new sessions.
       sessions.close();
     }
     try {
-      return attempt(untilNanos, proofUntil, patience);
+      return attempt(untilNanos, proofUntil, timeout);
     } catch (SQLException e) {
       sessions.close();
-      return notShut(Objects.requireNonNullElse(e.getMessage(), e.toString()));
+      return needsStop(Objects.requireNonNullElse(e.getMessage(), e.toString()));
     }
   }
 
-  private Attempt attempt(long untilNanos, long proofUntil, Duration patience) throws SQLException {
-    sessions.open(Duration.ofNanos(proofUntil - System.nanoTime()), patience);
+  private Attempt attempt(long untilNanos, long proofUntil, Duration timeout) throws SQLException {
+    sessions.open(Duration.ofNanos(proofUntil - System.nanoTime()), timeout);
     var before = sessions.state();
     if (!before.inRecovery()) {
-      return notShut("PostgreSQL is running as primary");
+      return needsStop("PostgreSQL is running as primary");
     }
-    // The postmaster tells its children one after the other. The one that asks for receivers need
-    // not be waited for: it is told here as well.
+    // The postmaster signals its children one by one. Signal the startup process directly too,
+    // because it is the one that requests WAL receivers.
     if (!running.process().signal(PosixCalls.SIGHUP)
         || before.startup().filter(it -> it.signal(PosixCalls.SIGHUP)).isEmpty()) {
-      return notShut("PostgreSQL has exited");
+      return needsStop("PostgreSQL has exited");
     }
     while (!sessions.state().sourcesEmpty()) {
       if (System.nanoTime() >= proofUntil) {
-        return notShut("PostgreSQL did not apply the empty primary_conninfo and restore_command");
+        return needsStop("PostgreSQL did not apply the empty primary_conninfo and restore_command");
       }
       pause();
     }
     var replayUntil = Math.max(untilNanos, System.nanoTime() + REPLAY_MIN.toNanos());
-    return awaitShut(before, replayUntil, Math.max(replayUntil, proofUntil));
+    return awaitFenced(before, replayUntil, Math.max(replayUntil, proofUntil));
   }
 
-  private Attempt awaitShut(State before, long replayUntil, long slowUntil) throws SQLException {
+  private Attempt awaitFenced(State before, long replayUntil, long slowUntil) throws SQLException {
     var ended = new HashSet<ProcessId>();
     var woken = Optional.<ProcessId>empty();
     var replay = new Standstill<Optional<Lsn>>(MOVES_WITHIN);
@@ -117,43 +118,43 @@ record FenceInPlace(RunningPostmaster running, FenceSessions sessions) {
       var asleep = woken.flatMap(ProcessId::sleep);
       var state = sessions.state();
       if (!state.inRecovery()) {
-        return notShut("PostgreSQL has been promoted");
+        return needsStop("PostgreSQL has been promoted");
       }
-      var receivers = endReceivers(state, ended);
+      var receivers = terminateReceivers(state, ended);
       if (receivers == 0 && state.startupIsIdle()) {
-        // Whoever has slept since it was woken has looked once more, and has replayed what it
-        // could.
+        // A partial record is never replayed. But a startup process that was woken and is asleep
+        // again has replayed all that it can.
         if (state.allReplayed()
             || (asleep.isPresent() && asleep.equals(woken.flatMap(ProcessId::sleep)))) {
-          return new Attempt.Shut(end(sessions, state));
+          return new Attempt.Fenced(end(sessions, state));
         }
         if (woken.isEmpty()) {
           woken = state.startup().filter(it -> it.signal(PosixCalls.SIGHUP));
         }
       }
       if (receivers > 0 && System.nanoTime() >= slowUntil) {
-        return notShut("the WAL receiver did not exit");
+        return needsStop("the WAL receiver did not exit");
       }
       replay.saw(state.replayed(), System.nanoTime());
       var isLate = System.nanoTime() >= replayUntil;
       if (receivers == 0 && isLate && !state.replayIsHeld() && replay.moves(System.nanoTime())) {
-        var end = noted(before);
+        var end = receivedEnd(before);
         if (end.isPresent()) {
-          return new Attempt.Shut(new End(end.get(), false));
+          return new Attempt.Fenced(new End(end.get(), false));
         }
       }
-      // Paused is paused; a delay or a conflict may be over soon.
-      // Replay that only lacks CPU or disk time gets longer: a restart needs much more of both.
+      // Give up at once on paused replay; a delay or a conflict may end soon. Replay that only
+      // lacks CPU or disk time gets longer, because a restart needs much more of both.
       var givesUp = state.replayIsBlocked() ? isLate : System.nanoTime() >= slowUntil;
       if (receivers == 0 && (state.replayIsPaused() || givesUp)) {
         var why = "WAL replay did not finish; it is waiting for " + waiting(state);
-        return new Attempt.NotShut(why, noted(before));
+        return new Attempt.NeedsStop(why, receivedEnd(before));
       }
       pause();
     }
   }
 
-  /** Does of a fence what changes nothing. */
+  /** Warms up the parts of a fence that have no effect. */
   static void rehearse(RunningPostmaster running) {
     var receivers = ServerProcesses.walReceivers(running.process());
     receivers.forEach(ProcessId::sleep);
@@ -161,50 +162,51 @@ record FenceInPlace(RunningPostmaster running, FenceSessions sessions) {
   }
 
   /**
-   * How many there are. Each is told once, and then is given the time to write down what it has.
+   * Terminates the WAL receivers, and returns how many still exist. Each is signaled only once, and
+   * gets time to flush its WAL.
    */
-  private int endReceivers(State state, Set<ProcessId> told) {
+  private int terminateReceivers(State state, Set<ProcessId> signaled) {
     var receivers = new HashSet<>(ServerProcesses.walReceivers(running.process()));
-    // One without a title yet.
+    // A new receiver may not have set its process title yet.
     state
         .receiver()
         .flatMap(ProcessId::of)
         .filter(
             it -> it.parentPid().filter(parent -> parent == running.process().pid()).isPresent())
         .ifPresent(receivers::add);
-    receivers.stream().filter(told::add).forEach(it -> it.signal(PosixCalls.SIGTERM));
+    receivers.stream().filter(signaled::add).forEach(it -> it.signal(PosixCalls.SIGTERM));
     return receivers.size();
   }
 
   /**
-   * Whether a position tells all: the server counts what was received only on the timeline that it
-   * replays, so more than that was received on a later one.
+   * Whether {@code end} covers all received WAL. IDENTIFY_SYSTEM includes received WAL only on the
+   * timeline being replayed, so anything beyond it is on a later timeline.
    */
-  private static boolean isWhole(Position end, State state) {
+  private static boolean coversReceived(Position end, State state) {
     return state.received().filter(it -> it.compareTo(end.lsn()) > 0).isEmpty();
   }
 
   /**
-   * An end of the log now that no receiver is left, and none can be asked for any more; a part of a
-   * record may be counted. A server that has not streamed since its start may hold any amount that
-   * it has not replayed; one that has, had replayed all else before.
+   * The end of the received WAL once no receiver is left, possibly within a record. It is empty if
+   * the server has not streamed since it started, because any amount of unreplayed WAL may then be
+   * on disk. A server starts streaming only after it has replayed that WAL.
    */
-  private Optional<Position> noted(State before) throws SQLException {
-    // Asked again, as the receiver may have written something before it ended.
+  private Optional<Position> receivedEnd(State before) throws SQLException {
+    // Query again: the receiver may have written more before it exited.
     var now = sessions.state();
     if (now.received().isEmpty()) {
       return Optional.empty();
     }
     var end = sessions.identify();
-    if (isWhole(end, now)) {
+    if (coversReceived(end, now)) {
       return Optional.of(end);
     }
-    // A receiver changes its timeline only when the replaying process tells it to.
+    // A receiver changes its timeline only when the startup process tells it to.
     var received = now.received().get();
     return before.receivedTimeline().map(timeline -> new Position(timeline, received));
   }
 
-  /** The end of what a server without any source holds; empty: it still replays, or is about to. */
+  /** The end of the WAL of a server without a WAL source; empty until replay has finished. */
   static Optional<End> replayed(FenceSessions sessions) throws SQLException {
     var state = sessions.state();
     return state.inRecovery() && state.startupIsIdle() && state.receiver().isEmpty()
@@ -213,8 +215,8 @@ record FenceInPlace(RunningPostmaster running, FenceSessions sessions) {
   }
 
   /**
-   * The end of the last whole record. A part of another may have been received, which nobody
-   * confirmed to a client, and which does not count after a restart either.
+   * The end of the last complete record. A partial record after it contains no acknowledged commit,
+   * and a restart would discard it too.
    */
   private static End end(FenceSessions sessions, State state) throws SQLException {
     var identified = sessions.identify();
@@ -230,7 +232,7 @@ record FenceInPlace(RunningPostmaster running, FenceSessions sessions) {
     LockSupport.parkNanos(POLL.toNanos());
   }
 
-  private static Attempt notShut(String why) {
-    return new Attempt.NotShut(why, Optional.empty());
+  private static Attempt needsStop(String why) {
+    return new Attempt.NeedsStop(why, Optional.empty());
   }
 }

@@ -19,23 +19,23 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 
 /**
- * The two connections by which a fence is watched: a superuser's, and one of the replication
- * protocol, which alone knows the exact position. They are kept open, since logging in takes longer
- * than the fence itself. For one thread at a time.
+ * The two sessions that verify a fence: one as the superuser, and a replication connection, which
+ * alone reports the exact position. They stay open, because a login takes longer than the fence.
+ * Not thread-safe.
  */
 final class FenceSessions implements AutoCloseable {
   private static final Duration STATEMENT_TIMEOUT = Duration.ofSeconds(1);
 
-  /** For each answer of a server until a session is open. */
+  /** The limit for each reply of the server during a login. */
   private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(3);
 
-  /** {@code admin_shutdown}: somebody has terminated the session. */
-  private static final String ENDED_BY_ORDER = "57P01";
+  /** SQLSTATE {@code admin_shutdown}: the session was terminated. */
+  private static final String ADMIN_SHUTDOWN = "57P01";
 
-  /** Looks take less than a millisecond; whoever watches a fence has a few hundred of them. */
+  /** A query takes less than a millisecond, and a whole fence has a few hundred milliseconds. */
   private static final Duration ANSWER_TIMEOUT = Duration.ofMillis(300);
 
-  /** The processes are looked through once: it is asked hundreds of times a second. */
+  /** Scans the process list only once, because it runs hundreds of times a second. */
   private static final String STATE =
       """
       SELECT pg_is_in_recovery(),
@@ -56,15 +56,16 @@ final class FenceSessions implements AutoCloseable {
   private final KeptConnection walSender;
 
   /**
-   * One look at a server.
+   * One sample of the server's recovery state.
    *
-   * @param sourcesEmpty a session sees neither an upstream nor a command for an archive
-   * @param startup the process that replays
-   * @param startupWait the wait event of the process that replays
-   * @param receiver the process number of a WAL receiver that has registered itself
-   * @param received the end of what was streamed since the start
-   * @param receivedTimeline of what the receiver that runs has written
-   * @param streamed how far a receiver that streams has written
+   * @param sourcesEmpty whether the session sees empty {@code primary_conninfo} and {@code
+   *     restore_command}
+   * @param startup the startup process
+   * @param startupWait its wait event
+   * @param receiver the PID of a registered WAL receiver
+   * @param received the end of the WAL streamed since the server started
+   * @param receivedTimeline the timeline of the running receiver
+   * @param streamed the flush position of a receiver that is streaming
    */
   record State(
       boolean inRecovery,
@@ -87,12 +88,12 @@ final class FenceSessions implements AutoCloseable {
             "relation",
             "RestoreCommand");
 
-    /** Replay is at the end of what is on disk, and waits before it looks for more. */
+    /** Whether replay has reached the end of the WAL on disk, and is waiting to retry. */
     boolean startupIsIdle() {
       return startupWait.filter(IDLE::equals).isPresent();
     }
 
-    /** Nothing was streamed that is not replayed. What is left may be half a record. */
+    /** Whether all streamed WAL is replayed. A trailing partial record keeps this false. */
     boolean allReplayed() {
       return received.isEmpty()
           || replayed.filter(it -> it.compareTo(received.get()) >= 0).isPresent();
@@ -102,7 +103,7 @@ final class FenceSessions implements AutoCloseable {
       return startupWait.filter(PAUSED::equals).isPresent();
     }
 
-    /** Replay waits for something that need not come soon: a delay, or an operator. */
+    /** Whether replay is paused or waiting for {@code recovery_min_apply_delay}. */
     boolean replayIsHeld() {
       return startupWait.filter(HELD::contains).isPresent();
     }
@@ -121,35 +122,36 @@ final class FenceSessions implements AutoCloseable {
             () -> replication.get().openReplication(PgConnection.SHORT_JOB, LOGIN_TIMEOUT));
   }
 
-  /** As {@link #open(Duration, Duration)}, for whoever watches a fence and has no time. */
+  /** Like {@link #open(Duration, Duration)}, with the short query timeout of a fence. */
   void open(Duration timeout) throws SQLException {
     open(timeout, ANSWER_TIMEOUT);
   }
 
   /**
-   * Opens what is not open, after an error also what was; both at a time.
+   * Opens the sessions that are not open, concurrently.
    *
-   * @param answers how long any answer may take from now on
-   * @throws KeptConnection.StillOpening if a login takes longer than {@code timeout}, and goes on
+   * @param queryTimeout the network timeout for later queries
+   * @throws KeptConnection.StillOpening if a login exceeds {@code timeout}; it continues in the
+   *     background
    */
-  void open(Duration timeout, Duration answers) throws SQLException {
+  void open(Duration timeout, Duration queryTimeout) throws SQLException {
     var until = System.nanoTime() + timeout.toNanos();
     local.begin();
     walSender.begin();
     for (var connection : List.of(local.await(until), walSender.await(until))) {
-      connection.setNetworkTimeout(Runnable::run, Math.toIntExact(answers.toMillis()));
+      connection.setNetworkTimeout(Runnable::run, Math.toIntExact(queryTimeout.toMillis()));
     }
   }
 
   /**
-   * Opens them, and asks something on each, so that none is found to be dead later. What a session
-   * asks for the first time takes the server up to 20 ms, for which clients would wait.
+   * Opens the sessions and runs their queries once. That detects dead sessions, and saves up to 20
+   * ms for each first execution during a failover.
    */
   void prepare(Duration timeout) throws SQLException {
     try {
       open(timeout);
       var _ = MemberSlots.createOnStandby(local.get(), new TreeSet<>());
-      var _ = state(); // also tells whether that has ended the session
+      var _ = state(); // also detects if that has ended the session
       var _ = identify();
     } catch (KeptConnection.StillOpening e) {
       throw e;
@@ -159,13 +161,13 @@ final class FenceSessions implements AutoCloseable {
     }
   }
 
-  /** The superuser's connection, for a promotion: it is the caller's from now on. */
+  /** Transfers the superuser's connection to the caller, for a promotion. */
   Connection handOver(Duration timeout) throws SQLException {
     var connection = local.await(System.nanoTime() + timeout.toNanos());
     try (var statement = connection.createStatement()) {
-      var patience = PgConnection.LONG_STATEMENT_TIMEOUT.toMillis();
-      statement.execute("SET statement_timeout = " + patience);
-      connection.setNetworkTimeout(Runnable::run, Math.toIntExact(patience));
+      var timeoutMs = PgConnection.LONG_STATEMENT_TIMEOUT.toMillis();
+      statement.execute("SET statement_timeout = " + timeoutMs);
+      connection.setNetworkTimeout(Runnable::run, Math.toIntExact(timeoutMs));
     } catch (SQLException e) {
       close();
       throw e;
@@ -192,7 +194,7 @@ final class FenceSessions implements AutoCloseable {
     }
   }
 
-  /** A NULL reads as 0, which is no process and no timeline. */
+  /** JDBC reads NULL as 0, which is neither a PID nor a timeline. */
   private static Optional<Integer> number(ResultSet row, int column) throws SQLException {
     return Optional.of(row.getInt(column)).filter(it -> it != 0);
   }
@@ -202,12 +204,12 @@ final class FenceSessions implements AutoCloseable {
     try {
       return identifyOnce();
     } catch (SQLException e) {
-      if (!ENDED_BY_ORDER.equals(e.getSQLState())) {
+      if (!ADMIN_SHUTDOWN.equals(e.getSQLState())) {
         throw e;
       }
     }
-    // A new setting of whom commits wait for ends all walsenders (SettingStep). To begin
-    // the whole fence anew for that would take as long again.
+    // SyncSettingStep may terminate this WAL sender when it changes synchronous_standby_names.
+    // Reconnect only this session: repeating the fence would double its duration.
     walSender.close();
     open(ANSWER_TIMEOUT);
     return identifyOnce();

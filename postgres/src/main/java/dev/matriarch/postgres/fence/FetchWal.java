@@ -13,39 +13,39 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * Lets a fenced standby stream from another fenced one, as its cascade, until it holds as much, and
- * fences it again.
+ * Lets a fenced candidate stream missing WAL from another fenced standby, then fences it again.
  *
- * <p>The source is shut off as well, so what comes is exactly what it holds. The upstream is on
- * disk only until the receiver runs by it: a server that starts again meanwhile starts fenced.
+ * <p>The source is fenced too, so its WAL does not grow. The {@code primary_conninfo} stays on disk
+ * only until the receiver is streaming, so a server that restarts after that starts fenced.
  *
  * @param fence of the local server
- * @param limits of the fences before and after
+ * @param limits for the fences before and after
  */
 public record FetchWal(StandbyFence fence, StandbyFence.Limits limits) {
 
-  /** How it ended. */
+  /** The outcome of a fetch. */
   public sealed interface Result {
-    /** It holds at least what was asked for, and is fenced. */
+    /** The server has at least the requested WAL, and is fenced. */
     record Fetched(StandbyFence.Result.Fenced fenced) implements Result {}
 
     /**
-     * It holds less than what was asked for.
+     * The server is not known to have the requested WAL.
      *
-     * @param fence whether it is fenced, and where; it may have got a part
+     * @param fence the outcome of the last fence; part of the WAL may have arrived
      */
     record NotFetched(String why, StandbyFence.Result fence) implements Result {}
   }
 
   /**
-   * Fetches; an interrupt ends the streaming, not the fencing.
+   * Fetches the WAL. An interrupt ends the streaming, but not the fence that follows.
    *
    * @param source the other standby
-   * @param until the end of its log
-   * @param allowed asked all the time: whether it is still to go on
-   * @param standstill after so long without anything new it is given up
+   * @param until the end of its WAL
+   * @param allowed polled continuously; false cancels the fetch
+   * @param stallTimeout the fetch fails after this long without progress
    */
-  public Result run(Conninfo source, Position until, BooleanSupplier allowed, Duration standstill) {
+  public Result run(
+      Conninfo source, Position until, BooleanSupplier allowed, Duration stallTimeout) {
     var before = fence.fence(limits);
     if (!(before instanceof StandbyFence.Result.Fenced fenced)) {
       return new Result.NotFetched("PostgreSQL was not fenced", before);
@@ -53,17 +53,17 @@ public record FetchWal(StandbyFence fence, StandbyFence.Limits limits) {
     if (fenced.position().compareTo(until) >= 0) {
       return new Result.Fetched(fenced);
     }
-    var why = stream(source, until, allowed, standstill);
+    var why = stream(source, until, allowed, stallTimeout);
     var after = fence.fenceAnyway(limits);
-    return after instanceof StandbyFence.Result.Fenced whole
-            && whole.position().compareTo(until) >= 0
-        ? new Result.Fetched(whole)
+    return after instanceof StandbyFence.Result.Fenced refenced
+            && refenced.position().compareTo(until) >= 0
+        ? new Result.Fetched(refenced)
         : new Result.NotFetched(why.orElse("the source has less WAL than expected"), after);
   }
 
-  /** Empty: it has all; else why not. */
+  /** Streams up to {@code until}; returns the reason if that fails. */
   private Optional<String> stream(
-      Conninfo source, Position until, BooleanSupplier allowed, Duration standstill) {
+      Conninfo source, Position until, BooleanSupplier allowed, Duration stallTimeout) {
     if (!allowed.getAsBoolean()) {
       return Optional.of("canceled");
     }
@@ -71,13 +71,13 @@ public record FetchWal(StandbyFence fence, StandbyFence.Limits limits) {
       return Optional.of(reason);
     }
     var onDisk = true;
-    var came = new Standstill<Position>(standstill);
+    var progress = new Standstill<Position>(stallTimeout);
     if (new PgReload(fence.place().dataDir()).run() instanceof Outcome.Failed(var reason)) {
       return Optional.of(reason);
     }
     while (allowed.getAsBoolean() && !Thread.currentThread().isInterrupted()) {
       try {
-        fence.sessions().open(standstill);
+        fence.sessions().open(stallTimeout);
         var state = fence.sessions().state();
         if (onDisk && state.streamed().isPresent()) {
           onDisk = fence.redirect("") instanceof PgConf.Result.NotWritten;
@@ -91,17 +91,17 @@ public record FetchWal(StandbyFence fence, StandbyFence.Limits limits) {
         if (held.compareTo(until) >= 0) {
           return Optional.empty();
         }
-        came.saw(held, System.nanoTime());
+        progress.saw(held, System.nanoTime());
       } catch (SQLException e) {
         fence.sessions().close();
-        if (came.isOver(System.nanoTime())) {
+        if (progress.isOver(System.nanoTime())) {
           return Optional.of(Objects.requireNonNullElse(e.getMessage(), e.toString()));
         }
       }
-      if (came.isOver(System.nanoTime())) {
+      if (progress.isOver(System.nanoTime())) {
         return Optional.of(
             "WAL up to %s has not arrived, and nothing was received for %s"
-                .formatted(until, standstill));
+                .formatted(until, stallTimeout));
       }
       FenceInPlace.pause();
     }

@@ -34,23 +34,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Shuts the local PostgreSQL off from all write-ahead log, and says how much it holds.
+ * Cuts the local PostgreSQL off from all WAL sources, and reports the end of its WAL.
  *
- * <p>Once it has answered {@link Result.Fenced} nothing is received, and so nothing is confirmed to
- * an upstream, until a new upstream is written into the configuration: that releases it. What is on
- * disk is the empty setting, so a server that starts again, for whatever reason, starts fenced. It
- * decides nothing: a primary that runs is stopped.
+ * <p>After {@link Result.Fenced} the server receives and confirms no WAL until a new upstream is
+ * configured. The steps are:
  *
- * <p>A fence is never half done. It runs on a thread that cannot be interrupted; an interrupt of
- * the caller counts before the first change, and then only shortens the wait for the position.
+ * <ol>
+ *   <li>Write empty {@code primary_conninfo} and {@code restore_command}. This comes first, so that
+ *       a server that restarts for any reason starts fenced.
+ *   <li>Try {@link FenceInPlace}.
+ *   <li>If that fails, as it does on a primary, stop the server and start it as a standby.
+ * </ol>
  *
- * <p>For one operation at a time.
+ * <p>A fence is never left half done: it runs on a thread of its own. An interrupt of the caller
+ * cancels it before the first change, and later only shortens the wait for the position.
+ *
+ * <p>Only one operation may use it at a time.
  */
 public final class StandbyFence implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StandbyFence.class);
   private static final Duration CONNECT_TIMEOUT = Duration.ofMillis(500);
 
-  /** Nobody writes to a server that has just started: it is better to wait than to ask anew. */
+  /** A server that has just started serves no writes, so waiting is better than reconnecting. */
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(2);
 
   /** A refused login or query may need corrected settings, which wait for the fence to end. */
@@ -60,10 +65,10 @@ public final class StandbyFence implements AutoCloseable {
   private static final String CANCELLED = "canceled during WAL replay";
 
   /**
-   * The local PostgreSQL.
+   * The files and logins of the local PostgreSQL.
    *
-   * @param superuser how to connect to it; asked at each login, because a reload can change that
-   * @param replication the same with a role that may replicate
+   * @param superuser evaluated at each login, because a reload can change it
+   * @param replication the same for the replication role
    */
   public record Place(
       Path dataDir,
@@ -74,86 +79,85 @@ public final class StandbyFence implements AutoCloseable {
       Supplier<PgConnection> replication) {}
 
   /**
-   * How long each step may take.
+   * The time limits of the steps.
    *
-   * @param inPlace after it the server is stopped
-   * @param stop after it what is left of the server is killed
-   * @param replay after it, counted from the start, the answer is given without a position
+   * @param inPlace for fencing the running server, which is then stopped
+   * @param stop for the shutdown; remaining processes are then killed
+   * @param replay for replay after a start; the result then has no position
    */
   public record Limits(Duration inPlace, Duration stop, Duration replay) {
     public static final Limits DEFAULT =
         new Limits(Duration.ofMillis(200), Duration.ofMillis(500), Duration.ofSeconds(30));
   }
 
-  /** What it took. */
+  /** How the server was fenced. */
   public enum How {
-    /** The server went on running. */
+    /** It kept running. */
     IN_PLACE,
-    /** It was stopped, immediately, and started again. */
+    /** It was stopped in immediate mode and restarted. */
     BY_STOP,
-    /** It did not run, and was started. */
+    /** It was not running, and was started. */
     BY_START
   }
 
-  /** How it ended. */
+  /** The outcome of a fence. */
   public sealed interface Result {
     /**
-     * Nothing comes in any more.
+     * The server receives no more WAL.
      *
-     * @param position the end of all that it holds: nothing later was ever confirmed by it
-     * @param whole whether not even a part of another record was received behind it
-     * @param detail for the log: why it was not done in place, or where the position is from
+     * @param position the end of its WAL; it has confirmed no later commit
+     * @param whole whether no partial record was received after that position
+     * @param detail for the log: why it was not fenced in place, or where the position comes from
      */
     record Fenced(Position position, boolean whole, How how, String detail, Duration took)
         implements Result {}
 
     /**
-     * Nothing comes in any more, but how far the log goes is not known yet: it is still replayed,
-     * the server does not start, or the data are half-made. Fencing again asks again, and disturbs
-     * nothing.
+     * The server receives no more WAL, but its position is unknown: it is still replaying, does not
+     * start, or has incomplete data. Fencing again only repeats the attempt to read the position.
      */
     record WithoutPosition(String why, Duration took) implements Result {}
 
-    /** It may still receive log: it was left as it was, or it cannot be stopped. */
+    /** The server may still receive WAL: it was left unchanged, or could not be stopped. */
     record NotFenced(String why) implements Result {}
   }
 
   /**
-   * A server that has had no source since its start.
+   * A server that has had no WAL source since it started.
    *
-   * @param configuration the very file that says so; each writer makes a new one
-   * @param noted the end of its log, known from before the start
-   * @param why it had to be started
+   * @param configuration the identity of its configuration file, which changes with every write
+   * @param noted the end of its WAL, if known from before the start
+   * @param why why it had to be started
    */
   private record Isolated(
       ProcessId postmaster, Object configuration, How how, Optional<Position> noted, String why) {}
 
   private final Place place;
   private final Supplier<PgStart> start;
-  private final Consumer<Guardian> watching;
+  private final Consumer<Guardian> onGuardian;
   private final PgConf conf;
   private final FenceSessions sessions;
   private @Nullable Isolated isolated;
-  private boolean rehearsed;
+  private boolean warmedUp;
 
   /**
-   * Touches nothing yet.
+   * Creates the fence without accessing the server.
    *
-   * @param start asked for when the server has to be started
-   * @param watching gets the guardian of a server as soon as it is being started
+   * @param start evaluated when the server has to be started
+   * @param onGuardian receives the guardian as soon as a server is starting
    */
-  public StandbyFence(Place place, Supplier<PgStart> start, Consumer<Guardian> watching) {
+  public StandbyFence(Place place, Supplier<PgStart> start, Consumer<Guardian> onGuardian) {
     this.place = place;
     this.start = start;
-    this.watching = watching;
+    this.onGuardian = onGuardian;
     this.conf = place.conf;
     this.sessions = new FenceSessions(place.superuser, place.replication);
   }
 
   /**
-   * Opens the connections that a fence needs, so that it does not spend its time on logging in. To
-   * be called now and then while the standby streams. One of them takes one of its {@code
-   * max_wal_senders}; whoever promotes the server closes them.
+   * Opens the fence's sessions in advance, so that a failover does not wait for logins. Call it
+   * periodically while the standby streams. One session counts toward {@code max_wal_senders}; a
+   * promotion closes both.
    *
    * @return whether they are open
    */
@@ -162,7 +166,7 @@ public final class StandbyFence implements AutoCloseable {
       prepareOnce();
       return true;
     } catch (SQLException e) {
-      // Those that were open may have died with an earlier server.
+      // The cached sessions may belong to an earlier postmaster. Retry once.
     }
     try {
       prepareOnce();
@@ -174,28 +178,28 @@ public final class StandbyFence implements AutoCloseable {
 
   private void prepareOnce() throws SQLException {
     sessions.prepare(CONNECT_TIMEOUT);
-    rehearse();
+    warmUp();
   }
 
-  /** Once: what has never run takes as long as the fence itself, and nobody leads meanwhile. */
-  private void rehearse() {
-    if (!rehearsed) {
-      rehearsed = true;
+  /** Warms up the code once. Its first run would otherwise double the duration of a fence. */
+  private void warmUp() {
+    if (!warmedUp) {
+      warmedUp = true;
       RunningPostmaster.find(place.dataDir).ifPresent(it -> FenceInPlace.rehearse(it));
     }
   }
 
   /**
-   * Gives up the superuser's connection for a promotion: on a host that is busy, logging in anew
-   * would take longer than the promotion.
+   * Transfers the superuser's connection for a promotion. On a busy host a new login would take
+   * longer than the promotion.
    *
-   * @return whoever takes it closes it; empty if there is none
+   * @return the connection, which the caller must close; empty if there is none
    */
   public Optional<Connection> handOver() {
     try {
       return Optional.of(sessions.handOver(CONNECT_TIMEOUT));
     } catch (SQLException e) {
-      // One that was kept open may have died with an earlier server.
+      // The cached session may belong to an earlier postmaster. Retry once.
     }
     try {
       return Optional.of(sessions.handOver(CONNECT_TIMEOUT));
@@ -204,14 +208,14 @@ public final class StandbyFence implements AutoCloseable {
     }
   }
 
-  /** Fences, whatever the server is at; see {@link Result}. */
+  /** Fences the server, whatever its state. */
   public Result fence(Limits limits) {
     return Thread.currentThread().isInterrupted()
         ? new Result.NotFenced("canceled before anything was changed")
         : fenceAnyway(limits);
   }
 
-  /** As {@link #fence}, but an interrupt from before does not call it off. */
+  /** Like {@link #fence}, but a pending interrupt does not cancel it. */
   Result fenceAnyway(Limits limits) {
     var began = System.nanoTime();
     var cancelled = new AtomicBoolean();
@@ -267,9 +271,9 @@ public final class StandbyFence implements AutoCloseable {
     }
     var attempt = new FenceInPlace(running.get(), sessions).run(limits.inPlace);
     return switch (attempt) {
-      case Attempt.Shut(var end) ->
+      case Attempt.Fenced(var end) ->
           rebuilding ? noData(began) : fenced(end, How.IN_PLACE, "", began);
-      case Attempt.NotShut(var why, var noted) -> {
+      case Attempt.NeedsStop(var why, var noted) -> {
         LOG.warn("stopping PostgreSQL, because it could not be fenced while running: {}", why);
         sessions.close();
         var stop = new PgStop(place.dataDir, PgStop.Mode.IMMEDIATE, limits.stop).run();
@@ -284,10 +288,11 @@ public final class StandbyFence implements AutoCloseable {
   }
 
   /**
-   * A half-made copy is shut off like any other server, but it is not started, and holds nothing.
+   * The result during an unfinished rebuild: the data is fenced, but is not started and has no
+   * position.
    */
   private Result noData(long began) {
-    return without("no data: " + place.mark.describe(), began);
+    return withoutPosition("no data: " + place.mark.describe(), began);
   }
 
   private Result started(
@@ -298,28 +303,28 @@ public final class StandbyFence implements AutoCloseable {
       long began,
       AtomicBoolean cancelled) {
     if (place.numbers.clear() instanceof Outcome.Failed(var reason)) {
-      return without(reason, began);
+      return withoutPosition(reason, began);
     }
     var starting = start.get();
     return switch (starting.asStandby()) {
       case Guardian.Start.NotStarted(var reason) ->
           RunningPostmaster.find(place.dataDir).isPresent()
               ? new Result.NotFenced("PostgreSQL was started outside the agent: " + reason)
-              : without(reason, began);
+              : withoutPosition(reason, began);
       case Guardian.Start.Watching(var guardian) -> {
-        watching.accept(guardian);
+        onGuardian.accept(guardian);
         var started = new Isolated(guardian.postmaster(), configuration(), how, noted, why);
         isolated = started;
         var until = System.nanoTime() + limits.replay.toNanos();
         var ready = starting.awaitReady(guardian, READY_SLICE);
         while (ready instanceof PgStart.Readiness.NotYet(var reason)) {
           if (cancelled.get() || System.nanoTime() >= until) {
-            yield without(cancelled.get() ? CANCELLED : reason, began);
+            yield withoutPosition(cancelled.get() ? CANCELLED : reason, began);
           }
           ready = starting.awaitReady(guardian, READY_SLICE);
         }
         yield ready instanceof PgStart.Readiness.Ended(var reason)
-            ? without(reason, began)
+            ? withoutPosition(reason, began)
             : awaitPosition(started, limits, began, cancelled);
       }
     };
@@ -339,7 +344,7 @@ public final class StandbyFence implements AutoCloseable {
         var state = sessions.state();
         why = "WAL replay is waiting for " + FenceInPlace.waiting(state);
         if (state.replayIsHeld()) {
-          return held(server, why, began);
+          return withEarlierPosition(server, why, began);
         }
       } catch (KeptConnection.StillOpening e) {
         why = "the host is overloaded: " + e.getMessage();
@@ -351,10 +356,12 @@ public final class StandbyFence implements AutoCloseable {
         }
       }
       if (cancelled.get() || System.nanoTime() >= until) {
-        return cancelled.get() ? without(CANCELLED, began) : held(server, why, began);
+        return cancelled.get()
+            ? withoutPosition(CANCELLED, began)
+            : withEarlierPosition(server, why, began);
       }
       if (!server.postmaster.alive()) {
-        return without("PostgreSQL exited during WAL replay", began);
+        return withoutPosition("PostgreSQL exited during WAL replay", began);
       }
       FenceInPlace.pause();
     }
@@ -365,10 +372,12 @@ public final class StandbyFence implements AutoCloseable {
     return !Objects.requireNonNullElse(failure.getSQLState(), "08").matches("(08|57).*");
   }
 
-  /** Replay may take as long as somebody configured it to; what was noted is as good. */
-  private Result held(Isolated server, String why, long began) {
+  /**
+   * Falls back on the position from before the restart, since replay may be delayed indefinitely.
+   */
+  private Result withEarlierPosition(Isolated server, String why, long began) {
     if (server.noted.isEmpty()) {
-      return without("%s; %s".formatted(server.why, why), began);
+      return withoutPosition("%s; %s".formatted(server.why, why), began);
     }
     Stream<Position> ends;
     try {
@@ -389,7 +398,7 @@ public final class StandbyFence implements AutoCloseable {
     return new Result.Fenced(end.position(), end.whole(), how, detail, since(began));
   }
 
-  private static Result without(String why, long began) {
+  private static Result withoutPosition(String why, long began) {
     return new Result.WithoutPosition(why, since(began));
   }
 
@@ -401,7 +410,7 @@ public final class StandbyFence implements AutoCloseable {
     try {
       return Files.readAttributes(conf.place().main(), "unix:ino,ctime");
     } catch (IOException e) {
-      // Equal to no other, so nothing is concluded from it.
+      // Equal to nothing else, so the file is treated as changed.
       return new Object();
     }
   }
@@ -414,7 +423,7 @@ public final class StandbyFence implements AutoCloseable {
     return place;
   }
 
-  /** Writes another source; in force with the next reload. Empty: none, as a fence has it. */
+  /** Writes {@code primary_conninfo} for the next reload. The empty string is the fenced state. */
   PgConf.Result redirect(String conninfo) {
     if (!conninfo.isEmpty()) {
       isolated = null;

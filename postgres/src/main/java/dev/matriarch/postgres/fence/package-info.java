@@ -1,4 +1,4 @@
-/** Stops the WAL flow of a standby. */
+/** Fences PostgreSQL before a vote in synchronous mode, so that it confirms no further commits. */
 @NullMarked
 package dev.matriarch.postgres.fence;
 

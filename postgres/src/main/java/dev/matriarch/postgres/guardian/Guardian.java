@@ -26,48 +26,48 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The agent's hand on the guardian process, which is the parent of the postmaster and stops it
- * before the lease ends, also when the agent is dead or frozen.
+ * A handle to the guardian: the postmaster's parent process, which stops PostgreSQL before the
+ * lease expires even if the agent is dead or frozen.
  *
- * <p>Deadlines are points in time of {@link HostClock}, never remaining times: a pause between
- * working one out and its arrival cannot prolong a lease. The guardian is told them by its own
- * {@link GuardianClock}, whatever its version. Telling never blocks. When the guardian itself dies
- * PostgreSQL goes on unwatched: {@link #hasEnded} says so at once; one that is stopped or starved
- * leaves its pipe unread, which {@link #isDeaf} says. {@link #adopt} puts a new one in place of
- * either.
+ * <p>Deadlines are absolute times of {@link HostClock}, never durations, so a delay in delivering
+ * one cannot extend a lease. They are converted to the {@link GuardianClock} and written to a pipe,
+ * which never blocks.
  *
- * <p>The guardian may be of another version than the agent, since it lives as long as its
- * PostgreSQL. The meaning of a line never changes, and a line that is unknown is ignored.
+ * <p>If the guardian fails, PostgreSQL keeps running unguarded. {@link #hasEnded} detects an exit,
+ * and {@link #isDeaf} a stopped or starved guardian. {@link #adopt} replaces either.
+ *
+ * <p>A guardian lives as long as its PostgreSQL, so its version may differ from the agent's. The
+ * meaning of a command therefore never changes, and unknown commands are ignored.
  */
 public final class Guardian implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Guardian.class);
   private static final Duration START_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(3);
-  // Killed is enough: it does nothing any more, even where the kernel cannot take it away yet.
+  // A short wait is enough: after SIGKILL a process does nothing, even if it has not exited yet.
   private static final Duration END_TIMEOUT = Duration.ofMillis(200);
   private static final Duration LOG_TIMEOUT = Duration.ofSeconds(1);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
-  // The guardian takes times farther ahead for a mistake in the unit.
-  private static final Duration FARTHEST = Duration.ofDays(1);
+  // The guardian treats a later deadline as a mistake in the unit.
+  private static final Duration DEADLINE_AHEAD_MAX = Duration.ofDays(1);
   private static final String NAME = "guardian";
   private static final String PID_FILE = "guardian.pid";
   private static final String PIPE = "guardian.fifo";
 
-  /** What became of a line for the guardian. */
+  /** The outcome of sending a command to the guardian. */
   public enum Told {
-    /** It is in the pipe. */
+    /** The command is in the pipe. */
     DELIVERED,
-    /** The time is over already; nothing was written. */
+    /** The deadline has already passed; nothing was written. */
     PAST,
-    /** Nobody knows what the guardian's clock will show then; it keeps its last deadline. */
+    /** The deadline cannot be converted to the guardian's clock; the previous one still applies. */
     UNRELATED,
-    /** The pipe is full: the guardian does not read, it is stopped or starved. */
+    /** The pipe is full, because the guardian is stopped or starved. */
     STUCK,
-    /** The guardian has ended. */
+    /** The guardian has exited. */
     GONE
   }
 
-  /** How putting a guardian in place ended. */
+  /** The outcome of starting a guardian. */
   public sealed interface Start {
     record Watching(Guardian guardian) implements Start {}
 
@@ -75,15 +75,18 @@ public final class Guardian implements AutoCloseable {
     record NotStarted(String reason) implements Start {}
   }
 
-  /** The first protocol that knows the watchdog device. */
+  /** The first protocol version that supports the watchdog device. */
   private static final int WITH_WATCHDOG = 2;
 
-  private record Pair(ProcessId guardian, ProcessId postmaster, int protocol) {}
+  private record Processes(ProcessId guardian, ProcessId postmaster, int protocol) {}
 
-  /** How things stand when it is started, or found: what its logs hold is of others. */
-  private record Beginning(GuardianClock clock, LogPlace log, LogPlace serverLog) {
-    static Beginning in(Path controlDir) {
-      return new Beginning(
+  /**
+   * The clock offset and the ends of the logs when a guardian is started or found. Earlier output
+   * is ignored.
+   */
+  private record Baseline(GuardianClock clock, LogPlace log, LogPlace serverLog) {
+    static Baseline in(Path controlDir) {
+      return new Baseline(
           GuardianClock.measure(),
           LogPlace.endOf(controlDir.resolve(GuardianHome.LOG)),
           LogPlace.endOf(controlDir.resolve(GuardianHome.SERVER_LOG)));
@@ -96,7 +99,7 @@ public final class Guardian implements AutoCloseable {
       return output.map(it -> ServerLog.cause(it, false).orElse("see " + serverLog.log()));
     }
 
-    /** Of one that has ended at once, or its PostgreSQL has. */
+    /** The output of a guardian that exited during startup, and of its PostgreSQL. */
     String lastWords() {
       return Stream.concat(log.read().stream(), serverFailure().stream())
           .reduce((guardian, server) -> guardian + "\n" + server)
@@ -109,24 +112,24 @@ public final class Guardian implements AutoCloseable {
   private final CompletableFuture<ProcessId> postmasterExit;
   private final CompletableFuture<ProcessId> exit;
   private final int protocol;
-  private final Beginning beginning;
+  private final Baseline baseline;
   private final int fd;
-  private final PipeBacklog attention = new PipeBacklog();
+  private final PipeBacklog backlog = new PipeBacklog();
   private boolean closed;
 
-  private Guardian(Pair pair, Beginning beginning, int fd) {
-    this.process = pair.guardian;
-    this.postmaster = pair.postmaster;
-    this.protocol = pair.protocol;
-    this.beginning = beginning;
+  private Guardian(Processes processes, Baseline baseline, int fd) {
+    this.process = processes.guardian;
+    this.postmaster = processes.postmaster;
+    this.protocol = processes.protocol;
+    this.baseline = baseline;
     this.fd = fd;
-    this.exit = ProcessExit.watch(pair.guardian);
-    // It looks after its postmaster now and then, or when it is spoken to. Who starts the next one
-    // waits for it to leave, so it is told before anybody hears of the end.
+    this.exit = ProcessExit.watch(processes.guardian);
+    // The guardian checks its postmaster periodically and on each command. The next start waits for
+    // it to exit, so wake it before reporting the postmaster's exit.
     this.postmasterExit =
-        ProcessExit.watch(pair.postmaster)
+        ProcessExit.watch(processes.postmaster)
             .thenApply(it -> {
-              var _ = tellIfOpen("ping");
+              var _ = sendIfOpen("ping");
               return it;
             });
   }
@@ -137,7 +140,7 @@ public final class Guardian implements AutoCloseable {
     arguments.add("--");
     arguments.addAll(launch.command());
     return find(launch.home().controlDir())
-        .filter(old -> !isLeaving(old))
+        .filter(old -> !exitsWithPostmaster(old))
         .<Start>map(old ->
             new Start.NotStarted(
                 "the guardian (process %d) is still supervising the postmaster (process %d)"
@@ -151,83 +154,84 @@ public final class Guardian implements AutoCloseable {
   }
 
   /**
-   * Puts a guardian over a postmaster that runs without one. A guardian that is in place but does
-   * not listen any more is ended first: it would go on by an old deadline.
+   * Starts a guardian for a running postmaster. An existing guardian is killed first, because it
+   * would enforce an outdated deadline.
    *
-   * @param deadlineBootMillis needed when the postmaster runs as a primary
+   * @param deadlineBootMillis required if the postmaster is running as a primary
    */
   public static Start adopt(
       GuardianHome home, ProcessId postmaster, Optional<Long> deadlineBootMillis) {
-    living(home.controlDir()).map(Pair::guardian).ifPresent(Guardian::end);
-    // One whose control directory was lost is still the parent.
+    findRunning(home.controlDir()).map(Processes::guardian).ifPresent(Guardian::kill);
+    // A guardian whose control directory was lost can still be found as the parent process.
     postmaster
         .parentPid()
         .filter(parent -> ProcessId.nameOf(parent).filter(NAME::equals).isPresent())
         .flatMap(ProcessId::of)
-        .ifPresent(Guardian::end);
+        .ifPresent(Guardian::kill);
     var arguments =
         List.of(
             "--adopt", Integer.toString(postmaster.pid()), Long.toString(postmaster.startTicks()));
     return run(home, deadlineBootMillis, arguments, System.getenv());
   }
 
-  /** Takes over the pipe of the living guardian that an earlier agent has left behind. */
+  /** Connects to a running guardian, such as one that an earlier agent started. */
   public static Optional<Guardian> find(Path controlDir) {
-    return living(controlDir).flatMap(pair -> connect(controlDir, pair, Beginning.in(controlDir)));
+    return findRunning(controlDir)
+        .flatMap(processes -> connect(controlDir, processes, Baseline.in(controlDir)));
   }
 
   /**
-   * Says when the lease ends. The newest time counts, be it later or earlier.
+   * Sends the end of the lease. It replaces the previous deadline, even if it is earlier.
    *
-   * @throws IllegalArgumentException if it is more than a day ahead, which is a wrong unit
+   * @throws IllegalArgumentException if it is more than a day ahead, which indicates a wrong unit
    */
   public Told setDeadline(long bootMillis) {
     var now = HostClock.bootMillis();
-    if (bootMillis > now + FARTHEST.toMillis()) {
+    if (bootMillis > now + DEADLINE_AHEAD_MAX.toMillis()) {
       throw new IllegalArgumentException(
           "a deadline at %d ms, now is %d ms: more than a day ahead".formatted(bootMillis, now));
     }
-    return switch (beginning.clock) {
+    return switch (baseline.clock) {
       case GuardianClock.Unrelated _ -> Told.UNRELATED;
       case GuardianClock.Related _ when bootMillis <= now -> Told.PAST;
-      case GuardianClock.Related related -> tell("deadline " + related.show(bootMillis));
+      case GuardianClock.Related related -> send("deadline " + related.show(bootMillis));
     };
   }
 
-  /** How its clock and the host's were related when this hand was laid on it. */
+  /** The guardian's clock, as measured when this handle was created. */
   public GuardianClock clock() {
-    return beginning.clock;
+    return baseline.clock;
   }
 
-  /** Says that there is no lease to watch: a standby, or the operator has paused the cluster. */
+  /** Removes the deadline, for a standby or a paused cluster. */
   public Told clearDeadline() {
-    return tell("none");
+    return send("none");
   }
 
-  /** Only finds out whether the guardian is there. */
+  /** Sends a command without effect, to check that the guardian is running. */
   public Told ping() {
-    return tell("ping");
+    return send("ping");
   }
 
   /**
-   * Names the watchdog device that the guardian holds as long as it has a deadline.
+   * Tells the guardian to keep the watchdog device open while it has a deadline.
    *
-   * @param firesAfter the last write
-   * @param later than the deadline by so much it may fire; it is written to only so long
-   * @see #knowsWatchdog
+   * @param firesAfter the device's timeout, counted from the last keepalive
+   * @param later how long after the deadline the device may fire; keepalives stop in time for
+   *     that @see #knowsWatchdog
    */
   Told holdWatchdog(Path device, Duration firesAfter, Duration later) {
-    return tellIfOpen(
+    return sendIfOpen(
         "watchdog %d %d %s"
             .formatted(firesAfter.toMillis(), later.toMillis(), device.toAbsolutePath()));
   }
 
-  /** Lets go of the device. */
+  /** Tells the guardian to close the watchdog device. */
   Told releaseWatchdog() {
-    return tellIfOpen("watchdog off");
+    return sendIfOpen("watchdog off");
   }
 
-  /** Whether this guardian is of a version that can hold a device. */
+  /** Whether this guardian's version supports the watchdog device. */
   boolean knowsWatchdog() {
     return protocol >= WITH_WATCHDOG;
   }
@@ -252,14 +256,19 @@ public final class Guardian implements AutoCloseable {
     return process.alive();
   }
 
-  /** As {@link #alive}, without a look into /proc: the kernel says when it ends. */
+  /**
+   * Whether the kernel has reported the guardian's exit. Unlike {@link #alive}, it does not read
+   * /proc.
+   */
   public boolean hasEnded() {
     return exit.isDone();
   }
 
-  /** Whether it has left its pipe unread for so long that it is stopped, or starved. */
+  /**
+   * Whether the guardian has left its pipe unread for so long that it must be stopped or starved.
+   */
   public synchronized boolean isDeaf() {
-    return !closed && attention.isLostAt(PosixCalls.unread(fd), HostClock.now());
+    return !closed && backlog.isLostAt(PosixCalls.unread(fd), HostClock.now());
   }
 
   public ProcessId process() {
@@ -277,11 +286,11 @@ public final class Guardian implements AutoCloseable {
 
   /** Why a PostgreSQL that was started with this guardian has exited, without secrets. */
   public String lastWords() {
-    var _ = awaitEnd(process, LOG_TIMEOUT); // all is in the log then
-    return beginning.serverFailure().orElse(PgCommand.SILENT);
+    var _ = awaitEnd(process, LOG_TIMEOUT); // the log is then complete
+    return baseline.serverFailure().orElse(PgCommand.SILENT);
   }
 
-  /** Lets go of the pipe; the guardian goes on. */
+  /** Closes the pipe. The guardian keeps running. */
   @Override
   public synchronized void close() {
     if (!closed) {
@@ -290,19 +299,19 @@ public final class Guardian implements AutoCloseable {
     }
   }
 
-  /** For another thread than the one that lets go. */
-  private synchronized Told tellIfOpen(String line) {
-    return closed ? Told.GONE : tell(line);
+  /** Sends a command from a thread that may race with {@link #close}. */
+  private synchronized Told sendIfOpen(String line) {
+    return closed ? Told.GONE : send(line);
   }
 
-  private synchronized Told tell(String line) {
+  private synchronized Told send(String line) {
     if (closed) {
       throw new IllegalStateException("the connection to the guardian is closed");
     }
     // Shorter than PIPE_BUF, so it is written as a whole or not at all.
     var result = PosixCalls.write(fd, line + "\n");
     if (result > 0) {
-      attention.spoken(HostClock.now());
+      backlog.spoken(HostClock.now());
       return Told.DELIVERED;
     }
     if (result == -PosixCalls.EAGAIN) {
@@ -319,12 +328,12 @@ public final class Guardian implements AutoCloseable {
       Optional<Long> deadline,
       List<String> arguments,
       Map<String, String> environment) {
-    var unfit = home.prepare();
-    if (unfit.isPresent()) {
-      return new Start.NotStarted(unfit.get());
+    var problem = home.prepare();
+    if (problem.isPresent()) {
+      return new Start.NotStarted(problem.get());
     }
-    var beginning = Beginning.in(home.controlDir());
-    if (deadline.isPresent() && beginning.clock instanceof GuardianClock.Unrelated(var reason)) {
+    var baseline = Baseline.in(home.controlDir());
+    if (deadline.isPresent() && baseline.clock instanceof GuardianClock.Unrelated(var reason)) {
       return new Start.NotStarted(reason);
     }
     var argv =
@@ -337,7 +346,7 @@ public final class Guardian implements AutoCloseable {
                 home.controlDir().toString(),
                 "--data",
                 home.dataDir().toString()));
-    if (deadline.isPresent() && beginning.clock instanceof GuardianClock.Related related) {
+    if (deadline.isPresent() && baseline.clock instanceof GuardianClock.Related related) {
       argv.addAll(List.of("--deadline", Long.toString(related.show(deadline.get()))));
     }
     argv.addAll(arguments);
@@ -353,36 +362,39 @@ public final class Guardian implements AutoCloseable {
       for (var old : List.of(PID_FILE, PIPE)) {
         Files.deleteIfExists(home.controlDir().resolve(old));
       }
-      return awaitStart(home.controlDir(), beginning, Priority.startWithout(builder));
+      return awaitStart(home.controlDir(), baseline, Priority.startWithout(builder));
     } catch (IOException e) {
       return new Start.NotStarted("could not start the guardian: " + e.getMessage());
     }
   }
 
-  /** Not interruptible: this takes milliseconds, and half a start would be a server unwatched. */
-  private static Start awaitStart(Path controlDir, Beginning beginning, Process started) {
+  /**
+   * Not interruptible: it takes milliseconds, and an abandoned start could leave a server
+   * unguarded.
+   */
+  private static Start awaitStart(Path controlDir, Baseline baseline, Process started) {
     var until = System.nanoTime() + START_TIMEOUT.toNanos();
     while (System.nanoTime() < until) {
-      var pair = living(controlDir).filter(p -> p.guardian.pid() == started.pid());
-      var guardian = pair.flatMap(p -> connect(controlDir, p, beginning));
+      var processes = findRunning(controlDir).filter(p -> p.guardian.pid() == started.pid());
+      var guardian = processes.flatMap(p -> connect(controlDir, p, baseline));
       if (guardian.isPresent()) {
         return new Start.Watching(guardian.get());
       }
       if (!started.isAlive()) {
         return new Start.NotStarted(
             "the guardian exited with status %d: %s"
-                .formatted(started.exitValue(), beginning.lastWords()));
+                .formatted(started.exitValue(), baseline.lastWords()));
       }
       LockSupport.parkNanos(POLL_NANOS);
     }
-    // A postmaster that it may have started is not left behind unwatched.
+    // Do not leave an unguarded postmaster behind.
     started.descendants().forEach(ProcessHandle::destroyForcibly);
     started.destroyForcibly();
     return new Start.NotStarted("the guardian did not start within " + START_TIMEOUT);
   }
 
-  /** One whose postmaster has ended goes by itself; it is given the time. */
-  private static boolean isLeaving(Guardian old) {
+  /** Waits for a guardian whose postmaster has exited to exit too, and returns whether it did. */
+  private static boolean exitsWithPostmaster(Guardian old) {
     old.close();
     return !old.postmaster.alive() && awaitEnd(old.process, LEAVE_TIMEOUT);
   }
@@ -395,25 +407,26 @@ public final class Guardian implements AutoCloseable {
     return !process.alive();
   }
 
-  private static void end(ProcessId guardian) {
+  private static void kill(ProcessId guardian) {
     guardian.signal(PosixCalls.SIGKILL);
     var _ = awaitEnd(guardian, END_TIMEOUT);
   }
 
-  private static Optional<Guardian> connect(Path controlDir, Pair pair, Beginning beginning) {
+  private static Optional<Guardian> connect(
+      Path controlDir, Processes processes, Baseline baseline) {
     var fd = PosixCalls.openForWriting(controlDir.resolve(PIPE).toString());
-    return fd < 0 ? Optional.empty() : Optional.of(new Guardian(pair, beginning, fd));
+    return fd < 0 ? Optional.empty() : Optional.of(new Guardian(processes, baseline, fd));
   }
 
-  private static Optional<Pair> living(Path controlDir) {
+  private static Optional<Processes> findRunning(Path controlDir) {
     try {
       var words = Files.readString(controlDir.resolve(PID_FILE)).strip().split(" ", -1);
-      var pair =
-          new Pair(
+      var processes =
+          new Processes(
               new ProcessId(Integer.parseInt(words[0]), Long.parseLong(words[1])),
               new ProcessId(Integer.parseInt(words[2]), Long.parseLong(words[3])),
               words.length > 4 ? Integer.parseInt(words[4]) : 1);
-      return Optional.of(pair).filter(p -> p.guardian.alive());
+      return Optional.of(processes).filter(p -> p.guardian.alive());
     } catch (IOException | NumberFormatException | ArrayIndexOutOfBoundsException e) {
       return Optional.empty();
     }

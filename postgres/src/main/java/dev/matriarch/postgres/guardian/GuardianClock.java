@@ -12,33 +12,30 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 
 /**
- * The clock by which the guardian ends a lease, {@code /proc/uptime}, as seen from {@link
- * HostClock}.
+ * The relation between the guardian's clock, {@code /proc/uptime}, and {@link HostClock}.
  *
- * <p>On a host the two are one. In a container lxcfs puts a file of its own there, which tells the
- * container's age. What lies between them is constant then, and a deadline is told to the guardian
- * by its own clock. Reading that file may take as long as lxcfs hangs.
+ * <p>On a plain host they are the same clock. In a container, lxcfs replaces the file with one that
+ * shows the container's age. The offset is then constant, and deadlines are converted by it.
+ * Reading the file blocks if lxcfs hangs.
  */
 public sealed interface GuardianClock {
   /**
-   * Both clocks run alike.
+   * The clocks have a constant offset.
    *
-   * @param behindMillis what the guardian's clock shows less than the host's
+   * @param behindMillis how far the guardian's clock is behind the host's
    */
   record Related(long behindMillis) implements GuardianClock {
-    /** A point in time of the host's clock, as the guardian's clock shows it. */
+    /** Converts a time of the host's clock to the guardian's. */
     public long show(long bootMillis) {
       return bootMillis - behindMillis;
     }
   }
 
-  /** No deadline can be told; {@code reason} has what to do. */
+  /** Deadlines cannot be converted; {@code reason} includes the remedy. */
   record Unrelated(String reason) implements GuardianClock {}
 
   /**
-   * One look at the guardian's clock.
-   *
-   * @param before the host's clock before the look, and {@code after} after it
+   * One reading of the guardian's clock, between two readings of the host's clock, in milliseconds.
    */
   record Reading(long before, long shown, long after) {
     private static final Path FILE = Path.of("/proc/uptime");
@@ -60,16 +57,19 @@ public sealed interface GuardianClock {
     }
   }
 
-  /** The file has hundredths of a second. */
+  /** The resolution of the file in milliseconds. */
   long STEP = 10;
 
   int READINGS = 20;
   Duration BETWEEN_READINGS = Duration.ofMillis(5);
 
-  /** A clock that moves in whole seconds, or jumps, strays by more than this in all readings. */
+  /**
+   * The tolerated variation of the offset in milliseconds. It rejects a clock that jumps or counts
+   * whole seconds.
+   */
   long STRAYING_MAX = 50;
 
-  /** Takes a tenth of a second where the clocks differ. */
+  /** Measures the offset. This takes 100 ms if the clocks differ. */
   static GuardianClock measure() {
     try {
       if (Reading.now().isOfTheHost()) {
@@ -86,10 +86,7 @@ public sealed interface GuardianClock {
     }
   }
 
-  /**
-   * Finds the difference. A pause in the middle of a reading makes the clock look farther behind
-   * than it is, so the nearest one counts.
-   */
+  /** Computes the offset. A pause during a reading inflates it, so the smallest value is used. */
   static GuardianClock relate(List<Reading> readings) {
     var behind = readings.stream().mapToLong(it -> it.after - it.shown).min().orElseThrow();
     var farthest = readings.stream().mapToLong(it -> it.before - it.shown).max().orElseThrow();
@@ -106,7 +103,7 @@ public sealed interface GuardianClock {
             .formatted(why));
   }
 
-  /** Why this node must not lead; empty where deadlines can be told. */
+  /** Why this node must not be the leader; empty if deadlines can be converted. */
   default Optional<String> obstacle() {
     return this instanceof Unrelated(var reason) ? Optional.of(reason) : Optional.empty();
   }

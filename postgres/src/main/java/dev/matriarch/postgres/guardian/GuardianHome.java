@@ -11,12 +11,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Where a guardian lives.
+ * The paths of a guardian.
  *
- * @param program the guardian's script
- * @param controlDir holds its pipe, its process number and the logs; the agent's own, since a root
- *     guardian writes there
- * @param dataDir the data directory of the postmaster that it watches
+ * @param program the guardian script
+ * @param controlDir holds its pipe, its PID file and the logs. The agent's user must own it, since
+ *     a guardian that runs as root writes there
+ * @param dataDir the data directory of its postmaster
  */
 public record GuardianHome(Path program, Path controlDir, Path dataDir) {
   static final String LOG = "guardian.log";
@@ -32,7 +32,7 @@ public record GuardianHome(Path program, Path controlDir, Path dataDir) {
     dataDir = dataDir.toAbsolutePath();
   }
 
-  /** What the guardian says of itself. */
+  /** The guardian's own log. */
   Path log() {
     return controlDir.resolve(LOG);
   }
@@ -46,13 +46,13 @@ public record GuardianHome(Path program, Path controlDir, Path dataDir) {
   public Optional<String> rehearse() {
     // setsid forks if it already leads a session; --wait passes the exit status on.
     var argv = List.of("setsid", "--wait", "--", program.toAbsolutePath().toString());
-    return unfit()
+    return problem()
         .or(() ->
             switch (PgCommand.of(Optional.empty(), argv).run(REHEARSAL_TIMEOUT)) {
-              case PgCommand.Result.Exited(var code, _, var said) ->
+              case PgCommand.Result.Exited(var code, _, var output) ->
                   Optional.of(
                           "the guardian %s exited with status %d: %s"
-                              .formatted(program, code, said))
+                              .formatted(program, code, output))
                       .filter(_ -> code != BAD_ARGUMENTS);
               case PgCommand.Result.TimedOut _ ->
                   Optional.of("the guardian %s did not start in time".formatted(program));
@@ -60,20 +60,20 @@ public record GuardianHome(Path program, Path controlDir, Path dataDir) {
             });
   }
 
-  /** Makes the directory; empty if it is fit for a guardian, else what is wrong. */
+  /** Creates the control directory and deletes an oversized log; returns the problem, if any. */
   Optional<String> prepare() {
-    var unfit = unfit();
+    var problem = problem();
     try {
-      if (unfit.isEmpty() && Files.exists(log()) && Files.size(log()) > LOG_BYTES_MAX) {
+      if (problem.isEmpty() && Files.exists(log()) && Files.size(log()) > LOG_BYTES_MAX) {
         Files.delete(log());
       }
-      return unfit;
+      return problem;
     } catch (IOException e) {
       return Optional.of("could not prepare %s: %s".formatted(controlDir, e));
     }
   }
 
-  private Optional<String> unfit() {
+  private Optional<String> problem() {
     try {
       if (!Files.isExecutable(program)) {
         return Optional.of(

@@ -9,33 +9,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The supervisor's hand on the guardian process, with what that was told last. Touched by the
- * supervisor only; nothing here blocks.
+ * The Supervisor's connection to the current guardian. It remembers the last delivered order, so
+ * that no decision relies on a deadline that the guardian did not get. Only the Supervisor uses it,
+ * and no method blocks.
  */
 public final class GuardianLink {
   private static final Logger LOG = LoggerFactory.getLogger(GuardianLink.class);
 
-  /** From so long before the deadline on the guardian stops PostgreSQL. */
+  /** The guardian begins to stop PostgreSQL this long before the deadline. */
   private static final Duration MARGIN = Duration.ofMillis(500);
 
-  /** A deadline that is later by less is not worth a line. */
+  /** A deadline is sent again only if it has advanced by this much, or has moved back. */
   private static final Duration STEP = Duration.ofMillis(250);
 
-  /** A guardian that nobody has spoken to for so long is asked whether it still reads. */
-  private static final Duration SILENCE = Duration.ofSeconds(1);
+  /** After this long without a command, a ping checks that the guardian still reads its pipe. */
+  private static final Duration PING_AFTER = Duration.ofSeconds(1);
 
-  /** What the guardian was last told. */
-  private sealed interface Told {
-    record Nothing() implements Told {}
+  /** The last order that was delivered. */
+  private sealed interface Sent {
+    record Nothing() implements Sent {}
 
-    record Deadline(Duration until) implements Told {}
+    record Deadline(Duration until) implements Sent {}
 
-    record Open() implements Told {}
+    record Open() implements Sent {}
   }
 
   private Optional<Guardian> guardian = Optional.empty();
-  private Told told = new Told.Nothing();
-  private Duration spokenAt = Duration.ZERO;
+  private Sent lastOrder = new Sent.Nothing();
+  private Duration sentAt = Duration.ZERO;
   private GuardianClock clock = new GuardianClock.Related(0);
   private Optional<Watchdog> watchdog = Optional.empty();
 
@@ -44,12 +45,12 @@ public final class GuardianLink {
     watchdog = Optional.of(device);
   }
 
-  /** How the clock of guardians is related to the host's, as long as there is none to ask. */
+  /** Sets the clock offset to assume until there is a guardian. */
   public void use(GuardianClock before) {
     clock = before;
   }
 
-  /** Why this node must not lead as far as the guardian's clock and the watchdog are concerned. */
+  /** Why the guardian's clock or the watchdog prevents this node from being the leader. */
   public Optional<String> obstacle(Duration ttl) {
     return clock.obstacle().or(() -> watchdog.flatMap(it -> it.obstacle(ttl)));
   }
@@ -63,7 +64,7 @@ public final class GuardianLink {
     return guardian.isPresent();
   }
 
-  /** Whether the PostgreSQL that it watches is there. */
+  /** Whether the guardian's postmaster is running. */
   public boolean postmasterRuns() {
     return guardian.filter(it -> it.postmaster().alive()).isPresent();
   }
@@ -73,25 +74,27 @@ public final class GuardianLink {
   }
 
   /**
-   * A guardian that was just started.
+   * Switches to a new guardian.
    *
-   * @param deadline what it was started with, if its PostgreSQL may be a primary
+   * @param deadline the deadline that it was started with, if its PostgreSQL may be a primary
    */
   public void watch(Guardian started, Optional<Duration> deadline) {
     guardian.ifPresent(Guardian::close);
     guardian = Optional.of(started);
     clock = started.clock();
-    told = deadline.<Told>map(Told.Deadline::new).orElseGet(Told.Nothing::new);
+    lastOrder = deadline.<Sent>map(Sent.Deadline::new).orElseGet(Sent.Nothing::new);
   }
 
-  /** The guardian has ended, or its PostgreSQL has. */
+  /** Forgets the guardian, after it or its PostgreSQL has exited. */
   public void letGo() {
     guardian.ifPresent(Guardian::close);
     guardian = Optional.empty();
-    told = new Told.Nothing();
+    lastOrder = new Sent.Nothing();
   }
 
-  /** Tells what is new; false if there turned out to be no guardian any more that listens. */
+  /**
+   * Sends the order if it has changed. Returns false if the guardian has died or is unresponsive.
+   */
   public boolean obey(GuardianRules.Order order) {
     return guardian.map(it -> isListening(it) && obey(it, order)).orElse(true);
   }
@@ -99,25 +102,26 @@ public final class GuardianLink {
   private boolean obey(Guardian it, GuardianRules.Order order) {
     return switch (order) {
       case GuardianRules.Order.StopBefore(var until, var ttl, var spare) -> {
-        var there =
-            isNews(until)
-                ? delivered(it.setDeadline(until.toMillis()), new Told.Deadline(until))
-                : isThereAfterSilence(it);
-        watchdog.filter(_ -> there).ifPresent(device -> device.give(it, ttl, spare));
-        yield there;
+        var alive =
+            needsUpdate(until)
+                ? delivered(it.setDeadline(until.toMillis()), new Sent.Deadline(until))
+                : pingIfIdle(it);
+        watchdog.filter(_ -> alive).ifPresent(device -> device.give(it, ttl, spare));
+        yield alive;
       }
       case GuardianRules.Order.LetRun() ->
-          told instanceof Told.Open
-              ? isThereAfterSilence(it)
-              : delivered(it.clearDeadline(), new Told.Open());
-      case GuardianRules.Order.Nothing() -> isThereAfterSilence(it);
+          lastOrder instanceof Sent.Open
+              ? pingIfIdle(it)
+              : delivered(it.clearDeadline(), new Sent.Open());
+      case GuardianRules.Order.Nothing() -> pingIfIdle(it);
     };
   }
 
   private boolean isListening(Guardian it) {
-    // One that is ending PostgreSQL at its deadline reads no more, and is not to be disturbed.
+    // A guardian that is stopping PostgreSQL at its deadline does not read, and must not be
+    // replaced.
     var ending =
-        told instanceof Told.Deadline(var until)
+        lastOrder instanceof Sent.Deadline(var until)
             && HostClock.now().compareTo(until.minus(MARGIN)) >= 0;
     if (!ending && it.isDeaf()) {
       LOG.warn("the guardian (process {}) is not reading its input", it.process().pid());
@@ -126,26 +130,27 @@ public final class GuardianLink {
     return !it.hasEnded() || endedWithPostgres(it);
   }
 
-  /** Then the end of PostgreSQL is the news, which comes by itself. */
+  /** A guardian that exits with its postmaster has not failed. That exit is reported separately. */
   private static boolean endedWithPostgres(Guardian it) {
     return !it.postmaster().alive();
   }
 
-  private boolean isThereAfterSilence(Guardian it) {
-    return HostClock.now().minus(spokenAt).compareTo(SILENCE) < 0 || delivered(it.ping(), told);
+  private boolean pingIfIdle(Guardian it) {
+    return HostClock.now().minus(sentAt).compareTo(PING_AFTER) < 0
+        || delivered(it.ping(), lastOrder);
   }
 
-  private boolean isNews(Duration until) {
-    return !(told instanceof Told.Deadline(var old))
+  private boolean needsUpdate(Duration until) {
+    return !(lastOrder instanceof Sent.Deadline(var old))
         || until.minus(old).compareTo(STEP) >= 0
         || until.compareTo(old) < 0;
   }
 
-  private boolean delivered(Guardian.Told result, Told line) {
-    spokenAt = HostClock.now();
+  private boolean delivered(Guardian.Told result, Sent line) {
+    sentAt = HostClock.now();
     return switch (result) {
       case DELIVERED -> {
-        told = line;
+        lastOrder = line;
         yield true;
       }
       case PAST, UNRELATED -> true;
@@ -158,12 +163,12 @@ public final class GuardianLink {
   }
 
   public HaView.GuardianDeadline fence(Duration now) {
-    return switch (told) {
-      case Told.Nothing() -> new HaView.GuardianDeadline.None();
-      case Told.Open() -> new HaView.GuardianDeadline.Open();
-      case Told.Deadline _ when watchdog.filter(it -> !it.allowsPrimary()).isPresent() ->
+    return switch (lastOrder) {
+      case Sent.Nothing() -> new HaView.GuardianDeadline.None();
+      case Sent.Open() -> new HaView.GuardianDeadline.Open();
+      case Sent.Deadline _ when watchdog.filter(it -> !it.allowsPrimary()).isPresent() ->
           new HaView.GuardianDeadline.None();
-      case Told.Deadline(var until) ->
+      case Sent.Deadline(var until) ->
           new HaView.GuardianDeadline.In(until.minus(MARGIN).minus(now));
     };
   }

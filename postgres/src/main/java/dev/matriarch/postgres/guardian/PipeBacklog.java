@@ -4,19 +4,20 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Whether a process still reads its pipe. It reads all that is there every 50 ms, so what stays
- * unread for long says that it is stopped or starved.
+ * Detects a guardian that has stopped reading its pipe. It normally drains the pipe every 50 ms, so
+ * a lasting backlog means that it is stopped or starved.
  *
- * <p>One look does not condemn: after a pause of the whole host the reader has had no turn either.
+ * <p>Several samples are required, because after a pause of the whole host the guardian has not had
+ * a chance to run either.
  */
 final class PipeBacklog {
   static final Duration PATIENCE = Duration.ofMillis(500);
-  private static final int LOOKS = 3;
-  private static final Duration BETWEEN_LOOKS = Duration.ofMillis(50);
+  private static final int SAMPLES = 3;
+  private static final Duration SAMPLE_INTERVAL = Duration.ofMillis(50);
 
   private Optional<Duration> unreadSince = Optional.empty();
-  private Duration lookedAt = Duration.ZERO;
-  private int looks;
+  private Duration sampledAt = Duration.ZERO;
+  private int samples;
 
   /** A line was written. */
   void spoken(Duration now) {
@@ -24,22 +25,22 @@ final class PipeBacklog {
   }
 
   /**
-   * Looks at the pipe.
+   * Takes a sample, and returns whether the reader has stalled.
    *
-   * @param unread bytes that are in it, or a negative error, which says nothing
+   * @param unread the bytes in the pipe; a negative error code is treated as none
    */
   boolean isLostAt(int unread, Duration now) {
     if (unread <= 0) {
       unreadSince = Optional.empty();
-      looks = 0;
+      samples = 0;
       return false;
     }
-    if (now.minus(lookedAt).compareTo(BETWEEN_LOOKS) >= 0) {
-      lookedAt = now;
-      looks++;
+    if (now.minus(sampledAt).compareTo(SAMPLE_INTERVAL) >= 0) {
+      sampledAt = now;
+      samples++;
     }
     spoken(now);
-    return looks >= LOOKS
+    return samples >= SAMPLES
         && unreadSince.filter(it -> now.minus(it).compareTo(PATIENCE) >= 0).isPresent();
   }
 }

@@ -9,12 +9,12 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * A postmaster that is to be started below a guardian.
+ * A postmaster to start as the child of a guardian.
  *
- * @param argv the server program and its arguments
- * @param environment added to what the server gets of the agent's
+ * @param argv the server binary and its arguments
+ * @param environment added to the variables inherited from the agent
  * @param firstDeadlineBootMillis the end of the lease, by {@link
- *     dev.matriarch.postgres.os.HostClock}, when it may become a primary; empty for a standby
+ *     dev.matriarch.postgres.os.HostClock}, if the server may become a primary; empty for a standby
  */
 public record PostmasterLaunch(
     GuardianHome home,
@@ -23,7 +23,7 @@ public record PostmasterLaunch(
     Map<String, String> environment,
     Optional<Long> firstDeadlineBootMillis) {
 
-  /** What the guardian runs: the program, as the right user. */
+  /** The command that the guardian runs, including the switch to the server's user. */
   List<String> command() {
     return PgCommand.asUser(user.switchTo(), argv);
   }

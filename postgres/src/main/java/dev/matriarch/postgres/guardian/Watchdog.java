@@ -12,28 +12,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The kernel's watchdog device, which resets the host when nobody writes to it for its time-out.
+ * Manages the kernel's watchdog device, which resets the host unless it gets regular keepalives.
  *
- * <p>The guardian holds it, not the agent, while it has a deadline: it backs up the guardian, so
- * that an agent's death costs no host. This side sets the time-out, which a script cannot, and sees
- * to it that the guardian has the device. Nothing here blocks but {@link WatchdogDevice#prepare},
- * which has a thread of its own.
+ * <p>The device protects against a failure of the guardian, which keeps it open while it has a
+ * deadline. The agent does not hold it, so a crash of the agent resets no host. This class sets the
+ * timeout, which a shell script cannot do, and verifies that the guardian has opened the device.
+ * Only {@link WatchdogDevice#prepare} blocks, and it runs on a thread of its own.
  */
 public final class Watchdog {
   private static final Logger LOG = LoggerFactory.getLogger(Watchdog.class);
 
-  /** The guardian opens it at its next turn; it has lost it when it is not seen for as long. */
+  /** It is a failure if the guardian is not seen with the device open for this long. */
   private static final Duration OPENED_WITHIN = Duration.ofSeconds(1);
 
-  private static final Duration LOOK_EVERY = Duration.ofMillis(500);
+  private static final Duration CHECK_EVERY = Duration.ofMillis(500);
 
-  /** After a failure this node stays behind for so long, where a device is required. */
+  /**
+   * The delay before a retry. If the device is required, this node cannot be the leader meanwhile.
+   */
   private static final Duration RETRY = Duration.ofSeconds(30);
 
-  /** A renewal is up to so much old when the guardian acts on it. */
+  /** The maximum age of a lease renewal when the guardian acts on it. */
   private static final Duration RENEWAL = Duration.ofMillis(600);
 
-  /** What the guardian is to be given. */
+  /** The guardian and the lease for which the device is configured. */
   private record Terms(Guardian guardian, Duration ttl, Duration spare) {}
 
   private sealed interface State {
@@ -41,7 +43,7 @@ public final class Watchdog {
 
     record Preparing(Terms terms) implements State {}
 
-    /** The guardian was told; {@code seen} is when it last had the device open. */
+    /** The guardian has been told to open the device; {@code seen} is when it last had it open. */
     record Given(Terms terms, boolean held, Duration seen, Duration looked) implements State {}
 
     record Failed(Terms terms, Duration at, String reason) implements State {}
@@ -49,9 +51,12 @@ public final class Watchdog {
 
   private final WatchdogSettings settings;
   private State state = new State.Idle();
-  private String said = "";
+  private String lastWarning = "";
 
-  /** Without a deadline the guardian lets go of the device, and this is not called. */
+  /**
+   * The last call of {@link #give}. A gap means that the guardian had no deadline, and closed the
+   * device.
+   */
   private Duration calledAt = Duration.ZERO;
 
   public Watchdog(WatchdogSettings settings) {
@@ -63,8 +68,8 @@ public final class Watchdog {
   }
 
   /**
-   * Why this node must not become or stay leader; empty where it may, also without a device where
-   * none is required. The device is not opened for that: some cannot be closed again.
+   * Why a required watchdog prevents this node from being the leader. The check does not open the
+   * device, because some devices cannot be disarmed again.
    */
   public synchronized Optional<String> obstacle(Duration ttl) {
     if (!isRequired()) {
@@ -100,27 +105,27 @@ public final class Watchdog {
     var terms = new Terms(guardian, ttl, spare);
     var now = now();
     if (state instanceof State.Given given && now.minus(calledAt).compareTo(OPENED_WITHIN) >= 0) {
-      state = new State.Given(given.terms, false, now, Duration.ZERO); // opened anew
+      state = new State.Given(given.terms, false, now, Duration.ZERO); // it must reopen the device
     }
     calledAt = now;
     state =
         switch (state) {
           case State.Preparing preparing -> preparing;
-          case State.Given given when given.terms.equals(terms) -> look(given, now);
+          case State.Given given when given.terms.equals(terms) -> checkOpen(given, now);
           case State.Failed failed when failed.terms.equals(terms) && isRecent(failed.at) -> failed;
           case State.Idle _, State.Given _, State.Failed _ -> prepare(terms);
         };
   }
 
-  private State look(State.Given given, Duration now) {
-    var often = given.held ? LOOK_EVERY : Duration.ZERO;
-    if (now.minus(given.looked).compareTo(often) < 0) {
+  private State checkOpen(State.Given given, Duration now) {
+    var interval = given.held ? CHECK_EVERY : Duration.ZERO;
+    if (now.minus(given.looked).compareTo(interval) < 0) {
       return given;
     }
     if (given.terms.guardian.hasOpen(settings.device())) {
       if (!given.held) {
         LOG.info("the guardian has opened the watchdog device {}", settings.device());
-        said = "";
+        lastWarning = "";
       }
       return new State.Given(given.terms, true, now, now);
     }
@@ -180,7 +185,7 @@ public final class Watchdog {
   private State given(Terms terms, Duration firesAfter) {
     return switch (terms.guardian.holdWatchdog(settings.device(), firesAfter, terms.spare)) {
       case DELIVERED -> new State.Given(terms, false, now(), Duration.ZERO);
-      case PAST, UNRELATED, STUCK, GONE -> new State.Idle(); // another one comes
+      case PAST, UNRELATED, STUCK, GONE -> new State.Idle(); // retried at the next renewal
     };
   }
 
@@ -189,15 +194,15 @@ public final class Watchdog {
     return new State.Failed(terms, now(), reason);
   }
 
-  /** Once; what is tried again and again would fill the log. */
+  /** Logs a warning unless it repeats the last one, so that retries do not fill the log. */
   private void warn(String what) {
-    if (!said.equals(what)) {
-      said = what;
+    if (!lastWarning.equals(what)) {
+      lastWarning = what;
       LOG.warn("watchdog: {}", what);
     }
   }
 
-  /** What can be known without opening the device. */
+  /** Any problem that can be detected without opening the device. */
   public Optional<String> problem(Duration ttl) {
     var device = settings.device();
     if (!Files.exists(device)) {
@@ -227,7 +232,7 @@ public final class Watchdog {
     }
   }
 
-  /** In whole seconds, as the drivers count. */
+  /** The device's timeout, rounded down to the whole seconds that drivers use. */
   private Duration firesAfter(Duration ttl) {
     var margin = settings.safetyMargin();
     return Duration.ofSeconds(

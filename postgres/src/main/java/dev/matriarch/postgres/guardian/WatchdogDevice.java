@@ -7,10 +7,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Sets the time-out of a watchdog device, which the driver keeps until it is opened next (Linux,
+ * Sets the timeout of a watchdog device, which the driver retains for the next open (Linux,
  * Documentation/watchdog/watchdog-api.rst).
  *
- * @param standIn a file or a pipe that gets what a device would get; it knows no time-outs
+ * @param standIn whether the path is a file or pipe for testing, which has no timeout
  */
 record WatchdogDevice(Path path, boolean standIn) {
   // _IOWR('W', 6, int) and _IOR('W', 7, int) of <linux/watchdog.h>
@@ -19,21 +19,21 @@ record WatchdogDevice(Path path, boolean standIn) {
   private static final Duration BUSY_AT_MOST = Duration.ofSeconds(1);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  /** What became of the time-out. */
+  /** The outcome of setting the timeout. */
   sealed interface Setting {
-    /** As wanted, or shorter. */
+    /** The timeout is as requested, or shorter. */
     record Set() implements Setting {}
 
-    /** The driver knows no such time-out; {@code how} says what it has instead. */
+    /** The driver does not support the timeout; {@code how} describes what it has instead. */
     record Otherwise(String how) implements Setting {}
 
-    /** The device cannot even be opened. */
+    /** The device could not be opened. */
     record Unusable(String reason) implements Setting {}
   }
 
   /**
-   * Opens, sets and closes it. The guardian opens it right after: it starts to count then, if it
-   * does not already.
+   * Opens the device, sets the timeout and closes it. The timer starts when the guardian opens the
+   * device next, unless it is already running.
    */
   Setting prepare(Duration timeout) {
     var fd = open();
@@ -65,7 +65,9 @@ record WatchdogDevice(Path path, boolean standIn) {
         : new Setting.Otherwise("has a timeout of %d s".formatted(has));
   }
 
-  /** Whoever has just been told to let go of it needs a moment. */
+  /**
+   * Retries while the device is busy, since the guardian may only just have been told to close it.
+   */
   private int open() {
     var until = System.nanoTime() + BUSY_AT_MOST.toNanos();
     var name = path.toString();

@@ -14,37 +14,37 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Who streams from the local primary under an incarnation's name, and since when somebody is
- * silent. Silence is WAL that was sent and not answered, so it takes no clock but the agent's own:
- * the time in a standby's answer is only compared with itself. For one thread at a time.
+ * Tracks the standbys of the local primary, and since when each has been unresponsive. A standby is
+ * unresponsive if it does not reply to WAL that was sent. Only the agent's clock measures this; a
+ * standby's {@code reply_time} is compared only with its previous value. Not thread-safe.
  */
 public final class StandbyWatch {
-  /** A standby that does not come back within it is nobody's business any more. */
+  /** A disconnected standby is forgotten after this time. */
   private static final Duration REMEMBERED = Duration.ofMinutes(1);
 
   private record Answer(Optional<String> at, Optional<Lsn> flushed) {}
 
   /**
-   * One standby.
+   * The last observation of one standby.
    *
-   * @param silentSince it owes an answer since then, or is gone since then
+   * @param silentSince since when a reply has been outstanding, or the standby disconnected
    */
   private record Seen(Standby row, Answer answer, Optional<Duration> silentSince, boolean gone) {}
 
-  private final Duration silence;
+  private final Duration replyTimeout;
   private Map<String, Seen> seen = new TreeMap<>();
 
   /**
-   * Has seen nobody yet.
+   * Creates a tracker without any standbys.
    *
-   * @param silence for how long an answer may be owed before it is suspicious
+   * @param replyTimeout how long a reply may be outstanding before the standby is suspected
    */
-  public StandbyWatch(Duration silence) {
-    this.silence = silence;
+  public StandbyWatch(Duration replyTimeout) {
+    this.replyTimeout = replyTimeout;
   }
 
   /**
-   * Looks at a primary, which knows no tags.
+   * Reads {@code pg_stat_replication}. The results have no tags, which PostgreSQL does not know.
    *
    * @param now monotonic
    */
@@ -56,7 +56,7 @@ public final class StandbyWatch {
     var next = new TreeMap<String, Seen>();
     for (var sender : senders) {
       var incarnation = IncarnationName.parse(sender.name());
-      // Without a slot of its own it may be a second connection of one that has it.
+      // Of two connections with the same name, prefer the one that holds a slot.
       if (incarnation.isPresent() && (sender.throughSlot() || !next.containsKey(sender.name()))) {
         next.put(sender.name(), present(sender, incarnation.get(), now));
       }
@@ -74,19 +74,20 @@ public final class StandbyWatch {
   private Seen present(SyncSender sender, Incarnation incarnation, Duration now) {
     var answer = new Answer(sender.replied(), sender.flushed());
     var old = Optional.ofNullable(seen.get(sender.name())).filter(it -> !it.gone());
-    var owes = sender.sent().isPresent() && !sender.sent().equals(sender.flushed());
+    var isOutstanding = sender.sent().isPresent() && !sender.sent().equals(sender.flushed());
     var answered = old.filter(it -> it.answer().equals(answer)).isEmpty();
-    var owedBefore = answered ? Optional.<Duration>empty() : old.flatMap(Seen::silentSince);
-    var owedSince = owes ? owedBefore.or(() -> Optional.of(now)) : Optional.<Duration>empty();
+    var outstandingBefore = answered ? Optional.<Duration>empty() : old.flatMap(Seen::silentSince);
+    var outstandingSince =
+        isOutstanding ? outstandingBefore.or(() -> Optional.of(now)) : Optional.<Duration>empty();
     var row =
         new Standby(
             incarnation,
             sender.state().equals("streaming") && sender.throughSlot(),
             false,
             sender.done().orElse(Lsn.ZERO),
-            owedSince.filter(it -> now.minus(it).compareTo(silence) >= 0),
+            outstandingSince.filter(it -> now.minus(it).compareTo(replyTimeout) >= 0),
             Tags.NONE);
-    return new Seen(row, answer, owedSince, false);
+    return new Seen(row, answer, outstandingSince, false);
   }
 
   private static Seen gone(Seen old, Optional<Duration> since) {

@@ -15,14 +15,13 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * One walsender of the local primary, with what tells whose commits it may acknowledge.
+ * One WAL sender, from {@code pg_stat_replication}.
  *
- * @param since start of its process as PostgreSQL prints it; with {@code pid} it names one process
- * @param priority 0: by its own copy of the setting it acknowledges nothing
- * @param throughSlot it holds a physical slot, which admits no second connection
- * @param replied when the standby sent its last answer, by the standby's clock
- * @param done up to where it has done what commits wait for: with {@code synchronous_commit:
- *     remote_apply} that is replay
+ * @param since its {@code backend_start}, which identifies the process together with {@code pid}
+ * @param priority its {@code sync_priority}; 0 if its own copy of the setting does not name it
+ * @param throughSlot whether it holds a physical slot, which admits no second connection
+ * @param replied when the standby sent its last reply, by the standby's clock
+ * @param done the position that commits wait for: flush, or replay with {@code remote_apply}
  */
 record SyncSender(
     int pid,
@@ -67,15 +66,15 @@ record SyncSender(
   }
 
   /**
-   * Why it is not proven yet that this process goes by {@code value}; empty: it does, or it counts
-   * for nothing.
+   * Why this process is not yet proven to use {@code value}; empty if it is, or if it cannot
+   * release commits.
    *
-   * <p>A walsender reads its configuration at the head of its loop, and takes answers below. So an
-   * answer to WAL that was written after it had been signalled finds it with the new value ({@code
-   * WalSndLoop}, {@code walsender.c}).
+   * <p>A WAL sender reloads its configuration at the top of its loop, before it processes replies.
+   * Once it has processed a reply to WAL that was written after the signal, it therefore has the
+   * new value ({@code WalSndLoop}, {@code walsender.c}).
    *
-   * @param before what it may have gone by until now
-   * @param mark a record that was written after all processes had been signalled
+   * @param before the values that it may have been using
+   * @param mark a WAL record that was written after all processes had been signaled
    */
   Optional<String> doubt(ActiveStandbyNames before, StandbyNames value, Lsn mark) {
     if (!value.names(name)) {
@@ -95,27 +94,29 @@ record SyncSender(
     return Optional.of("%s has not confirmed %s".formatted(this, mark));
   }
 
-  /** Its answer to a record shows that the standby has it on disk. */
+  /** Whether the standby has confirmed that it flushed this WAL record. */
   boolean has(Lsn mark) {
     return sent.filter(it -> it.compareTo(mark) >= 0).isPresent()
         && flushed.filter(it -> it.compareTo(mark) >= 0).isPresent();
   }
 
-  /** By none of the older values had it any priority. */
+  /**
+   * Whether no older value names this standby, so that a priority can only come from the new one.
+   */
   private boolean isNew(ActiveStandbyNames before) {
     return before.settled()
         && before.values().subList(0, before.values().size() - 1).stream()
             .noneMatch(it -> it.names(name));
   }
 
-  /** Which process, also after its number was given to another. */
+  /** Identifies a process even if its PID is reused. */
   record Life(int pid, String since) {}
 
   Life life() {
     return new Life(pid, since);
   }
 
-  /** Ends this very process; the standby connects again, and finds the new value. */
+  /** Terminates exactly this process. The standby reconnects to a WAL sender with the new value. */
   void end(Connection connection) throws SQLException {
     Sql.execute(
         connection,

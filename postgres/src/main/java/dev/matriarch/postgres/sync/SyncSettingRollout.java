@@ -24,29 +24,39 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings values of {@code synchronous_standby_names} into force on the local PostgreSQL, with
- * proof. That a reload was asked for proves nothing: each process reads the configuration when it
- * comes to it, and until then goes by what it had.
+ * Applies {@code synchronous_standby_names} to the local PostgreSQL, and proves that it is in
+ * effect. A reload alone proves nothing, because each process keeps its old value until it handles
+ * the signal.
  *
- * <p>What some process may still go by is kept on disk ({@link SyncSettingFile}), so that whoever
- * goes on after a crash of the agent or of PostgreSQL knows it. Calls block, and exclude each
- * other; {@link #state} never waits.
+ * <p>For each value, the order is:
+ *
+ * <ol>
+ *   <li>Add it to the possible values in {@link SyncSettingFile}, so that it is known after a crash
+ *       of the agent or of PostgreSQL.
+ *   <li>Write it, reload, and verify the processes ({@link SyncSettingStep}).
+ *   <li>Remove the older values from the file.
+ * </ol>
+ *
+ * <p>A WAL marker follows the last value. The setting is <em>proven</em> once enough standbys have
+ * flushed the marker, and with it all earlier commits.
+ *
+ * <p>Calls block and are mutually exclusive, except {@link #state} and {@link #isWatching}.
  */
 public final class SyncSettingRollout {
   /**
-   * The PostgreSQL at hand.
+   * The login and files of the local PostgreSQL.
    *
-   * @param server the local one, as superuser
+   * @param server connects as the superuser
    */
   public record Place(Supplier<PgConnection> server, PgConf conf, SyncSettingFile file) {}
 
   /**
-   * How long is waited.
+   * The time limits of a rollout.
    *
-   * @param patience for each proof
-   * @param endSendersAfter from then on a walsender that does not show that it has read the setting
-   *     is ended, so that its standby connects again; less than {@code patience}
-   * @param checkpointPatience for a checkpoint, which takes long on a busy server
+   * @param patience for verifying each value
+   * @param endSendersAfter after this time an unverified WAL sender is terminated, so that its
+   *     standby reconnects; less than {@code patience}
+   * @param checkpointPatience for a checkpoint, which is slow on a busy server
    */
   public record Timing(Duration patience, Duration endSendersAfter, Duration checkpointPatience) {
     public static final Timing DEFAULT =
@@ -61,29 +71,29 @@ public final class SyncSettingRollout {
     }
   }
 
-  /** How far it came. */
+  /** The outcome of a rollout. */
   public sealed interface Result {
     /**
-     * All processes go by the value.
+     * All processes use the value.
      *
-     * @param at every commit that was acknowledged by another value is older than this record; the
+     * @param at a WAL record after every commit that was acknowledged under another value; the
      *     value is proven once enough standbys have it
-     * @param proofs one after the other
+     * @param proofs the completed checks, in order
      */
     record InForce(Lsn at, List<Proof> proofs) implements Result {}
 
-    /** Some process may still go by another value; trying again goes on from here. */
+    /** A process may still be using another value. A retry continues from this state. */
     record NotYet(String because) implements Result {}
   }
 
   public record Proof(String what, Duration took) {}
 
-  private record Force(StandbyNames value, Lsn at, String run) {}
+  private record Applied(StandbyNames value, Lsn at, String run) {}
 
   /**
-   * What a session of the server shows.
+   * What a session of the server reports.
    *
-   * @param names for whom commits wait, as PostgreSQL writes it
+   * @param names the text of {@code synchronous_standby_names}
    */
   private record Server(boolean standby, int version, String names) {
     private static final String SQL =
@@ -104,30 +114,29 @@ public final class SyncSettingRollout {
   private final Place place;
   private final Timing timing;
   private volatile SyncState state = SyncState.UNKNOWN;
-  private volatile @Nullable Force force;
+  private volatile @Nullable Applied applied;
 
   public SyncSettingRollout(Place place, Timing timing) {
     this.place = place;
     this.timing = timing;
   }
 
-  /** As of the last call. */
+  /** The state as of the last call. */
   public SyncState state() {
     return state;
   }
 
   /**
-   * Whether one value is in force, and looks tell who has what was acknowledged by earlier ones. If
-   * not, it has to be brought again, also if it is in force: another agent brought it, or a look
-   * did not succeed. Never waits.
+   * Whether a value is in effect and has a WAL marker whose replication can be tracked. If not, as
+   * after an agent restart or a failed observation, the value must be applied again. Never blocks.
    */
   public boolean isWatching() {
-    return force != null;
+    return applied != null;
   }
 
-  /** Brings the value into force on a running primary. */
+  /** Applies the value to a running primary. */
   public synchronized Result bring(StandbyNames goal) {
-    force = null;
+    applied = null;
     try (var control = open()) {
       var obstacle = obstacle(Server.ask(control), goal, false);
       if (obstacle.isPresent()) {
@@ -151,28 +160,28 @@ public final class SyncSettingRollout {
     var inUse = inUse(Server.ask(control));
     while (!inUse.isOnly(goal)) {
       var next = inUse.next(goal);
-      inUse = note(inUse.with(goal, next));
+      inUse = persist(inUse.with(goal, next));
       var doubt = new SyncSettingStep(place, timing, control, inUse, proofs).onPrimary(probe);
       if (doubt.isPresent()) {
         return new Result.NotYet(doubt.get());
       }
-      inUse = note(ActiveStandbyNames.only(goal, next));
+      inUse = persist(ActiveStandbyNames.only(goal, next));
     }
     if (place.conf().set(SyncSettingFile.PARAMETER, goal.format())
         instanceof PgConf.Result.NotWritten(var why)) {
       return new Result.NotYet(why);
     }
-    // Only now: what old processes acknowledged until this moment has to be caught up with, too.
+    // Write the marker last: until now, commits may have been acknowledged under an old value.
     var at = mark(control);
-    force = new Force(goal, at, run(control));
-    note(inUse.with(goal, goal));
+    applied = new Applied(goal, at, run(control));
+    persist(inUse.with(goal, goal));
     return new Result.InForce(at, List.copyOf(proofs));
   }
 
   /**
-   * Sets a running standby to the value with which it is to be promoted. It acknowledges nothing,
-   * so no placeholder is needed; but it must not be promoted while its checkpointer could still
-   * hold that commits wait for nobody.
+   * Applies the value with which a running standby is to be promoted. A standby acknowledges no
+   * commits, so the placeholder is not needed. But it must not be promoted while its checkpointer
+   * may still have the empty value, under which commits do not wait.
    */
   public Result prepareStandby(StandbyNames goal) {
     try (var control = open()) {
@@ -183,13 +192,13 @@ public final class SyncSettingRollout {
   }
 
   /**
-   * As above. A standby that has the value already, and was proven to have no other, is left as it
-   * is: a promotion waits for this.
+   * Like {@link #prepareStandby(StandbyNames)}. It returns at once if the standby is known to use
+   * only this value, because a promotion is waiting.
    *
-   * @param control the superuser's
+   * @param control a superuser connection
    */
   public synchronized Result prepareStandby(StandbyNames goal, Connection control) {
-    force = null;
+    applied = null;
     try {
       var server = Server.ask(control);
       var obstacle = obstacle(server, goal, true);
@@ -202,7 +211,7 @@ public final class SyncSettingRollout {
         state = new SyncState(before.values(), goal, Optional.empty());
         return new Result.InForce(Lsn.ZERO, List.copyOf(proofs));
       }
-      var inUse = note(before.with(goal, goal));
+      var inUse = persist(before.with(goal, goal));
       var doubt = new SyncSettingStep(place, timing, control, inUse, proofs).onStandby();
       if (doubt.isEmpty()) {
         doubt = obstacle(Server.ask(control), goal, true);
@@ -210,7 +219,7 @@ public final class SyncSettingRollout {
       if (doubt.isPresent()) {
         return new Result.NotYet(doubt.get());
       }
-      note(ActiveStandbyNames.only(goal, goal));
+      persist(ActiveStandbyNames.only(goal, goal));
       return new Result.InForce(Lsn.ZERO, List.copyOf(proofs));
     } catch (SQLException | IOException e) {
       return new Result.NotYet(Objects.requireNonNullElse(e.getMessage(), e.toString()));
@@ -221,12 +230,12 @@ public final class SyncSettingRollout {
   }
 
   /**
-   * Writes the value for a PostgreSQL that does not run: whoever starts then goes by it. Backends
-   * that outlived a killed postmaster would go by another, and are ended.
+   * Writes the value while PostgreSQL is stopped, so that all new processes use it. Backends that
+   * survived a killed postmaster would keep an old value, and are terminated.
    */
   public synchronized Outcome beforeStart(StandbyNames goal) {
-    force = null;
-    // In this order: a postmaster that is gone leaves nothing new behind.
+    applied = null;
+    // Check the postmaster first: once it is gone, no new backend can appear.
     var running = RunningPostmaster.byLockFile(place.conf().dataDir());
     if (running.isPresent()) {
       return new Outcome.Failed(running.get());
@@ -236,7 +245,7 @@ public final class SyncSettingRollout {
       return new Outcome.Failed(remains.get());
     }
     try {
-      note(
+      persist(
           switch (place.file().read()) {
             case SyncSettingFile.Reading.Noted(var noted) -> noted.with(goal, goal);
             case SyncSettingFile.Reading.Nothing _, SyncSettingFile.Reading.Unreadable _ ->
@@ -246,7 +255,7 @@ public final class SyncSettingRollout {
           instanceof PgConf.Result.NotWritten(var why)) {
         return new Outcome.Failed(why);
       }
-      note(ActiveStandbyNames.only(goal, goal));
+      persist(ActiveStandbyNames.only(goal, goal));
       return new Outcome.Done("%s = '%s'".formatted(SyncSettingFile.PARAMETER, goal.format()));
     } catch (IOException e) {
       return new Outcome.Failed("could not save the synchronous replication setting: " + e);
@@ -254,29 +263,29 @@ public final class SyncSettingRollout {
   }
 
   /**
-   * Looks whether the setting is what it should be, and has been caught up with. To be called again
-   * and again: operators set values by hand, and PostgreSQL restarts.
+   * Checks that the setting is still in effect, and whether the standbys have reached the marker.
+   * Call it periodically, because an operator may change the value and PostgreSQL may restart.
    */
   public SyncState look() {
     try (var control = open()) {
       return look(control);
     } catch (SQLException e) {
-      return unseen();
+      return dropProof();
     }
   }
 
   /**
-   * As above.
+   * Like {@link #look()}.
    *
-   * @param control the superuser's, which may be kept open from one look to the next
+   * @param control a superuser connection, which may be reused between calls
    */
   public synchronized SyncState look(Connection control) {
     try {
       var inUse = inUse(Server.ask(control));
-      var now = force;
+      var now = applied;
       if (now != null && !(inUse.isOnly(now.value()) && now.run().equals(run(control)))) {
         now = null;
-        force = null;
+        applied = null;
       }
       var caughtUp =
           now != null
@@ -289,26 +298,26 @@ public final class SyncSettingRollout {
               caughtUp ? Optional.of(inUse.goal()) : Optional.empty());
       return state;
     } catch (SQLException e) {
-      return unseen();
+      return dropProof();
     }
   }
 
-  private synchronized SyncState unseen() {
-    force = null;
+  private synchronized SyncState dropProof() {
+    applied = null;
     state = state.unproven();
     return state;
   }
 
-  /** Whether the file says so as well, and said so before this look at it. */
+  /** Writes the value to the configuration file, and returns whether it was already there. */
   private boolean isConfigured(StandbyNames goal) {
     return place.conf().set(SyncSettingFile.PARAMETER, goal.format())
             instanceof PgConf.Result.Written(var changed)
         && !changed;
   }
 
-  /** What has been noted, and what is shown if that is something else. */
+  /** The recorded values, plus the one that the server reports if it differs. */
   private ActiveStandbyNames inUse(Server server) {
-    // None of ours is unreadable; nothing may be expected of it.
+    // An unparsable value is not the agent's, and guarantees nothing.
     var shown = StandbyNames.parse(server.names()).orElse(StandbyNames.NONE);
     return switch (place.file().read()) {
       case SyncSettingFile.Reading.Noted(var noted) when noted.newest().sameAs(shown) -> noted;
@@ -322,8 +331,8 @@ public final class SyncSettingRollout {
     };
   }
 
-  private ActiveStandbyNames note(ActiveStandbyNames inUse) throws IOException {
-    // Reported first: a value that was only about to be noted is possible already.
+  private ActiveStandbyNames persist(ActiveStandbyNames inUse) throws IOException {
+    // Publish first: the value must be treated as possible even if the write then fails.
     state = new SyncState(inUse.values(), inUse.goal(), Optional.empty());
     place.file().note(inUse);
     return inUse;
@@ -340,7 +349,7 @@ public final class SyncSettingRollout {
   private Connection open() throws SQLException {
     var control = place.server().get().open(PgConnection.SHORT_JOB, timing.patience());
     try (var statement = control.createStatement()) {
-      // Its own commits must not wait for what they are to prove.
+      // This session's commits must not wait for the standbys that it is checking.
       statement.execute("SET synchronous_commit = local");
       return control;
     } catch (SQLException e) {
@@ -349,14 +358,14 @@ public final class SyncSettingRollout {
     }
   }
 
-  /** Writes a record that is on disk here, and on its way, when the call returns. */
+  /** Writes a WAL marker, which is flushed locally when the call returns. */
   static Lsn mark(Connection control) throws SQLException {
     return Sql.value(control, "SELECT pg_logical_emit_message(true, 'matriarch', '')::text")
         .map(Lsn::parse)
         .orElseThrow(() -> new SQLException("could not get the WAL position of the marker"));
   }
 
-  /** Unlike in any earlier run of PostgreSQL. */
+  /** A value that changes when PostgreSQL restarts or is promoted. */
   private static String run(Connection control) throws SQLException {
     return Sql.value(control, "SELECT pg_is_in_recovery() || ' ' || pg_postmaster_start_time()")
         .orElse("");

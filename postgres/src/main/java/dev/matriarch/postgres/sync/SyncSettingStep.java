@@ -21,8 +21,10 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * Brings the newest of some values into force on the local PostgreSQL, and proves it. Every proof
- * says why it is not there yet, or nothing.
+ * Applies one value of {@code synchronous_standby_names}, and verifies it in this order: in the
+ * postmaster; in the checkpointer, which decides whether commits wait at all; and in the WAL
+ * senders, which release them. For the empty value the checkpointer comes last. Each check returns
+ * why it has not succeeded, or empty.
  */
 final class SyncSettingStep {
   private static final Duration POLL_EVERY = Duration.ofMillis(2);
@@ -63,45 +65,48 @@ final class SyncSettingStep {
   }
 
   private interface Check {
-    /** Empty: proven. */
+    /** Why the check has not succeeded yet; empty if it has. */
     Optional<String> doubt() throws SQLException, InterruptedException;
   }
 
-  /** On a primary; empty: every process goes by it. */
+  /** Applies the value to a primary; empty once every process uses it. */
   Optional<String> onPrimary(SyncWaitProbe probe) throws SQLException, InterruptedException {
-    var doubt = shown();
-    if (doubt.isEmpty() && !value.names().isEmpty() && inUse.mayBeUnset()) {
-      doubt =
+    var pending = writeAndReload();
+    if (pending.isEmpty() && !value.names().isEmpty() && inUse.mayBeUnset()) {
+      pending =
           inUse.waitingIsProof()
-              ? timed("commits wait", () -> waiting(probe))
+              ? timed("commits wait", () -> awaitBlockedCommit(probe))
               : timed("the checkpointer", this::checkpointer);
     }
-    if (doubt.isEmpty()) {
-      doubt = timed("walsenders of '%s'".formatted(value.format()), this::senders);
+    if (pending.isEmpty()) {
+      pending = timed("walsenders of '%s'".formatted(value.format()), this::verifySenders);
     }
-    if (doubt.isEmpty() && value.names().isEmpty()) {
-      doubt =
+    if (pending.isEmpty() && value.names().isEmpty()) {
+      pending =
           inUse.returningIsProof()
-              ? timed("commits do not wait", () -> returning(probe))
+              ? timed("commits do not wait", () -> awaitCompletedCommit(probe))
               : timed("the checkpointer", this::checkpointer);
     }
-    return doubt;
+    return pending;
   }
 
-  /** On a standby, where nothing is acknowledged; empty: it is promoted with this value. */
+  /** Applies the value to a standby; empty once a promotion would use it. */
   Optional<String> onStandby() throws SQLException, InterruptedException {
-    var doubt = shown();
-    if (doubt.isEmpty() && !value.names().isEmpty() && inUse.mayBeUnset()) {
-      doubt = timed("the checkpointer", this::checkpointer);
+    var pending = writeAndReload();
+    if (pending.isEmpty() && !value.names().isEmpty() && inUse.mayBeUnset()) {
+      pending = timed("the checkpointer", this::checkpointer);
     }
-    if (doubt.isEmpty()) {
-      doubt = timed("no old walsender", this::noSenders);
+    if (pending.isEmpty()) {
+      pending = timed("no old walsender", this::terminateSenders);
     }
-    return doubt;
+    return pending;
   }
 
-  /** A new connection shows it: then the postmaster has signalled all that were there before. */
-  private Optional<String> shown() throws SQLException, InterruptedException {
+  /**
+   * Writes the value, reloads, and waits until a new session shows it. The postmaster has then
+   * signaled all older processes.
+   */
+  private Optional<String> writeAndReload() throws SQLException, InterruptedException {
     if (place.conf().set(SyncSettingFile.PARAMETER, value.format())
         instanceof PgConf.Result.NotWritten(var reason)) {
       return Optional.of(reason);
@@ -109,7 +114,7 @@ final class SyncSettingStep {
     if (new PgReload(place.conf().dataDir()).run() instanceof Outcome.Failed(var reason)) {
       return Optional.of(reason);
     }
-    var doubt =
+    var pending =
         timed(
             "a new connection",
             () ->
@@ -124,7 +129,7 @@ final class SyncSettingStep {
                                 .formatted(SyncSettingFile.PARAMETER, shown));
                   }
                 }));
-    return doubt.isPresent() ? Optional.of(doubt.get() + reasons()) : doubt;
+    return pending.isPresent() ? Optional.of(pending.get() + reasons()) : pending;
   }
 
   private String reasons() throws SQLException {
@@ -133,8 +138,11 @@ final class SyncSettingStep {
     return errors.orElse("") + source.orElse("");
   }
 
-  /** A commit is seen to wait for a standby that does not exist: from now on all do. */
-  private Optional<String> waiting(SyncWaitProbe probe) throws SQLException, InterruptedException {
+  /**
+   * Waits until a test commit blocks on the placeholder, which shows that all later commits wait.
+   */
+  private Optional<String> awaitBlockedCommit(SyncWaitProbe probe)
+      throws SQLException, InterruptedException {
     return await(() -> {
       probe.commit();
       return probe.waits()
@@ -144,7 +152,7 @@ final class SyncSettingStep {
     });
   }
 
-  private Optional<String> returning(SyncWaitProbe probe)
+  private Optional<String> awaitCompletedCommit(SyncWaitProbe probe)
       throws SQLException, InterruptedException {
     probe.commit();
     return await(() -> {
@@ -157,9 +165,9 @@ final class SyncSettingStep {
   }
 
   /**
-   * The checkpointer looks at its configuration between two checkpoints. Of two that were asked for
-   * after it had been signalled, one after the other, it does so before the second ({@code
-   * CheckpointerMain}, {@code checkpointer.c}).
+   * Runs two checkpoints. The checkpointer reloads its configuration between checkpoints, so it has
+   * done so before the second one that is requested after the signal ({@code CheckpointerMain},
+   * {@code checkpointer.c}).
    */
   private Optional<String> checkpointer() throws SQLException {
     try (var connection =
@@ -174,28 +182,31 @@ final class SyncSettingStep {
     }
   }
 
-  /** Each walsender releases by its own copy. */
-  private Optional<String> senders() throws SQLException, InterruptedException {
+  /** Verifies every WAL sender, since each releases commits by its own copy of the setting. */
+  private Optional<String> verifySenders() throws SQLException, InterruptedException {
     var mark = SyncSettingRollout.mark(control);
     var endAfter = System.nanoTime() + timing.endSendersAfter().toNanos();
     var ended = new HashSet<SyncSender.Life>();
     return await(() -> {
-      var doubts = new ArrayList<String>();
+      var pendingSenders = new ArrayList<String>();
       for (var sender : SyncSender.all(control)) {
-        var doubt = sender.doubt(inUse, value, mark);
-        if (doubt.isPresent()) {
-          doubts.add(doubt.get());
+        var pending = sender.doubt(inUse, value, mark);
+        if (pending.isPresent()) {
+          pendingSenders.add(pending.get());
           if (System.nanoTime() >= endAfter && ended.add(sender.life())) {
             sender.end(control);
           }
         }
       }
-      return some(doubts);
+      return joined(pendingSenders);
     });
   }
 
-  /** None that an old or the new value names: they come back with the new one. */
-  private Optional<String> noSenders() throws SQLException, InterruptedException {
+  /**
+   * Terminates the WAL senders that any possible value names. Their replacements have the new
+   * value.
+   */
+  private Optional<String> terminateSenders() throws SQLException, InterruptedException {
     var old = new HashSet<SyncSender.Life>();
     for (var sender : SyncSender.all(control)) {
       if (!inUse.settled() || inUse.values().stream().anyMatch(it -> it.names(sender.name()))) {
@@ -204,24 +215,24 @@ final class SyncSettingStep {
       }
     }
     return await(() ->
-        some(
+        joined(
             SyncSender.all(control).stream()
                 .filter(it -> old.contains(it.life()))
                 .map(it -> it + " did not exit")
                 .toList()));
   }
 
-  private static Optional<String> some(List<String> doubts) {
-    return doubts.isEmpty()
+  private static Optional<String> joined(List<String> pendingSenders) {
+    return pendingSenders.isEmpty()
         ? Optional.empty()
-        : Optional.of(doubts.stream().sorted().collect(Collectors.joining("; ")));
+        : Optional.of(pendingSenders.stream().sorted().collect(Collectors.joining("; ")));
   }
 
   private Optional<String> await(Check check) throws SQLException, InterruptedException {
     while (true) {
-      var doubt = check.doubt();
-      if (doubt.isEmpty() || System.nanoTime() >= deadline) {
-        return doubt;
+      var pending = check.doubt();
+      if (pending.isEmpty() || System.nanoTime() >= deadline) {
+        return pending;
       }
       Thread.sleep(POLL_EVERY);
     }
@@ -230,10 +241,10 @@ final class SyncSettingStep {
   private Optional<String> timed(String what, Check check)
       throws SQLException, InterruptedException {
     var begun = System.nanoTime();
-    var doubt = check.doubt();
-    if (doubt.isEmpty()) {
+    var pending = check.doubt();
+    if (pending.isEmpty()) {
       proofs.add(new Proof(what, Duration.ofNanos(System.nanoTime() - begun)));
     }
-    return doubt;
+    return pending;
   }
 }

@@ -21,23 +21,23 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one hand on the local PostgreSQL's synchronous setting: whoever changes it does so here. It
- * works once PostgreSQL's programs are found. Any thread may use it.
+ * The only writer of the local {@code synchronous_standby_names}. It works once the PostgreSQL
+ * binaries have been found. Thread-safe.
  */
 public final class SyncSettingWriter {
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(2);
 
-  /** An answer takes a flush and a way; a standby that owes one for longer may be gone. */
-  private static final Duration SILENCE = Duration.ofMillis(500);
+  /** A reply takes a flush and a round trip. A standby that takes longer than this is suspected. */
+  private static final Duration REPLY_TIMEOUT = Duration.ofMillis(500);
 
   private final Supplier<PostgresSettings> settings;
   private final PostgresInstallation tools;
   private final SyncSettingFile file;
-  private volatile StandbyWatch watch = new StandbyWatch(SILENCE);
-  private volatile Optional<SyncSettingRollout> made = Optional.empty();
+  private volatile StandbyWatch watch = new StandbyWatch(REPLY_TIMEOUT);
+  private volatile Optional<SyncSettingRollout> rollout = Optional.empty();
   private volatile List<SyncView.Standby> standbys = List.of();
   private @Nullable Connection connection;
-  private @Nullable ConfPlace madeFor;
+  private @Nullable ConfPlace rolloutFiles;
 
   public SyncSettingWriter(
       Supplier<PostgresSettings> settings, PostgresInstallation tools, Path controlDir) {
@@ -46,39 +46,39 @@ public final class SyncSettingWriter {
     file = new SyncSettingFile(controlDir);
   }
 
-  /** As of the last look or change; never waits. */
+  /** The state as of the last observation or change. Never blocks. */
   public SyncState state() {
-    return made.map(SyncSettingRollout::state).orElse(SyncState.UNKNOWN);
+    return rollout.map(SyncSettingRollout::state).orElse(SyncState.UNKNOWN);
   }
 
   /** See {@link SyncSettingRollout#isWatching}. */
   public boolean isWatching() {
-    return made.filter(SyncSettingRollout::isWatching).isPresent();
+    return rollout.filter(SyncSettingRollout::isWatching).isPresent();
   }
 
-  /** Whether the setting was ever this agent's; if not, it is the operator's own. */
+  /** Whether the agent has ever managed the setting. If not, it belongs to the operator. */
   public boolean isOurs() {
     return !(file.read() instanceof SyncSettingFile.Reading.Nothing);
   }
 
-  /** What the configuration has to say whenever it is written; empty: the operator's own. */
+  /** The value to include whenever the configuration is written; empty to keep the operator's. */
   public Optional<StandbyNames> forConfiguration() {
     return file.forConfiguration();
   }
 
-  /** As of the last look; never waits. */
+  /** The standbys as of the last observation. Never blocks. */
   public List<SyncView.Standby> standbys() {
     return standbys;
   }
 
-  /** Looks at the setting, and at who streams from here. */
+  /** Observes the setting and the standbys. */
   public synchronized void look(Duration now) {
     try {
-      var open = connection(); // logging in for each look would be most of its work
-      inForce().ifPresent(it -> it.look(open));
+      var open = connection(); // reused: a login costs more than the queries
+      currentRollout().ifPresent(it -> it.look(open));
       standbys = watch.look(open, now);
     } catch (SQLException e) {
-      close(); // what was seen last grows old, and nobody new is taken in
+      close(); // the last observation remains, so no new standby is added
     }
   }
 
@@ -92,8 +92,8 @@ public final class SyncSettingWriter {
   }
 
   /**
-   * The next look opens another one. Ending a session takes the server up to 10 ms of a processor,
-   * for which clients would wait once it is being shut down.
+   * Closes the session; the next observation opens another. Ending a session costs the server up to
+   * 10 ms of CPU time, which clients would otherwise wait for during a shutdown.
    */
   public synchronized void endSession() {
     close();
@@ -104,31 +104,36 @@ public final class SyncSettingWriter {
     connection = null;
   }
 
-  /** Nobody streams from here any more; what was seen of them says nothing about a later time. */
+  /**
+   * Forgets the standbys when they no longer stream from this server, so that stale data is not
+   * used later.
+   */
   public void forget() {
     if (!standbys.isEmpty()) {
-      watch = new StandbyWatch(SILENCE);
+      watch = new StandbyWatch(REPLY_TIMEOUT);
       standbys = List.of();
     }
   }
 
   public SyncSettingRollout.Result bring(StandbyNames goal) {
-    return inForce().map(it -> it.bring(goal)).orElseGet(SyncSettingWriter::noTools);
+    return currentRollout().map(it -> it.bring(goal)).orElseGet(SyncSettingWriter::noTools);
   }
 
   public SyncSettingRollout.Result prepareStandby(StandbyNames goal) {
-    return inForce().map(it -> it.prepareStandby(goal)).orElseGet(SyncSettingWriter::noTools);
+    return currentRollout()
+        .map(it -> it.prepareStandby(goal))
+        .orElseGet(SyncSettingWriter::noTools);
   }
 
   /** As above, on a connection of the superuser. */
   public SyncSettingRollout.Result prepareStandby(StandbyNames goal, Connection control) {
-    return inForce()
+    return currentRollout()
         .map(it -> it.prepareStandby(goal, control))
         .orElseGet(SyncSettingWriter::noTools);
   }
 
   public Outcome beforeStart(StandbyNames goal) {
-    return inForce()
+    return currentRollout()
         .map(it -> it.beforeStart(goal))
         .orElseGet(() -> new Outcome.Failed("could not find the PostgreSQL binaries"));
   }
@@ -137,17 +142,17 @@ public final class SyncSettingWriter {
     return new SyncSettingRollout.Result.NotYet("could not find the PostgreSQL binaries");
   }
 
-  private synchronized Optional<SyncSettingRollout> inForce() {
+  private synchronized Optional<SyncSettingRollout> currentRollout() {
     // Debian's configuration directory changes with the version of the data.
     var files = ConfPlace.of(settings.get());
-    if (!files.equals(madeFor)
+    if (!files.equals(rolloutFiles)
         && tools.find() instanceof PostgresInstallation.Search.Found(var found)) {
-      madeFor = files;
+      rolloutFiles = files;
       var conf = new PgConf(files, found.binaries().version());
       var place =
           new SyncSettingRollout.Place(() -> PgConnection.local(settings.get()), conf, file);
-      made = Optional.of(new SyncSettingRollout(place, SyncSettingRollout.Timing.DEFAULT));
+      rollout = Optional.of(new SyncSettingRollout(place, SyncSettingRollout.Timing.DEFAULT));
     }
-    return made;
+    return rollout;
   }
 }

@@ -13,7 +13,7 @@ import java.util.Optional;
 public final class SyncVersions {
   private SyncVersions() {}
 
-  /** Why this version must not be used, and what to do; empty: it may. */
+  /** Why this version must not be used, with the remedy; empty if it may be. */
   public static Optional<String> problem(PgVersion version) {
     var first = version.traits().firstThatWaits();
     return first.filter(it -> version.minor() >= it).isPresent()

@@ -1,4 +1,4 @@
-/** Brings {@code synchronous_standby_names} into force, with proof. */
+/** Applies {@code synchronous_standby_names}, and proves that all PostgreSQL processes use it. */
 @NullMarked
 package dev.matriarch.postgres.sync;
 

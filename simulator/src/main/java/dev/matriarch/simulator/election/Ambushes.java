@@ -15,24 +15,27 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** The adversary sees every step, and in some worlds it waits for a bad moment. */
+/**
+ * Injects faults at the worst moments: it watches every step, and reacts to promises, proposals and
+ * wins.
+ */
 final class Ambushes {
   private final ElectionWorld world;
   private final Faults faults;
   private final Dice dice;
-  private final double likely;
+  private final double probability;
 
   Ambushes(ElectionWorld world, Faults faults) {
     this.world = world;
     this.faults = faults;
     dice = world.dice;
     var drawn = dice.of(0, 0.1, 0.4);
-    // Where a rule is off, it never is idle: what comes of it is rare enough.
+    // With a mutation these faults are always on, because its effect is rare enough even then.
     var usual = world.mutation == Mutation.NONE || drawn > 0 ? drawn : 0.1;
-    likely = needsALostStore() ? 0.8 : usual;
+    probability = needsALostStore() ? 0.8 : usual;
   }
 
-  /** Only one ambush shows that this rule is off. */
+  /** Whether only the loss of a voter state file right after a promise exposes the mutation. */
   private boolean needsALostStore() {
     return world.mutation == Mutation.LOST_STORE_KEEPS_ITS_DATA;
   }
@@ -45,7 +48,7 @@ final class Ambushes {
     if (was instanceof ElectionRole.Leading then
         && step.state().standing() instanceof ElectionRole.Leading now
         && !then.chosen().record().sync().equals(now.chosen().record().sync())
-        && dice.hits(likely / 2)) {
+        && dice.hits(probability / 2)) {
       faults.soon(dice.between(1, 20_000), () -> faults.hangAndCutOff(host));
     }
     switch (step.state().standing()) {
@@ -54,8 +57,8 @@ final class Ambushes {
               && dice.hits(
                   world.mutation == Mutation.INHERITS_FROM_ONE_THAT_WROTE_NOTHING
                       ? 0.5
-                      : likely / 8) -> {
-        // It hands the lease back before it was promoted.
+                      : probability / 8) -> {
+        // The winner steps down before its promotion, in favor of the previous leader.
         var history = now.chosen().record().history();
         var predecessor =
             history.stream()
@@ -64,23 +67,24 @@ final class Ambushes {
                 .reduce((_, last) -> last);
         faults.soon(1, () -> faults.stepDown(host, predecessor));
       }
-      case ElectionRole.Leading _ when was instanceof ElectionRole.Accepting && dice.hits(likely) ->
+      case ElectionRole.Leading _
+          when was instanceof ElectionRole.Accepting && dice.hits(probability) ->
           faults.soon(1, () -> faults.hangAndCutOff(host));
       case ElectionRole.Leading now
           when was instanceof ElectionRole.Leading then
               && now.proposal().isPresent()
               && then.proposal().isEmpty()
-              && dice.hits(likely) ->
+              && dice.hits(probability) ->
           votersChange(host, then.chosen().record(), now.proposal().get().value().record());
       case ElectionRole.Preparing _
-          when !(was instanceof ElectionRole.Preparing) && dice.hits(likely / 2) ->
+          when !(was instanceof ElectionRole.Preparing) && dice.hits(probability / 2) ->
           faults.soon(3_000, () -> host.agent.pause(dice.between(5_000, 400_000)));
       case ElectionRole.Accepting now
-          when was instanceof ElectionRole.Preparing && dice.hits(likely) ->
+          when was instanceof ElectionRole.Preparing && dice.hits(probability) ->
           oldLeaderReturns(host, before, now.proposal().value().version().ballot());
       default -> {}
     }
-    if (before.voter().fenced() && !step.state().voter().fenced() && dice.hits(likely / 2)) {
+    if (before.voter().fenced() && !step.state().voter().fenced() && dice.hits(probability / 2)) {
       faults.note(host, "crashes before the end of its fence is saved");
       host.diskFails = true;
       var us = dice.between(1_000, 300_000);
@@ -89,23 +93,23 @@ final class Ambushes {
     }
     var promised = step.state().voter().promised();
     if (!before.voter().promised().equals(promised)) {
-      if (dice.hits(likely / 2)) {
+      if (dice.hits(probability / 2)) {
         faults.note(host, "crashes once it has promised");
         faults.soon(1, () -> host.restartAgent(dice.between(500, 5_000)));
       }
     }
   }
 
-  /** Some processes of a primary go by another setting already. */
+  /** May isolate a primary while its processes use different synchronous settings. */
   void settingChanges(ElectionHost host) {
-    if (world.hostile && dice.hits(likely / 2)) {
+    if (world.hostile && dice.hits(probability / 2)) {
       faults.soon(dice.between(1, 40_000), () -> faults.hangAndCutOff(host));
     }
   }
 
   /**
-   * The store of a voter is exchanged while one side does not hear of it; later the old store is
-   * found again, and its node is on that side.
+   * Tests the joint consensus. A voter's store ID is replaced while the other voters are
+   * partitioned away. Then its old state file returns, and it joins their side.
    */
   private void votersChange(ElectionHost leader, ClusterRecord before, ClusterRecord after) {
     var changed =
@@ -136,8 +140,8 @@ final class Ambushes {
   }
 
   /**
-   * The winner is not heard for a moment, and one of those that promised hears only the old leader
-   * again, perhaps without the store that knows of its promise.
+   * Briefly partitions a fenced voter together with the old leader, sometimes after it has lost the
+   * state file with its promise. It must not confirm that leader's commits.
    */
   private void oldLeaderReturns(ElectionHost winner, ElectionState before, Ballot ballot) {
     var elected = before.voter().record().flatMap(ClusterRecord::elected).map(world::host);
@@ -169,7 +173,10 @@ final class Ambushes {
         });
   }
 
-  /** Its record is stored, but it hears so late, and one that knows nothing stands meanwhile. */
+  /**
+   * The winner's record is stored, but the replies are lost for a while, and a node that has not
+   * received the record may campaign meanwhile.
+   */
   private void outcomeIsLate(ElectionHost host) {
     var others = List.copyOf(others(host));
     var forUs = dice.between(150_000, 450_000);

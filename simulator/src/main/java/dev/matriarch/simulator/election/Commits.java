@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** What clients were told to be committed while the cluster was in synchronous mode. */
+/** Tracks the commits acknowledged in synchronous mode, and checks that no winner lacks one. */
 final class Commits {
   private record Winner(NodeTerm who, Wal wal) {}
 
@@ -17,14 +17,14 @@ final class Commits {
 
   private final ElectionWorld world;
 
-  /** The end of what was acknowledged, by timeline and by the term of the leader who did it. */
+  /** The end of the acknowledged WAL, by timeline and by the term of its leader. */
   private final Map<Integer, Map<Long, Long>> acknowledged = new TreeMap<>();
 
   /** The term of the newest leadership on each timeline. */
   private final Map<Integer, Long> terms = new TreeMap<>();
 
   /** Timelines whose leaders had a synchronous set chosen. */
-  private final Set<Integer> promised = new HashSet<>();
+  private final Set<Integer> guaranteed = new HashSet<>();
 
   private Optional<Winner> newest = Optional.empty();
   private long count;
@@ -33,16 +33,19 @@ final class Commits {
     this.world = world;
   }
 
-  /** A record without a synchronous set may be adopted from now on: it promises nothing. */
+  /**
+   * Drops the tracked commits when the guarantee ends, as when an asynchronous record may be
+   * adopted.
+   */
   void forget() {
     acknowledged.clear();
-    promised.clear();
+    guaranteed.clear();
     newest = Optional.empty();
   }
 
   void chosen(ClusterRecord record) {
     if (record.sync().isPresent()) {
-      promised.add(record.timeline());
+      guaranteed.add(record.timeline());
     }
   }
 
@@ -50,7 +53,7 @@ final class Commits {
     return count;
   }
 
-  /** What was acknowledged and is not in the WAL of {@code host}. */
+  /** Describes acknowledged WAL that {@code host} is missing, if any. */
   Optional<String> lackedBy(ElectionHost host) {
     for (var timeline : acknowledged.keySet()) {
       var has = host.postgres.wal.map(it -> it.reaches(timeline)).orElse(-1L);
@@ -78,7 +81,7 @@ final class Commits {
     }
     var timeline = host.postgres.timeline();
     var end = upTo.get();
-    if (!promised.contains(timeline) || end <= newestOn(timeline)) {
+    if (!guaranteed.contains(timeline) || end <= newestOn(timeline)) {
       return;
     }
     count++;
@@ -103,8 +106,8 @@ final class Commits {
   }
 
   /**
-   * A node has begun to lead. It may learn late that it won, when another leads in a higher term
-   * already: what was acknowledged there it need not have, for it can acknowledge nothing itself.
+   * Checks that a new leader has the commits of all earlier terms. It may learn of its win after a
+   * higher term has begun. It need not have that term's commits, since it can acknowledge none.
    */
   void elected(ElectionHost host, ClusterRecord record) {
     terms.merge(record.timeline(), record.term(), Math::max);

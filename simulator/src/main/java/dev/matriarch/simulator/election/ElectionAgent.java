@@ -124,7 +124,9 @@ final class ElectionAgent extends Program implements Leadership {
     return sets;
   }
 
-  /** Hands the lease to any member, even one that a switchover would reject. The voter runs on. */
+  /**
+   * Steps down for any member, even one that a switchover would reject. The voter keeps running.
+   */
   void stepDown(Optional<NodeId> successor) {
     var old = parts.orElseThrow();
     old.supervisor()
@@ -156,7 +158,7 @@ final class ElectionAgent extends Program implements Leadership {
     later(0, () -> parts.orElseThrow().gossip().hear(status));
   }
 
-  /** An operator's change. */
+  /** Submits a change of the record, and returns the ID of the request. */
   long ask(RecordChange change) {
     var id = world.nextId();
     later(0, () -> handle(now -> new ElectionInput.Propose(now, id, change)));

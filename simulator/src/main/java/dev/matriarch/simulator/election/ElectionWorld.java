@@ -66,7 +66,7 @@ public final class ElectionWorld extends World<ElectionHost> {
   /** Whether the next change of the configuration contains {@code standby_cluster}. */
   boolean isStandby;
 
-  /** This many copies on these nodes, whichever data they have; 0: asynchronous mode. */
+  /** A set with this many copies on any incarnations of these nodes; 0 for asynchronous mode. */
   record WantedSet(int copies, Set<NodeId> nodes) {}
 
   private final SortedSet<NodeId> members;
@@ -124,7 +124,7 @@ public final class ElectionWorld extends World<ElectionHost> {
     }
   }
 
-  /** A synchronous set that chance picks may never have enough members for a demotion. */
+  /** A randomly chosen synchronous set may never have enough members for a demotion. */
   private boolean drills() {
     return layout.standbyDrill() && (!setup.synchronous() || wish.policy().isPresent());
   }
@@ -232,7 +232,7 @@ public final class ElectionWorld extends World<ElectionHost> {
     ambushes.settingChanges(host(primary.id));
   }
 
-  /** From now on {@code line} gets each event that matters. */
+  /** Sends a description of each significant event to {@code line} from now on. */
   public Narration narrate(Consumer<String> line) {
     var told = new Narration(this, line);
     narration = Optional.of(told);

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** What the adversary and the operators do. Each world has its own taste. */
+/** Injects random faults and operator requests. Each run draws its own weights for them. */
 final class Faults {
   private static final List<Class<? extends ElectionMessage>> KINDS =
       List.of(
@@ -48,15 +48,15 @@ final class Faults {
     fault(1, this::slow);
     fault(1, this::comeBackSlow);
     fault(1, this::mute);
-    fault(1, this::glitch);
-    fault(1, this::ttlThenGlitch);
-    // Some worlds lose a disk all the time.
-    var odd = world.setup.synchronous() && dice.hits(0.4) ? 8 : 1;
-    fault(1.5 * odd, losses::loseStore);
-    fault(0.5 * odd, losses::findStore);
-    fault(1.0 * odd, losses::wipe);
-    fault(0.5 * odd, losses::restore);
-    fault(0.3 * odd, losses::setBack);
+    fault(1, this::isolateAndRestartVoters);
+    fault(1, this::changeTtlThenIsolate);
+    // Some runs lose disks much more often.
+    var diskLossFactor = world.setup.synchronous() && dice.hits(0.4) ? 8 : 1;
+    fault(1.5 * diskLossFactor, losses::loseStore);
+    fault(0.5 * diskLossFactor, losses::findStore);
+    fault(1.0 * diskLossFactor, losses::wipe);
+    fault(0.5 * diskLossFactor, losses::restore);
+    fault(0.3 * diskLossFactor, losses::setBack);
     fault(0.5, this::toggleNofailover);
     fault(0.5, this::failDisk);
     fault(0.5, losses::removeVoter);
@@ -97,13 +97,13 @@ final class Faults {
         () -> {
           if (world.hostile) {
             losses.backUp();
-            strike();
+            injectOne();
             next();
           }
         });
   }
 
-  /** The second part of a fault; when the faults have ended before, it does not come. */
+  /** Schedules the second part of a fault. It is skipped if the fault phase has ended by then. */
   void soon(long delayUs, Runnable action) {
     world.time.after(
         delayUs,
@@ -114,7 +114,7 @@ final class Faults {
         });
   }
 
-  private void strike() {
+  private void injectOne() {
     var at = dice.between(0, (long) (total * 1000)) / 1000.0;
     for (var fault : faults) {
       at -= fault.weight();
@@ -125,7 +125,7 @@ final class Faults {
     }
   }
 
-  /** Everything is mended; who is down comes back. */
+  /** Ends the fault phase, and repairs the network, disks and hung processes. */
   void end() {
     world.network.calm();
     for (var host : world.hosts()) {
@@ -143,7 +143,10 @@ final class Faults {
     }
   }
 
-  /** Another may fetch what it lacks; in asynchronous mode that is no objection anyhow. */
+  /**
+   * Whether this host may keep {@code nofailover}: another node can fetch the WAL that it is
+   * missing or, in asynchronous mode, win without it.
+   */
   private boolean othersMayLead(ElectionHost host) {
     return world.setup.lagMaxBytes() >= 1_000_000
         && host.postgres.wal.isPresent()
@@ -166,13 +169,13 @@ final class Faults {
     host.note(() -> "*** " + text);
   }
 
-  private long aWhileUs() {
+  private long randomDurationUs() {
     return dice.between(1_000, dice.hits(0.5) ? 600_000 : 2 * world.setup.longTtlMs() * 1000);
   }
 
   private void pause() {
     var host = leaderOrAnybody();
-    var forUs = aWhileUs();
+    var forUs = randomDurationUs();
     note(host, "agent hangs for " + forUs + " us");
     host.agent.pause(forUs);
   }
@@ -233,21 +236,21 @@ final class Faults {
     world.time.after(forUs, () -> world.network.mend(links));
   }
 
-  /** One node loses the others: both ways, or what it sends, or what it hears. */
+  /** Partitions one node from the others, in both directions or in only one. */
   private void cutOff() {
     cutOff(leaderOrAnybody());
   }
 
   private void cutOff(ElectionHost host) {
-    var way = dice.between(0, 3);
-    note(host, "cut off, way " + way);
+    var direction = dice.between(0, 3);
+    note(host, "cut off, way " + direction);
     var links = new HashSet<Network.Link>();
     for (var other : world.members()) {
       if (!other.equals(host.id)) {
-        if (way != 1) {
+        if (direction != 1) {
           links.add(new Network.Link(host.id, other));
         }
-        if (way != 2) {
+        if (direction != 2) {
           links.add(new Network.Link(other, host.id));
         }
       }
@@ -268,7 +271,9 @@ final class Faults {
     cut(links);
   }
 
-  /** The primary hangs, its beats are lost; the others have all they need to elect another. */
+  /**
+   * Freezes and partitions an agent, usually the leader's, so that the others can elect another.
+   */
   private void hangAndCutOff() {
     hangAndCutOff(leaderOrAnybody());
   }
@@ -289,8 +294,8 @@ final class Faults {
   }
 
   /**
-   * Silent for most of a lease, then slow, and then it hangs: its beats come when the lease that
-   * they ask for may have gone to another.
+   * A node is silent for about half a lease, then slow, then frozen. Its heartbeats arrive when
+   * another node may already have the lease.
    */
   private void comeBackSlow() {
     var host = leaderOrAnybody();
@@ -314,12 +319,12 @@ final class Faults {
     world.time.after(forUs, () -> world.network.unmute(host.id));
   }
 
-  /** The leader hangs, alone, and all other agents restart. */
-  private void glitch() {
-    glitch(leaderOrAnybody());
+  /** Isolates the leader and restarts all other agents, which forget their grants. */
+  private void isolateAndRestartVoters() {
+    isolateAndRestartVoters(leaderOrAnybody());
   }
 
-  private void glitch(ElectionHost leader) {
+  private void isolateAndRestartVoters(ElectionHost leader) {
     note(leader, "hangs, and the other agents restart");
     cutOff(leader);
     if (dice.hits(0.5)) {
@@ -332,8 +337,8 @@ final class Faults {
     }
   }
 
-  /** The length of the lease is changed, and before much else happens the leader hangs. */
-  private void ttlThenGlitch() {
+  /** Changes {@code ttl}, and isolates the leader right afterward. */
+  private void changeTtlThenIsolate() {
     var leader = leaderOrAnybody();
     if (!leader.agent.isUp()) {
       return;
@@ -347,7 +352,7 @@ final class Faults {
       mute(leader, ElectionMessage.Accept.class, 400_000);
       soon(dice.between(100_000, 300_000), () -> hangAndCutOff(leader));
     } else {
-      soon(dice.between(10_000, 60_000), () -> glitch(leader));
+      soon(dice.between(10_000, 60_000), () -> isolateAndRestartVoters(leader));
     }
   }
 
@@ -360,7 +365,7 @@ final class Faults {
     }
   }
 
-  private Optional<NodeId> anotherOrNobody(ElectionHost host) {
+  private Optional<NodeId> randomSuccessor(ElectionHost host) {
     var others = world.members().stream().filter(it -> !it.equals(host.id)).toList();
     return dice.hits(0.7) ? Optional.of(dice.of(others)) : Optional.empty();
   }
@@ -369,7 +374,7 @@ final class Faults {
     var host = leaderOrAnybody();
     var request =
         new SwitchoverRequest(
-            SwitchoverRequest.Kind.SWITCHOVER, Optional.empty(), anotherOrNobody(host));
+            SwitchoverRequest.Kind.SWITCHOVER, Optional.empty(), randomSuccessor(host));
     if (host.agent.isUp()) {
       note(host, "an operator asks for a switchover to " + request.candidate());
       host.agent
@@ -389,7 +394,7 @@ final class Faults {
   /** Sometimes with a successor that the agent would not choose: the election must cope. */
   private void stopAgent() {
     var host = leaderOrAnybody();
-    var named = anotherOrNobody(host);
+    var named = randomSuccessor(host);
     var forUs = dice.between(1_000, 1_000_000);
     if (host.agent.isUp() && !host.agent.supervisor().node().stop().asked()) {
       world.marks.reached(Mark.AGENT_STOPPED);

@@ -8,14 +8,14 @@ import dev.matriarch.simulator.world.Postgres;
 import java.util.List;
 
 /**
- * Somebody who knows nothing of the cluster promotes a standby now and then. What clients are told
- * there is his own affair; what the others have acknowledged must not suffer. (WAL that is written
- * so does not get into the archive: a standby that asks it for the latest timeline would go there.)
+ * Occasionally promotes a standby behind the agent's back. Its own commits have no guarantee, but
+ * those of the cluster must survive. Its WAL is not archived, because a standby that looks for the
+ * latest timeline in the archive would follow it.
  */
 final class HandPromotions {
   private static final long EVERY_US = 6_000_000;
 
-  /** More than a walk writes in a moment. */
+  /** More WAL than a run writes in a short time. */
   static final long MISSED_BYTES = 100_000;
 
   private final ElectionWorld world;
@@ -36,7 +36,7 @@ final class HandPromotions {
         () -> {
           if (world.hostile) {
             var host = world.dice.of(world.hosts());
-            if (mayBe(host)) {
+            if (mayPromote(host)) {
               world.marks.reached(Mark.PROMOTED_BY_HAND);
               host.note(() -> "*** somebody promotes PostgreSQL by hand");
               host.postgres.promoteByHand();
@@ -47,7 +47,7 @@ final class HandPromotions {
   }
 
   /** Not to a timeline that the record gave it: that looks like the agent's own promotion. */
-  private boolean mayBe(ElectionHost host) {
+  private boolean mayPromote(ElectionHost host) {
     var history = host.disk.record().map(ClusterRecord::history).orElse(List.of());
     return host.postgres.phase == Postgres.Phase.STANDBY
         && !host.postgres.stopping

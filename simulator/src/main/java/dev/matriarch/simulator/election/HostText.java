@@ -2,7 +2,7 @@ package dev.matriarch.simulator.election;
 
 import dev.matriarch.protocol.election.state.LeaseView;
 
-/** A host in words, one aspect each. */
+/** Describes aspects of a host's state for traces. */
 final class HostText {
   private HostText() {}
 

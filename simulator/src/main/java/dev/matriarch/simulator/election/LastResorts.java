@@ -5,8 +5,8 @@ import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.simulator.mark.Mark;
 
 /**
- * What is done when nothing else helps: a leader whose PostgreSQL cannot be ended resigns, and an
- * operator makes somebody lead and accepts that commits are lost.
+ * Injects the last resorts: a leader that cannot stop PostgreSQL lets its lease expire, or an
+ * operator forces a failover that may lose commits.
  */
 final class LastResorts {
   private static final long EVERY_US = 4_000_000;

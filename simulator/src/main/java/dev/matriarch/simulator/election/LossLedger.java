@@ -16,28 +16,25 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * How much of what was acknowledged in asynchronous mode a winner lacks.
+ * Checks the bound on data loss in asynchronous mode.
  *
- * <p>Let <i>A</i> be the end of what the last primary before the winner has written, and
- * acknowledged at once: the primary of the newest timeline in the history of the record that the
- * winner adopted. Let <i>K</i> be the highest position on the way to <i>A</i> that any voter told
- * the winner with its promise. What lies between was written since a voter of the winner's heard of
- * that primary last, and nobody whom the winner asked has it: no rule can save it. Of the rest the
- * winner may lack {@code maximum_lag_on_failover} and no more, since it stands back from every
- * position that is further ahead ({@link dev.matriarch.protocol.timeline.WalLoss}). So
+ * <p>Let <i>A</i> be the end of the WAL that the last primary wrote: the primary of the newest
+ * written timeline in the record that the winner adopted. Let <i>K</i> be the highest position on
+ * the path to <i>A</i> that was reported to the winner. None of its voters has the WAL between
+ * them, so no rule can save it. Of the WAL up to <i>K</i> the winner may miss at most {@code
+ * maximum_lag_on_failover} ({@link dev.matriarch.protocol.timeline.WalLoss}):
  *
  * <pre>lost ≤ maximum_lag_on_failover + (A − K)</pre>
  *
- * <p>Both are measured in bytes along the way of the timelines to <i>A</i>. Nothing is lost before
- * the winner promotes, so that is when it is judged, by the WAL that it really has. An operator who
- * accepted the loss is taken at his word.
+ * <p>Distances are in bytes along the timeline history of <i>A</i>. The check runs at the
+ * promotion, on the WAL that the winner really has. A forced failover is exempt.
  */
 final class LossLedger {
   private record Place(NodeId node, int timeline) {}
 
-  private record Told(ElectionHost by, Position position) {}
+  private record Report(ElectionHost by, Position position) {}
 
-  private record Win(ClusterRecord adopted, List<Told> told) {}
+  private record Win(ClusterRecord adopted, List<Report> reported) {}
 
   private final ElectionWorld world;
 
@@ -59,28 +56,28 @@ final class LossLedger {
   }
 
   /**
-   * {@code node} proposes the first record of its leadership; {@code adopted} is as it was.
+   * Notes what {@code node} knew when it proposed its first record, based on {@code adopted}.
    *
-   * @param promises that it has won with
-   * @param word of the old leader, if that has handed over
+   * @param promises the promises that it won with
+   * @param switchover the old leader's switchover, if any
    */
   void won(
       NodeId node,
       ElectionRole.Accepting winner,
       ClusterRecord adopted,
       List<ElectionMessage.Promise> promises,
-      Optional<HandOver> word) {
+      Optional<HandOver> switchover) {
     var timeline = winner.proposal().value().record().timeline();
     if (mayLose(winner.purpose())) {
       return;
     }
     if (timeline == adopted.timeline()) {
-      return; // it goes on: what is lost was decided when it won this timeline
+      return; // a re-election: the loss was decided when it first won this timeline
     }
-    var told = new ArrayList<Told>();
-    promises.forEach(it -> tell(it.from(), it.position(), adopted, told));
-    word.ifPresent(it -> tell(it.from(), it.upTo(), adopted, told));
-    wins.put(new Place(node, timeline), new Win(adopted, List.copyOf(told)));
+    var reported = new ArrayList<Report>();
+    promises.forEach(it -> addReport(it.from(), it.position(), adopted, reported));
+    switchover.ifPresent(it -> addReport(it.from(), it.upTo(), adopted, reported));
+    wins.put(new Place(node, timeline), new Win(adopted, List.copyOf(reported)));
   }
 
   private static boolean mayLose(ElectionRole.Purpose purpose) {
@@ -91,24 +88,24 @@ final class LossLedger {
     };
   }
 
-  private void tell(
-      NodeId from, Optional<Position> position, ClusterRecord adopted, List<Told> told) {
+  private void addReport(
+      NodeId from, Optional<Position> position, ClusterRecord adopted, List<Report> reported) {
     position
         .filter(it -> it.timeline() <= adopted.timeline() && adopted.isInGeneration(it.timeline()))
-        .ifPresent(it -> told.add(new Told(world.host(from), it)));
+        .ifPresent(it -> reported.add(new Report(world.host(from), it)));
   }
 
-  /** It is promoted with this WAL. */
+  /** Checks the bound for a host that is promoted with this WAL. */
   void promoted(ElectionHost host, int timeline, Wal wal) {
     var win = Optional.ofNullable(wins.get(new Place(host.id, timeline)));
     var last = win.flatMap(it -> lastWritten(it.adopted()));
     if (last.isEmpty()) {
       return;
     }
-    var way = last.get();
-    var lost = way.end() - wal.commonWith(way).end();
-    var known = win.get().told().stream().mapToLong(it -> known(it, way)).max().orElse(0);
-    var bound = world.setup.lagMaxBytes() + way.end() - known;
+    var lastWal = last.get();
+    var lost = lastWal.end() - wal.commonWith(lastWal).end();
+    var known = win.get().reported().stream().mapToLong(it -> known(it, lastWal)).max().orElse(0);
+    var bound = world.setup.lagMaxBytes() + lastWal.end() - known;
     if (lost > 0) {
       world.marks.reached(Mark.LOST_WITHIN_THE_BOUND);
     }
@@ -116,7 +113,7 @@ final class LossLedger {
         lost <= bound,
         () ->
             "%s is missing %d acknowledged bytes of timeline %d; the limit is %d"
-                .formatted(host.id, lost, way.timeline(), bound));
+                .formatted(host.id, lost, lastWal.timeline(), bound));
   }
 
   private Optional<Wal> lastWritten(ClusterRecord adopted) {
@@ -128,10 +125,15 @@ final class LossLedger {
         .findFirst();
   }
 
-  /** How far on the way a voter was by its own words, as far as these were true. */
-  private static long known(Told told, Wal way) {
-    var position = told.position();
-    var reached = Math.min(position.lsn().bytes(), way.reaches(position.timeline()));
-    return told.by().postgres.wal.map(it -> Math.min(reached, it.commonWith(way).end())).orElse(0L);
+  /** A voter's reported position along the last primary's WAL, capped at what it really has. */
+  private static long known(Report reported, Wal lastWal) {
+    var position = reported.position();
+    var reached = Math.min(position.lsn().bytes(), lastWal.reaches(position.timeline()));
+    return reported
+        .by()
+        .postgres
+        .wal
+        .map(it -> Math.min(reached, it.commonWith(lastWal).end()))
+        .orElse(0L);
   }
 }

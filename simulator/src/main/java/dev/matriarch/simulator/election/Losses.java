@@ -20,7 +20,7 @@ final class Losses {
   private final Dice dice;
   private long nextAtUs;
 
-  /** What the leader had at some time. */
+  /** An earlier copy of the leader's data. */
   private Optional<Wal> backup = Optional.empty();
 
   private long backupGeneration;
@@ -43,8 +43,8 @@ final class Losses {
     }
   }
 
-  /** Only one at a time: what the last one said is no longer under way when the next one goes. */
-  private boolean storeMayGo(ElectionHost host) {
+  /** Spaces the losses out, so that no message from the last lost state file is still in flight. */
+  private boolean mayLoseStore(ElectionHost host) {
     var may =
         host.on
             && host.postgres.primaryOn().isEmpty()
@@ -61,7 +61,7 @@ final class Losses {
   }
 
   boolean loseStore(ElectionHost host, long forUs) {
-    var may = storeMayGo(host);
+    var may = mayLoseStore(host);
     if (may) {
       faults.note(host, "its store is lost");
       world.marks.reached(Mark.STORE_LOST);
@@ -71,9 +71,9 @@ final class Losses {
     return may;
   }
 
-  /** PostgreSQL goes on meanwhile. */
+  /** Restarts the agent without its voter state file, while PostgreSQL keeps running. */
   boolean exchangeStore(ElectionHost host) {
-    var may = host.agent.isUp() && storeMayGo(host);
+    var may = host.agent.isUp() && mayLoseStore(host);
     if (may) {
       faults.note(host, "its agent restarts without its store");
       world.marks.reached(Mark.STORE_LOST);
@@ -88,7 +88,7 @@ final class Losses {
   }
 
   boolean findStore(ElectionHost host, long forUs) {
-    var may = host.lostDisk.isPresent() && storeMayGo(host);
+    var may = host.lostDisk.isPresent() && mayLoseStore(host);
     if (may) {
       faults.note(host, "its lost store is found again");
       world.marks.reached(Mark.STORE_FOUND_AGAIN);
@@ -98,7 +98,10 @@ final class Losses {
     return may;
   }
 
-  /** A configured member that answers gets its vote back at once: two changes of voters. */
+  /**
+   * Removes a voter. If it is running it is added again at once, which makes two membership
+   * changes.
+   */
   void removeVoter() {
     var leader = faults.leaderOrAnybody();
     if (leader.agent.isUp() && world.time.nowUs() >= nextAtUs) {
@@ -109,7 +112,7 @@ final class Losses {
     }
   }
 
-  private boolean dataMayGo(ElectionHost host, Mark how) {
+  private boolean mayLoseData(ElectionHost host, Mark how) {
     var may =
         host.on
             && host.postgres.wal.isPresent()
@@ -125,7 +128,7 @@ final class Losses {
 
   void wipe() {
     var host = faults.anybody();
-    if (dataMayGo(host, Mark.DATA_WIPED)) {
+    if (mayLoseData(host, Mark.DATA_WIPED)) {
       faults.note(host, "its data are wiped");
       host.crash(dice.between(50_000, 1_000_000));
       host.postgres.wiped();
@@ -147,7 +150,7 @@ final class Losses {
     faults.soon(
         dice.between(50_000, 500_000),
         () -> {
-          if (dataMayGo(host, Mark.DATA_RESTORED)) {
+          if (mayLoseData(host, Mark.DATA_RESTORED)) {
             faults.note(host, "its data are replaced by an old backup");
             host.crash(dice.between(5_000, 100_000));
             host.postgres.wiped();
@@ -158,14 +161,13 @@ final class Losses {
   }
 
   /**
-   * A disk that lies: what was told of it is not on it any more. Not while the store lacks the
-   * record too, for then the node learns too late that it is another incarnation. Nor where it held
-   * more than it had told and gets WAL from an archive: that could bring back so much that nobody
-   * sees what is still missing.
+   * Rolls the WAL back to before a reported position, like a disk that ignores fsync. Two cases are
+   * excluded. Without a record, the node learns too late that it is a new incarnation. And if it
+   * had more WAL than it reported, an archive could restore enough to hide the rollback.
    */
   void setBack() {
     var host = faults.anybody();
-    var told =
+    var reported =
         host.disk
             .reported()
             .filter(it ->
@@ -173,19 +175,20 @@ final class Losses {
                     .wal
                     .filter(wal -> wal.mayEndAt(it.timeline(), it.lsn().bytes() - FORGOTTEN_MAX))
                     .isPresent());
-    var hidden = world.surroundings.archive() && told.filter(it -> isAbove(host, it)).isPresent();
-    if (told.isPresent()
+    var hidden =
+        world.surroundings.archive() && reported.filter(it -> isAbove(host, it)).isPresent();
+    if (reported.isPresent()
         && !hidden
         && host.disk.record().isPresent()
-        && dataMayGo(host, Mark.DATA_SET_BACK)) {
+        && mayLoseData(host, Mark.DATA_SET_BACK)) {
       faults.note(host, "its data are set back");
       host.crash(dice.between(5_000, 100_000));
-      host.postgres.setBackTo(told.get().lsn().bytes() - dice.between(1, FORGOTTEN_MAX));
+      host.postgres.setBackTo(reported.get().lsn().bytes() - dice.between(1, FORGOTTEN_MAX));
       faults.soon(dice.between(0, 600_000), () -> faults.hangAndCutOff(faults.leaderOrAnybody()));
     }
   }
 
-  private static boolean isAbove(ElectionHost host, Position told) {
-    return host.postgres.wal.filter(it -> it.position().compareTo(told) > 0).isPresent();
+  private static boolean isAbove(ElectionHost host, Position reported) {
+    return host.postgres.wal.filter(it -> it.position().compareTo(reported) > 0).isPresent();
   }
 }

@@ -11,8 +11,8 @@ import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.mutation.Mutation;
 
 /**
- * All hosts but one are gone for so long that an operator takes them for lost, and goes on with the
- * one that is left. Then they are back, all of them together, and must not go on without it.
+ * All hosts but one are down for so long that an operator recovers the cluster on the survivor. The
+ * others then return, and must not continue as a cluster of their own.
  */
 final class MajorityLoss {
   private final ElectionWorld world;
@@ -32,7 +32,7 @@ final class MajorityLoss {
     if (!world.hostile || !canGoOn(survivor)) {
       return;
     }
-    world.hostile = false; // who is taken for lost must not be cut off when it is back
+    world.hostile = false; // the returning hosts must be able to reach the survivor
     world.network.calm();
     for (var host : world.hosts()) {
       if (host != survivor) {
@@ -56,7 +56,7 @@ final class MajorityLoss {
     world.time.after(world.dice.between(1_000, 500_000), survivor.agent::start);
   }
 
-  /** As if it had been elected like any other. */
+  /** The mutation: the recovery uses the next term, like an ordinary election. */
   private static VoterState inTheNextTerm(VoterState survivor) {
     var recovered = MajorityRecovery.of(survivor);
     var term = survivor.promised().term() + 1;

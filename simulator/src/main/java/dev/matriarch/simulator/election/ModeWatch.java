@@ -4,9 +4,10 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import java.util.Collection;
 
 /**
- * Whether leases decide who may be primary. In synchronous mode they need not: a primary that was
- * superseded may run on, and acknowledges nothing. What was begun so ends with the last lease of
- * that time, where nothing keeps guardians from ending it.
+ * Tracks whether the invariant of a single primary applies. It does not in synchronous mode, where
+ * a deposed primary may keep running but can acknowledge nothing. After a switch to asynchronous
+ * mode it applies again once all earlier leases have expired, unless the run has primaries that do
+ * not stop.
  */
 final class ModeWatch {
   private final ElectionWorld world;
@@ -17,7 +18,7 @@ final class ModeWatch {
     this.world = world;
   }
 
-  /** Takes in what a winner may adopt from now on. */
+  /** Updates the mode from the records that a winner may still adopt. */
   void adoptable(Collection<ClusterRecord> records) {
     var synchronous = records.stream().anyMatch(it -> it.sync().isPresent());
     everSynchronous |= synchronous;
@@ -36,7 +37,7 @@ final class ModeWatch {
             && world.time.nowUs() - asynchronousSinceUs > lastLeaseUs);
   }
 
-  /** Whether synchronous mode was switched off, and is over. */
+  /** Whether synchronous mode was disabled, and its leases have expired. */
   boolean isSwitchedOff() {
     return everSynchronous && leasesDecide();
   }

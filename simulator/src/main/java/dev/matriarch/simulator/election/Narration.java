@@ -24,11 +24,11 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Tells what matters of a world from now on, a line each: candidacies, promises, chosen records,
- * leases, and what PostgreSQL does. No beats, and nothing that only repeats.
+ * Writes a readable trace with one line per event: campaigns, promises, chosen records, leases and
+ * the state of PostgreSQL. It omits heartbeats and repetitions.
  */
 public final class Narration {
-  /** What is told of a host whenever it is another than before. */
+  /** The aspects of a host that are printed when they change. */
   private static final List<Function<ElectionHost, String>> ASPECTS =
       List.of(HostText::agent, HostText::lease, HostText::fence, HostText::postgres);
 
@@ -74,7 +74,7 @@ public final class Narration {
     return ASPECTS.stream().map(it -> it.apply(host)).toArray(String[]::new);
   }
 
-  /** After an event: what is other than before it. */
+  /** Prints the aspects that the last event has changed. */
   void looked() {
     for (var host : world.hosts()) {
       var before = Objects.requireNonNull(aspects.get(host.id));
@@ -95,7 +95,7 @@ public final class Narration {
     if (!own) {
       promised(who, before, input, after);
     }
-    stood(host, input.now(), before.standing(), after.standing());
+    roleChanged(host, input.now(), before.standing(), after.standing());
     if (own) {
       promised(who, before, input, after);
     }
@@ -137,12 +137,13 @@ public final class Narration {
     };
   }
 
-  private void stood(ElectionHost host, Duration now, ElectionRole before, ElectionRole after) {
+  private void roleChanged(
+      ElectionHost host, Duration now, ElectionRole before, ElectionRole after) {
     var who = host.id.value();
     switch (after) {
       case ElectionRole.Idle _ -> idle(who, before);
       case ElectionRole.PreVoting _ -> {
-        // A node that is cut off asks for ever; once is enough.
+        // A partitioned node repeats its pre-vote forever; print it once.
         if (!(before instanceof ElectionRole.PreVoting) && preVoting.add(host.id)) {
           say(who, "asks who else has lost the leader");
         }
@@ -219,7 +220,7 @@ public final class Narration {
         }
       }
       case ElectionMessage.Release(var ballot, var successor, _, _, _, _, _) -> {
-        if (ballot.candidate().value().equals(who)) { // a successor passes it on
+        if (ballot.candidate().value().equals(who)) { // not a forwarded copy
           released(who, to, successor);
         }
       }
@@ -236,7 +237,7 @@ public final class Narration {
     }
   }
 
-  /** One message to each node; told with the first of them. */
+  /** Prints a release once, although it is sent to every node. */
   private void released(String who, NodeId to, Optional<NodeId> successor) {
     var first =
         world.members().stream().filter(it -> !it.value().equals(who)).findFirst().orElseThrow();

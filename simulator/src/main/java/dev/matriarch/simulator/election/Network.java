@@ -8,7 +8,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 
-/** Loses, delays, reorders and doubles messages; links may be cut, also one way. */
+/** Drops, delays, reorders and duplicates messages. A link may be cut in one or both directions. */
 final class Network {
   record Link(NodeId from, NodeId to) {}
 
@@ -83,7 +83,7 @@ final class Network {
     cut.removeAll(links);
   }
 
-  /** Whatever comes from {@code node} needs so much longer; 0: no more. */
+  /** Adds this delay to all messages from {@code node}; 0 removes it. */
   void slow(NodeId node, long byUs) {
     slowUs.put(node, byUs);
   }

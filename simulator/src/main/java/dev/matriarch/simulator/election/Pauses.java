@@ -5,18 +5,18 @@ import dev.matriarch.simulator.mark.Mark;
 import dev.matriarch.simulator.world.Postgres;
 
 /**
- * Operators pause the cluster now and then, and resume it. While it is paused the primary may run
- * without a lease, and whatever else happens nobody may become one beside it.
+ * Occasionally pauses and resumes the cluster. During a pause the primary may run without a lease,
+ * and no fault may lead to a second primary.
  */
 final class Pauses {
   private static final long EVERY_US = 5_000_000;
   private static final long ASKED_EVERY_US = 300_000;
 
-  /** He looks closer then. */
-  private static final int IN_VAIN_MAX = 15;
+  /** After this many requests to resume without a leader, the operator stops the primaries. */
+  private static final int FAILED_RESUMES_MAX = 15;
 
   private final ElectionWorld world;
-  private int askedInVain;
+  private int failedResumes;
 
   Pauses(ElectionWorld world) {
     this.world = world;
@@ -53,27 +53,30 @@ final class Pauses {
   }
 
   /**
-   * Whether another PostgreSQL may run as primary without a lease: an operator looks, before he
-   * makes {@code host} lead.
+   * Whether another host may be running a primary without a lease. An operator checks this before
+   * forcing a failover to {@code host}.
    */
   boolean mayHavePrimary(ElectionHost host) {
     return world.hosts().stream()
         .anyMatch(it -> it != host && it.postgres.primaryOn().isPresent() && isKnownTo(it));
   }
 
-  /** From now on he resumes whatever is paused, and asks again until it is done. */
+  /**
+   * From now on the operator resumes the cluster whenever it is paused, and retries until that
+   * works.
+   */
   void end() {
     var leader = world.hosts().stream().filter(it -> it.lease().isPresent()).findFirst();
     if (world.hosts().stream().anyMatch(Pauses::isPause)) {
       leader.orElseGet(world.faults::anybody).agent.ask(world.change(false, world.setup.ttlMs()));
-      if (leader.isEmpty() && ++askedInVain == IN_VAIN_MAX) {
+      if (leader.isEmpty() && ++failedResumes == FAILED_RESUMES_MAX) {
         world.hosts().forEach(this::stopByHand);
       }
     }
     world.time.after(ASKED_EVERY_US, this::end);
   }
 
-  /** A primary that cannot lead any more is in the way of all others. */
+  /** A primary that cannot be re-elected blocks all other candidates. */
   private void stopByHand(ElectionHost host) {
     if (host.postgres.phase == Postgres.Phase.PRIMARY) {
       host.note(() -> "*** an operator stops PostgreSQL, which leads nobody");
@@ -81,7 +84,7 @@ final class Pauses {
     }
   }
 
-  /** Also where the cluster is about to be made. */
+  /** Includes a pause that is configured before the bootstrap. */
   private static boolean isPause(ElectionHost host) {
     return host.disk.record().filter(it -> ClusterRecord.isPause(it.config())).isPresent();
   }

@@ -6,7 +6,7 @@ import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.simulator.mark.Mark;
 import java.util.List;
 
-/** An agent's TCP probes of the leader's host. In some worlds their answers are wrong. */
+/** An agent's TCP probes of the leader's host. In some runs their results are wrong. */
 final class Probes {
   /** What answers at a host's ports. */
   private enum Middlebox {

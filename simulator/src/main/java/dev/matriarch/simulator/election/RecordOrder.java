@@ -5,7 +5,7 @@ import dev.matriarch.simulator.basis.Violation;
 import java.util.ArrayList;
 import java.util.Collection;
 
-/** What holds of the chosen records of one cluster, in their order. */
+/** The invariants of the sequence of chosen records. */
 final class RecordOrder {
   private RecordOrder() {}
 
@@ -20,7 +20,7 @@ final class RecordOrder {
         () -> "the system identifier changes: " + earlier + ", then " + later);
   }
 
-  /** A change that was followed by another one stays in the past. */
+  /** A configuration that has been replaced never returns. */
   static void requireNoReturn(Collection<ClusterRecord> chosen) {
     var seen = new ArrayList<Object>();
     for (var record : chosen) {

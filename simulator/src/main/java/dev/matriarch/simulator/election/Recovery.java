@@ -13,9 +13,11 @@ import dev.matriarch.simulator.world.Postgres;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** What must be within a bounded time once nothing fails any more. */
+/**
+ * The liveness checks: once the faults have ended, the cluster must become healthy in bounded time.
+ */
 final class Recovery {
-  private static final long LOOK_EVERY_US = 100_000;
+  private static final long CHECK_EVERY_US = 100_000;
   private static final long CHANGE_WITHIN_US = 3_000_000;
 
   private final ElectionWorld world;
@@ -44,7 +46,7 @@ final class Recovery {
     if (world.setup.synchronous()) {
       new SyncRecovery(world, this).awaited();
     }
-    // Also what was acknowledged long after it was elected.
+    // This also covers commits that were acknowledged after the leader's election.
     leader()
         .flatMap(world.commits::lackedBy)
         .ifPresent(it -> {
@@ -53,8 +55,8 @@ final class Recovery {
   }
 
   /**
-   * A set that chance picks may lack copies for good, as may one that needs a second site, and then
-   * keeps all standbys with the leader.
+   * Whether the standby must stream from the leader. All must if the set lacks copies, which can be
+   * permanent for a random set or one that needs a second site.
    */
   private boolean isNeeded(ElectionHost leader, Host standby) {
     var isBlocked =
@@ -77,23 +79,27 @@ final class Recovery {
         });
   }
 
-  /** Asks the leader for a change, again and again: messages from before may still disturb it. */
+  /**
+   * Requests a change, and returns whether it was chosen. Delayed messages may still make it fail.
+   */
   private boolean changed() {
     var change = world.change(false, world.setup.ttlMs());
     var id = leader().map(it -> it.agent.ask(change));
-    world.time.runUntil(world.time.nowUs() + LOOK_EVERY_US, world.referee::check);
+    world.time.runUntil(world.time.nowUs() + CHECK_EVERY_US, world.referee::check);
     return id.flatMap(world.referee::verdict)
         .filter(ElectionEffect.Verdict.Chosen.class::isInstance)
         .isPresent();
   }
 
-  /** Empty once nothing is missing; else what is missing after {@code withinUs}. */
-  Optional<String> awaited(long withinUs, Supplier<Optional<String>> looked) {
+  /**
+   * Runs until the check finds no problem or {@code withinUs} has passed; returns the last result.
+   */
+  Optional<String> awaited(long withinUs, Supplier<Optional<String>> check) {
     var boundUs = world.time.nowUs() + withinUs;
-    var missing = looked.get();
+    var missing = check.get();
     while (missing.isPresent() && world.time.nowUs() < boundUs) {
-      world.time.runUntil(world.time.nowUs() + LOOK_EVERY_US, world.referee::check);
-      missing = looked.get();
+      world.time.runUntil(world.time.nowUs() + CHECK_EVERY_US, world.referee::check);
+      missing = check.get();
     }
     return missing;
   }
@@ -143,7 +149,7 @@ final class Recovery {
             .map(it -> it.id + " is not following the leader");
   }
 
-  /** Data of another cluster are left alone. */
+  /** A witness and a host with another cluster's data need not follow. */
   static boolean follows(ElectionHost host, ElectionHost leader) {
     var its = host.postgres.wal.map(Wal::systemIdentifier);
     var foreign =

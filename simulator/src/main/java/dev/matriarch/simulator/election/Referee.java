@@ -34,15 +34,15 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Sees everything, and tells what never may happen. */
+/** Checks the safety invariants of the election, with a global view of all hosts and records. */
 final class Referee {
-  private record Told(Duration since, Set<NodeId> by) {}
+  private record DataReports(Duration since, Set<NodeId> by) {}
 
   private record Promotion(NodeId node, long term) {}
 
   private final ElectionWorld world;
 
-  /** Every record that anybody ever proposed or stored, and who has stored it. */
+  /** Every record that any node has proposed or stored. */
   private final NavigableMap<Version, ClusterRecord> records = new TreeMap<>();
 
   private final Map<Version, Set<Voter>> storedBy = new HashMap<>();
@@ -55,15 +55,15 @@ final class Referee {
   private final Map<Long, NodeId> leaders = new HashMap<>();
   private final Map<Long, ElectionEffect.Verdict> verdicts = new HashMap<>();
 
-  /** Which other members have told a node, in its newest pre-vote, that they hold data. */
-  private final Map<NodeId, Told> toldOfData = new HashMap<>();
+  /** For each node, the other members that reported data in its latest pre-vote. */
+  private final Map<NodeId, DataReports> dataReports = new HashMap<>();
 
   private final ModeWatch mode;
 
-  /** What an operator has gone on with after a majority was lost. */
+  /** The version that the last majority recovery created. */
   private Version recovered = Version.NONE;
 
-  /** First records of those who were made to lead, whatever is lost. */
+  /** The first records of forced failovers and majority recoveries. */
   private final Set<Version> forced = new HashSet<>();
 
   Referee(ElectionWorld world) {
@@ -73,7 +73,7 @@ final class Referee {
 
   void check() {
     if (!mode.leasesDecide()) {
-      return; // what counts then is what is acknowledged
+      return; // Commits checks the acknowledgments instead
     }
     ElectionHost primary = null;
     ElectionHost holder = null;
@@ -108,7 +108,7 @@ final class Referee {
 
   private void stored(Voter voter, VersionedRecord value) {
     if (value.version().compareTo(recovered) < 0) {
-      return; // of the lost majority
+      return; // a record of the lost majority
     }
     known(value);
     var stores = storedBy.computeIfAbsent(value.version(), _ -> new HashSet<>());
@@ -176,7 +176,10 @@ final class Referee {
         () -> ballot + " was won with " + adoptedThere + ", but " + chosenHere + " is chosen");
   }
 
-  /** Before it is known whether anything of {@code step} is saved: then nobody may be asked. */
+  /**
+   * Notes a forced failover before its step is saved, because a crash may store the record without
+   * the step ever being observed.
+   */
   void decides(ElectionState before, ElectionStep step) {
     if (step.state().standing() instanceof ElectionRole.Accepting it
         && before.standing() instanceof ElectionRole.Preparing preparing
@@ -188,7 +191,7 @@ final class Referee {
     }
   }
 
-  /** An operator has accepted that commits are lost which only others hold. */
+  /** Notes a majority recovery, which gives up the commits that the survivor does not have. */
   void recovered(ElectionHost survivor) {
     recovered = survivor.disk.version();
     forced.add(recovered);
@@ -204,15 +207,15 @@ final class Referee {
       }
     }
     var after = step.state().standing();
-    hears(host, before, input);
+    notePreVoteReply(host, before, input);
     if (after instanceof ElectionRole.Accepting it
         && !(before.standing() instanceof ElectionRole.Accepting)) {
       var promises = promises(before, input);
       var version = adopted(promises, before);
       won(it.proposal().value().version().ballot(), version);
-      var word = step.state().hearing().handOver();
+      var switchover = step.state().hearing().handOver();
       Optional.ofNullable(records.get(version))
-          .ifPresent(record -> world.ledger.won(host.id, it, record, promises, word));
+          .ifPresent(record -> world.ledger.won(host.id, it, record, promises, switchover));
     }
     if (after instanceof ElectionRole.Leading it) {
       var term = it.lease().ballot().term();
@@ -223,7 +226,7 @@ final class Referee {
         host.postgres.elected(record.timeline(), StandbyNames.of(setting, host.id));
         marks(host);
         world.commits.elected(host, it.chosen().record());
-        founded(host, it.chosen().record());
+        checkBootstrap(host, it.chosen().record());
       }
       Violation.require(
           other == null || other.equals(host.id),
@@ -241,32 +244,32 @@ final class Referee {
     }
   }
 
-  private void hears(ElectionHost host, ElectionState before, ElectionInput input) {
+  private void notePreVoteReply(ElectionHost host, ElectionState before, ElectionInput input) {
     if (before.standing() instanceof ElectionRole.PreVoting preVoting
         && input instanceof ElectionInput.Received(_, ElectionMessage.Opinion it, _)
         && preVoting.round() == it.round()) {
-      var told =
-          toldOfData.compute(
+      var reported =
+          dataReports.compute(
               host.id,
               (_, was) ->
                   was == null || !was.since().equals(preVoting.startedAt())
-                      ? new Told(preVoting.startedAt(), new HashSet<>())
+                      ? new DataReports(preVoting.startedAt(), new HashSet<>())
                       : was);
       if (it.standing().hasData().orElse(false) && !it.from().equals(host.id)) {
-        told.by().add(it.from());
+        reported.by().add(it.from());
       }
     }
   }
 
-  private void founded(ElectionHost host, ClusterRecord record) {
+  private void checkBootstrap(ElectionHost host, ClusterRecord record) {
     var isFirst = record.systemIdentifier().isEmpty() && record.history().size() == 1;
-    var told = toldOfData.getOrDefault(host.id, new Told(Duration.ZERO, Set.of())).by();
+    var reported = dataReports.getOrDefault(host.id, new DataReports(Duration.ZERO, Set.of())).by();
     Violation.require(
-        !isFirst || host.postgres.wal.isPresent() || told.isEmpty(),
-        () -> "%s bootstraps an empty cluster although %s has data".formatted(host.id, told));
+        !isFirst || host.postgres.wal.isPresent() || reported.isEmpty(),
+        () -> "%s bootstraps an empty cluster although %s has data".formatted(host.id, reported));
   }
 
-  /** None where a leadership is inherited, or where nobody else votes. */
+  /** The winner's promises; none for a successor that inherits, or for a sole voter. */
   private static List<ElectionMessage.Promise> promises(ElectionState before, ElectionInput input) {
     var promises = new ArrayList<ElectionMessage.Promise>();
     if (before.standing() instanceof ElectionRole.Preparing preparing) {
@@ -279,8 +282,9 @@ final class Referee {
   }
 
   private static Version adopted(List<ElectionMessage.Promise> promises, ElectionState before) {
-    var told = promises.stream().flatMap(it -> it.accepted().stream());
-    return Stream.concat(told.map(VersionedRecord::version), Stream.of(before.voter().version()))
+    var reported = promises.stream().flatMap(it -> it.accepted().stream());
+    return Stream.concat(
+            reported.map(VersionedRecord::version), Stream.of(before.voter().version()))
         .max(Version::compareTo)
         .orElseThrow();
   }
@@ -296,7 +300,7 @@ final class Referee {
     switch (verdict) {
       case ElectionEffect.Verdict.Chosen(var version) -> {
         world.marks.reached(Mark.CHANGE_CHOSEN);
-        // A sole voter has the next one chosen before it tells.
+        // A sole voter may have chosen the next record before it reports this one.
         Violation.require(
             Optional.ofNullable(chosen.ceilingKey(version))
                 .filter(it -> it.ballot().equals(version.ballot()))
@@ -312,7 +316,7 @@ final class Referee {
     return Optional.ofNullable(verdicts.get(id));
   }
 
-  /** A new timeline has been begun. */
+  /** Checks that no timeline is created twice. */
   void promoted(ElectionHost host, int timeline) {
     var term =
         host.disk
@@ -330,12 +334,12 @@ final class Referee {
         () -> "timeline " + timeline + " is created twice: " + other + " and " + promotion);
   }
 
-  /** What a winner may adopt from now on. */
+  /** The records that a winner may still adopt. */
   private NavigableMap<Version, ClusterRecord> adoptable() {
     return chosen.isEmpty() ? records : records.tailMap(chosen.lastKey(), true);
   }
 
-  /** Whether every record that a winner may adopt promises that commits are kept. */
+  /** Whether every record that a winner may adopt guarantees that no commit is lost. */
   boolean promisesCommits() {
     return !chosen.isEmpty()
         && adoptable().entrySet().stream()
@@ -346,8 +350,8 @@ final class Referee {
   }
 
   /**
-   * Whether {@code host} may lose its store, and with it the identity of its data: all records that
-   * may still be adopted keep a majority of intact stores and a read quorum without it.
+   * Whether the cluster tolerates the loss of this host's voter state, and with it its incarnation:
+   * every adoptable record keeps a quorum of voters and a read quorum.
    */
   boolean canSpareStore(ElectionHost host) {
     return canRepairStore(host) && canSpareData(host) && isQuorum(it -> it != host);
@@ -357,7 +361,7 @@ final class Referee {
   boolean canRepairStore(ElectionHost host) {
     return canRepairData(host)
         && host.postgres.foreign == host.postgres.disowned
-        && foundsNothing(host);
+        && preventsSecondBootstrap(host);
   }
 
   /** Whether these hosts are a quorum of every record that a winner may adopt. */
@@ -367,10 +371,10 @@ final class Referee {
   }
 
   /**
-   * Whether each majority of the configured members has one that knows of a cluster, also without
-   * the store of {@code host}: nobody could tell a member that has lost all from a new one.
+   * Whether every majority of the configured members would still include one that knows of the
+   * cluster. A member that has lost everything is indistinguishable from a new one.
    */
-  private boolean foundsNothing(ElectionHost host) {
+  private boolean preventsSecondBootstrap(ElectionHost host) {
     var knowing =
         world.hosts().stream()
             .filter(it -> world.members().contains(it.id))
@@ -436,7 +440,7 @@ final class Referee {
     return true;
   }
 
-  /** Its store is new, and nobody has looked at the data that tell so. */
+  /** Whether only the data directory shows that this host has lost an earlier state file. */
   private static boolean isOnlyInData(ElectionHost host) {
     return host.postgres.isNumbered()
         && host.disk.record().isEmpty()

@@ -11,7 +11,7 @@ import java.util.Optional;
  * follows the manual, and the cluster must recover.
  */
 public final class Remedies {
-  private static final long PATIENCE_US = 10_000_000;
+  private static final long LEADER_TIMEOUT_US = 10_000_000;
   private static final int STEPS_MAX = 3;
 
   private final ElectionWorld world;
@@ -67,7 +67,8 @@ public final class Remedies {
   private static boolean staysLeaderless(Recovery recovery) {
     return recovery
         .awaited(
-            PATIENCE_US, () -> Optional.of("no leader").filter(_ -> recovery.leader().isEmpty()))
+            LEADER_TIMEOUT_US,
+            () -> Optional.of("no leader").filter(_ -> recovery.leader().isEmpty()))
         .isPresent();
   }
 

@@ -50,7 +50,7 @@ public final class Replacements {
     this.world = world;
   }
 
-  /** Whether the run of this seed has them, if no rule is switched off. */
+  /** Whether the run of this seed replaces data, if it has no mutation. */
   public static boolean areIn(long seed) {
     return !Slots.areIn(seed) && new Dice(Long.reverse(seed)).hits(0.55);
   }
@@ -81,7 +81,7 @@ public final class Replacements {
     }
   }
 
-  /** A restore has moved its member's data aside in vain, which the operator repairs by hand. */
+  /** Starts a manual repair after a failed restore has moved its member's data aside. */
   void repair() {
     isWanted = true;
     step();

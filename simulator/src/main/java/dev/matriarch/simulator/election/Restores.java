@@ -38,7 +38,7 @@ final class Restores {
     this.world = world;
   }
 
-  /** Whether the run of this seed has them, if it has {@link Replacements} but no upgrades. */
+  /** Whether the run of this seed has restores, if it has {@link Replacements} but no upgrades. */
   static boolean areIn(long seed) {
     return new Dice(Long.rotateLeft(seed, 41)).hits(0.5);
   }

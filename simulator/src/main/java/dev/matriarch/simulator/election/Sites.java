@@ -134,7 +134,7 @@ final class Sites {
         || eligible(leader).anyMatch(it -> !policy.requiresTwoSites() || isApart(it, leader));
   }
 
-  /** In a healthy cluster the set comes to span sites, and then any site may be lost. */
+  /** Checks that the set of a healthy cluster spans sites, and that it survives the loss of one. */
   void awaited(SyncPolicy policy, Recovery recovery, Runnable requireCommits) {
     var leader = recovery.leader().orElseThrow();
     if (rule.filter(CrossSite::spansSites).isEmpty()

@@ -24,8 +24,8 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Changes the synchronous set of a leader, one step at a time and in the safe order, to targets
- * that chance picks; when all is well again, to one with which commits can be acknowledged.
+ * Replaces the planner in some runs, to test the election with arbitrary synchronous sets. It moves
+ * to random sets in the safe order and, after the faults, to one that allows commits.
  */
 final class SyncDriver {
   private static final long STUCK_US = 700_000;
@@ -34,17 +34,17 @@ final class SyncDriver {
   private final ElectionWorld world;
   private final Replication replication;
 
-  /** Absent: asynchronous mode. */
+  /** The set to move to; empty for asynchronous mode. */
   private record Target(Optional<SyncSet> set) {}
 
-  /** The change of the record that was asked for. */
+  /** A pending change of the record. */
   private record Asked(long id, Optional<SyncSet> set) {}
 
   private Optional<Asked> asked = Optional.empty();
 
   private Ballot askedBy = Ballot.NONE;
 
-  /** What PostgreSQL was set to before the record says so. */
+  /** The set that has been applied to PostgreSQL ahead of the record. */
   private Optional<SyncSet> target = Optional.empty();
 
   private Optional<SyncState> shown = Optional.empty();
@@ -57,12 +57,12 @@ final class SyncDriver {
     world = host.cluster;
     replication = host.postgres.replication;
     if (world.setup.synchronous() && world.wish.policy().isEmpty()) {
-      shown = Optional.of(look());
+      shown = Optional.of(observe());
       host.agent.later(0, this::drive);
     }
   }
 
-  /** What the record may say soon; a winner may have to go by it. */
+  /** The sets that may soon be in a record that a winner adopts. */
   Set<SyncSet> changing() {
     var changing = new HashSet<SyncSet>();
     target.ifPresent(changing::add);
@@ -72,11 +72,11 @@ final class SyncDriver {
 
   /** What the agent sees of the setting; empty if the node machine changes the set. */
   Optional<SyncState> state() {
-    return shown.map(_ -> look());
+    return shown.map(_ -> observe());
   }
 
-  /** As never observed, so that the node machine only reports it. */
-  private SyncState look() {
+  /** The state is marked as unobserved, so that the node machine reports it but plans no change. */
+  private SyncState observe() {
     var inForce = replication.inForce;
     if (world.mutation == Mutation.RECORD_BEFORE_POSTGRES && target.isPresent()) {
       var claimed = namesFor(target);
@@ -114,12 +114,12 @@ final class SyncDriver {
         shown = state();
         host.agent.supervisor().later(0, NodeInput.Changed::new);
       }
-      wander(mine);
+      advance(mine);
     }
     host.agent.later(world.dice.between(20_000, 80_000), this::drive);
   }
 
-  private void wander(LeaseView.Mine mine) {
+  private void advance(LeaseView.Mine mine) {
     var record = mine.record();
     if (asked.isEmpty()) {
       askedBy = mine.ballot();
@@ -127,7 +127,7 @@ final class SyncDriver {
       var verdict = world.referee.verdict(asked.get().id());
       if (verdict.filter(it -> isKnown(it, mine)).isPresent()) {
         asked = Optional.empty();
-        // What is wanted is asked for again: the election may not have heard of the setting yet.
+        // A scenario's set is retried: the election may not have seen the setting yet.
         if (!(verdict.get() instanceof ElectionEffect.Verdict.Chosen) && world.wanted.isEmpty()) {
           target = Optional.empty();
         }
@@ -137,14 +137,13 @@ final class SyncDriver {
     if (target.isPresent()) {
       settle(record, target.get());
     } else if (!replication.inForce.names().equals(namesFor(record.sync()))) {
-      replication.inForce.set(
-          namesFor(record.sync())); // also after a change that the record has now
+      replication.inForce.set(namesFor(record.sync())); // also completes a record-first change
     } else if (replication.inForce.values().size() == 1) {
       next(record).ifPresent(it -> begin(record, it.set()));
     }
   }
 
-  /** A winner may adopt what nobody knows to be chosen or not; its first record tells. */
+  /** An unknown outcome is settled only by the first record of the next ballot. */
   private boolean isKnown(ElectionEffect.Verdict verdict, LeaseView.Mine mine) {
     return !(verdict instanceof ElectionEffect.Verdict.Unknown) || !askedBy.equals(mine.ballot());
   }
@@ -153,13 +152,13 @@ final class SyncDriver {
     if (record.sync().equals(target)) {
       target = Optional.empty();
     } else if (world.dice.hits(0.02) || (!world.hostile && isStuck())) {
-      target = Optional.empty(); // given up: back to what the record says
+      target = Optional.empty(); // abandoned: return to the record's setting
     } else if (isProven(set) || world.mutation == Mutation.RECORD_BEFORE_POSTGRES) {
       ask(Optional.of(set));
     }
   }
 
-  /** That one copy is there need not be proven. */
+  /** A single copy needs no proof of replication. */
   private boolean isProven(SyncSet set) {
     return set.copies() == 1
         ? replication.inForce.values().size() == 1
@@ -197,7 +196,7 @@ final class SyncDriver {
       return wanted(record, me, world.wanted.get());
     }
     if (!world.hostile) {
-      return isStuck() || record.sync().isEmpty() ? calm(record, me) : Optional.empty();
+      return isStuck() || record.sync().isEmpty() ? recoveryTarget(record, me) : Optional.empty();
     }
     if (!world.dice.hits(0.15)) {
       return Optional.empty();
@@ -210,8 +209,8 @@ final class SyncDriver {
 
   private Optional<SyncSet> drawn(ClusterRecord record, Incarnation me) {
     var members = record.sync().map(SyncSet::members).orElse(Set.of());
-    var there = streaming();
-    var pool = new HashSet<>(there);
+    var available = streaming();
+    var pool = new HashSet<>(available);
     pool.addAll(members);
     pool.removeIf(it -> it.node().equals(host.id));
     var keep = new TreeSet<Incarnation>(SyncDriver::byName);
@@ -226,33 +225,33 @@ final class SyncDriver {
     keep.add(me);
     var least = record.sync().map(SyncSet::copies).filter(it -> it > 1).orElse(2);
     var copies = (int) (world.dice.hits(0.4) ? world.dice.between(2, 4) : least);
-    return fit(OrderedCopy.set(keep), Math.min(copies, keep.size()), there, me);
+    return ifViable(OrderedCopy.set(keep), Math.min(copies, keep.size()), available, me);
   }
 
-  /** Enough of the new set must be there to commit, and to be elected. */
-  private static Optional<SyncSet> fit(
-      Set<Incarnation> members, int copies, Set<Incarnation> there, Incarnation me) {
+  /** The set, if enough of its members are available for commits and for an election. */
+  private static Optional<SyncSet> ifViable(
+      Set<Incarnation> members, int copies, Set<Incarnation> available, Incarnation me) {
     if (members.size() > 1 && copies < 2) {
       return Optional.empty();
     }
     var set = new SyncSet(members, copies);
-    var live = members.stream().filter(it -> it.equals(me) || there.contains(it)).count();
+    var live = members.stream().filter(it -> it.equals(me) || available.contains(it)).count();
     return Optional.of(set).filter(it -> live >= Math.max(it.copies(), it.readQuorum()));
   }
 
-  /** A node that does not stream is not in the set, but a member stays until all can be there. */
+  /** The scenario's set, once all of its standbys are streaming. */
   private Optional<Target> wanted(
       ClusterRecord record, Incarnation me, ElectionWorld.WantedSet wanted) {
     if (wanted.copies() == 0) {
       return record.sync().map(_ -> new Target(Optional.empty()));
     }
-    var there = new HashSet<>(streaming());
-    there.add(me);
-    there.removeIf(it -> !wanted.nodes().contains(it.node()) && !it.equals(me));
-    if (there.size() < wanted.nodes().size()) {
+    var available = new HashSet<>(streaming());
+    available.add(me);
+    available.removeIf(it -> !wanted.nodes().contains(it.node()) && !it.equals(me));
+    if (available.size() < wanted.nodes().size()) {
       return Optional.empty();
     }
-    var set = fit(OrderedCopy.set(there), wanted.copies(), streaming(), me);
+    var set = ifViable(OrderedCopy.set(available), wanted.copies(), streaming(), me);
     return set.filter(it -> !record.sync().equals(Optional.of(it)))
         .map(it -> new Target(Optional.of(it)));
   }
@@ -270,18 +269,22 @@ final class SyncDriver {
     return true;
   }
 
-  /** Those that are there with as many copies as can be; in the end the leader alone. */
-  private Optional<Target> calm(ClusterRecord record, Incarnation me) {
-    var there = streaming();
-    var members = new HashSet<>(record.sync().map(SyncSet::members).orElse(there));
-    members.removeIf(it -> !it.equals(me) && !there.contains(it));
+  /**
+   * A set of the available members, with fewer copies at each attempt, down to the leader alone.
+   */
+  private Optional<Target> recoveryTarget(ClusterRecord record, Incarnation me) {
+    var available = streaming();
+    var members = new HashSet<>(record.sync().map(SyncSet::members).orElse(available));
+    members.removeIf(it -> !it.equals(me) && !available.contains(it));
     members.add(me);
     var most = Math.min(record.sync().map(SyncSet::copies).orElse(2), members.size());
     var copies = most - attempts++ % Math.max(1, most);
     var alone = Optional.of(new SyncSet(Set.of(me), 1));
     return Optional.of(
         new Target(
-            copies < 2 ? alone : fit(OrderedCopy.set(members), copies, there, me).or(() -> alone)));
+            copies < 2
+                ? alone
+                : ifViable(OrderedCopy.set(members), copies, available, me).or(() -> alone)));
   }
 
   private static List<Incarnation> sorted(Set<Incarnation> pool) {

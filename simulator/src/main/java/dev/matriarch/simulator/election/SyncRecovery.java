@@ -13,14 +13,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What must be in synchronous mode once nothing fails any more: commits are acknowledged, the set
- * is what was asked for, and a member that dies leaves it soon.
+ * The liveness checks of synchronous mode after the faults: commits are acknowledged, the set
+ * matches the configuration, and a member that dies is soon removed.
  */
 final class SyncRecovery {
   private static final long COMMIT_WITHIN_US = 15_000_000;
   private static final long SETTLED_WITHIN_US = 10_000_000;
 
-  /** To put another in the place of a dead member: three changes, each with its report. */
+  /** Replacing a dead member takes three changes, each with its report. */
   private static final long LEAVES_WITHIN_US = 1_500_000;
 
   static final long AFTERMATH_US = 5_000_000;
@@ -35,7 +35,7 @@ final class SyncRecovery {
   }
 
   void awaited() {
-    // The last of what the faults had set going.
+    // Let the delayed effects of the faults pass.
     world.time.runUntil(world.time.nowUs() + AFTERMATH_US, world.referee::check);
     recovery.becomesWell("the aftermath of the faults");
     var policy = world.wish.policy();
@@ -139,7 +139,7 @@ final class SyncRecovery {
         .isPresent();
   }
 
-  /** Nobody outside comes before a member, by tags. */
+  /** Whether no standby outside the set has better tags than a member. */
   private boolean isBest(SyncSet set, List<ElectionHost> usable) {
     var least =
         usable.stream()
@@ -188,8 +188,8 @@ final class SyncRecovery {
   }
 
   /**
-   * Within the patience for a reconnection, and what the changes take. In strict mode it stays if
-   * nobody can take its place.
+   * Checks that a dead member is removed within the grace period plus the time for the changes. In
+   * strict mode it stays if no standby can replace it.
    */
   private void deadMemberLeaves(SyncPolicy policy, ElectionHost victim) {
     var dead = incarnation(victim);
@@ -200,7 +200,7 @@ final class SyncRecovery {
       return;
     }
     var within = SyncPolicy.ALONE_AFTER.toNanos() / 1000 + LEAVES_WITHIN_US;
-    // An earlier outage may end meanwhile, and bring it back as it was.
+    // The end of an earlier outage may restart the host meanwhile.
     recovery
         .awaited(
             within,

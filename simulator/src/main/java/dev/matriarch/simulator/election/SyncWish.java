@@ -8,7 +8,9 @@ import dev.matriarch.simulator.stage.Surroundings;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** What the operator asks of synchronous replication; in some worlds another thing every while. */
+/**
+ * The operator's configuration of synchronous replication, which changes at random in some runs.
+ */
 final class SyncWish {
   private static final long CHANGED_EVERY_US = 8_000_000;
 
@@ -42,7 +44,7 @@ final class SyncWish {
         });
   }
 
-  /** An operator asks for something else. */
+  /** Changes the configuration. */
   void asks(SyncPolicy wanted) {
     policy = Optional.of(wanted);
     world.hosts().stream()
@@ -65,26 +67,26 @@ final class SyncWish {
     return new SyncPolicy(mode, false, 1, OptionalLong.empty(), SyncPolicy.PATIENCE);
   }
 
-  /** Absent: there is no planner. */
+  /** The current policy; empty if the run does not use the planner. */
   Optional<SyncPolicy> policy() {
     return policy;
   }
 
-  /** Whether it was always asked for that no commit is on one node alone. */
+  /** Whether strict mode is on for the whole run. */
   boolean wasAlwaysStrict() {
     return first.filter(SyncPolicy::strict).isPresent() && !world.setup.modeChanges();
   }
 
   /**
-   * What a planner may make of a set before it sees that one of the members is lost: it waits for
-   * none that are away, as long as two copies remain.
+   * The weakest form that the planner may give a set before it notices a lost member: it does not
+   * wait for unavailable standbys as long as two copies remain.
    */
   SyncSet leastOf(SyncSet set) {
     var copies = policy.isPresent() ? 2 : set.copies();
     return copies < set.copies() ? new SyncSet(set.members(), copies) : set;
   }
 
-  /** Whether commits are acknowledged by somebody beside the leader. */
+  /** Whether synchronous mode is configured. */
   boolean isSynchronous() {
     return policy.map(it -> it.mode() != SyncMode.OFF).orElse(world.setup.synchronous());
   }

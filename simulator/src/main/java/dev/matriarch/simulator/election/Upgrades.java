@@ -64,7 +64,7 @@ final class Upgrades {
     reverts = new Reverts(world);
   }
 
-  /** Whether the run of this seed has them, in place of the other {@link Replacements}. */
+  /** Whether the run of this seed has upgrades, in place of the other {@link Replacements}. */
   static boolean areIn(long seed) {
     return Replacements.areIn(seed) && new Dice(Long.rotateLeft(seed, 23)).hits(0.5);
   }

@@ -104,21 +104,21 @@ final class AdoptionRules {
   }
 
   /** The old data must not be moved aside for a clone, nor the new data started half adopted. */
-  static Decision restrict(NodeTurn turn, Decision wish) {
+  static Decision restrict(NodeTurn turn, Decision intended) {
     var record = turn.node().record();
     return turn.upgrade
         .pending()
         .filter(it ->
             it.activity() == Activity.ADOPTING
                 || record.filter(it.data().change()::isIn).isPresent())
-        .map(_ -> onlyStopping(wish, "switching to the upgraded data"))
-        .orElse(wish);
+        .map(_ -> onlyStopping(intended, "switching to the upgraded data"))
+        .orElse(intended);
   }
 
-  static Decision onlyStopping(Decision wish, String because) {
-    return wish.operation().filter(it -> it != Operation.STOP).isPresent()
+  static Decision onlyStopping(Decision intended, String because) {
+    return intended.operation().filter(it -> it != Operation.STOP).isPresent()
         ? new Decision.Stay(because)
-        : wish;
+        : intended;
   }
 
   private static void set(NodeTurn turn, Pending pending) {

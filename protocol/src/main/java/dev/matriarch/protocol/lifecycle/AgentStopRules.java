@@ -70,7 +70,7 @@ final class AgentStopRules {
             instanceof HoldRules.Verdict.Proceed;
   }
 
-  /** The member that would lead best in place of this one. */
+  /** The best candidate to take over from this member. */
   static Optional<NodeId> successor(NodeState node) {
     return SuccessorRules.atShutdown(
         node.self(), node.members().all().values(), node.stop().streamed(), node.syncSet());

@@ -105,41 +105,71 @@ public record NodeMachine(
     return true;
   }
 
+  /**
+   * Makes one decision. The order matters: each rule sees the state that earlier rules have left,
+   * and the caller performs the effects in the order in which they are emitted.
+   */
   private static void decide(NodeTurn turn, Readings readings) {
+    // The readings come first, because the rules below use them. If an election needs a fence, a
+    // running clone or rewind must not end by connecting to the old leader.
     GuardianWatchRules.read(turn, readings);
     if (turn.election.view().orders().fenceFor().isPresent()) {
       turn.walFence = turn.walFence.closeGate();
     }
     VirtualIpRules.advance(turn);
+
+    // Requests advance before the policy runs, because they set its goal and task or restrict its
+    // decision. An upgrade's data is adopted only after its outage has ended, and a procedure does
+    // not swap the data directory during an adoption.
     OutageRules.advance(turn);
     AdoptionRules.advance(turn);
     ProcedureRules.advance(turn);
     AgentStopRules.advance(turn);
     SwitchoverRules.advance(turn);
     RestartRules.begin(turn);
+
+    // The policy's other inputs: whether the primary can commit, where a standby gets its WAL, and
+    // the settings that logical slots need. Test commits end once a switchover, above, has given
+    // its order.
     WriteRules.judge(turn);
     FeedRules.advance(turn);
     SlotRules.advance(turn);
 
     var view = PolicyView.of(turn);
+    // In a pause the agent exits here, before the policy could stop PostgreSQL.
     if (turn.stop.asked()
         && HandsOffRules.leavesRunning(view)
         && !ProcedureRules.isSwapping(turn)) {
       turn.emit(new NodeEffect.Stopped(true));
       return;
     }
-    var wish = ProcedureRules.restrict(turn, HaPolicy.decide(view));
-    var decision = AdoptionRules.restrict(turn, OutageRules.restrict(turn, wish));
+
+    // The policy knows nothing of restores and upgrades. While one of them owns the data directory,
+    // the only operation allowed is a stop.
+    var intended = ProcedureRules.restrict(turn, HaPolicy.decide(view));
+    var decision = AdoptionRules.restrict(turn, OutageRules.restrict(turn, intended));
+
+    // The election must know which standbys commits wait for before it is asked, below, to change
+    // the synchronous set.
     SyncRules.read(turn);
-    turn.report(); // before a change of the synchronous set that relies on it
+    turn.report();
+
+    // The log gets the state on which the decision was based. While the lease is being released
+    // only a stop may begin: a start or promotion could finish without the lease.
     turn.emit(new NodeEffect.Decided(decision, turn.node()));
     if (decision instanceof Decision.Stop || !LeadershipRules.isReleasing(turn)) {
       carryOut(turn, decision);
     }
 
+    // Background work follows the decision, so that the synchronous set is left alone if an
+    // operation has just begun.
     LeadershipRules.recordFork(turn);
     SyncRules.advance(turn);
     DemotionRules.advance(turn);
+
+    // The published status reflects all of the above. A restart is answered from the new state, and
+    // an answered request ends its pause of PgBouncer in the same status. The agent may exit only
+    // after that status is published.
     turn.reported = MemberReport.next(turn.node(), turn.now);
     RestartRules.advance(turn);
     HoldRules.finish(turn);

@@ -38,7 +38,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
-/** The draft of one step. Rules replace its parts; nothing outside the step sees it. */
+/**
+ * A mutable copy of the node's state during one step. Rules update its fields and add effects;
+ * nothing outside the step sees it.
+ */
 final class NodeTurn {
   /** Added to the lease, so that another member is elected before this one is a candidate again. */
   private static final Duration BACK_OFF = Duration.ofSeconds(5);

@@ -118,17 +118,17 @@ final class OutageRules {
     return true;
   }
 
-  /** Stops the primary in place of {@code wish}, and lets nothing start it. */
-  static Decision restrict(NodeTurn turn, Decision wish) {
+  /** Stops the primary in place of {@code intended}, and lets nothing start it. */
+  static Decision restrict(NodeTurn turn, Decision intended) {
     if (turn.upgrade.outage().filter(it -> it.stage() != Outage.Stage.HOLDING_CLIENTS).isEmpty()) {
-      return wish;
+      return intended;
     }
     var because = "the data is being converted for a major upgrade";
-    var isUndisturbed = wish instanceof Decision.Stay || wish instanceof Decision.Configure;
+    var isUndisturbed = intended instanceof Decision.Stay || intended instanceof Decision.Configure;
     if (isUndisturbed && turn.work.isIdle() && turn.instance() instanceof Instance.Primary) {
       return new Decision.Stop(false, because);
     }
-    return AdoptionRules.onlyStopping(wish, because);
+    return AdoptionRules.onlyStopping(intended, because);
   }
 
   private static void set(NodeTurn turn, Outage outage) {

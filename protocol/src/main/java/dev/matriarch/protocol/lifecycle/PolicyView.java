@@ -63,7 +63,7 @@ final class PolicyView {
                             .against(new OperationResult.Against(it, node.term()), now))),
         node.eligibility().crashes(),
         node.postgres().observed().filter(Observation::isTooSmall).isPresent(),
-        isUnfounded(node),
+        noClusterExists(node),
         ElectionReport.obstacle(node, now),
         node.postgres().endingSince().map(now::minus),
         mayLeave ? AgentStopRules.successor(node) : Optional.empty(),
@@ -122,7 +122,7 @@ final class PolicyView {
         || (instance instanceof Instance.Standby && node.leader().isEmpty());
   }
 
-  private static boolean isUnfounded(NodeState node) {
+  private static boolean noClusterExists(NodeState node) {
     return node.record().flatMap(ClusterRecord::systemIdentifier).isEmpty()
         && node.members().knowNoCluster(node.self(), node.member().configured());
   }

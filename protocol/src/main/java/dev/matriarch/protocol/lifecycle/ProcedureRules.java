@@ -175,14 +175,16 @@ final class ProcedureRules {
     }
   }
 
-  /** Stops PostgreSQL in place of {@code wish}, and lets nothing else use the data directory. */
-  static Decision restrict(NodeTurn turn, Decision wish) {
+  /**
+   * Stops PostgreSQL in place of {@code intended}, and lets nothing else use the data directory.
+   */
+  static Decision restrict(NodeTurn turn, Decision intended) {
     return switch (turn.replacement.stage()) {
-      case Stage.Idle _, Stage.Proposing _ -> wish;
-      case Stage.Stopping _ when isSettled(turn) && !(wish instanceof Decision.Stop) ->
+      case Stage.Idle _, Stage.Proposing _ -> intended;
+      case Stage.Stopping _ when isSettled(turn) && !(intended instanceof Decision.Stop) ->
           new Decision.Stop(false, BECAUSE);
       case Stage.Stopping _, Stage.Stopped _, Stage.SwapDue _, Stage.Swapping _ ->
-          AdoptionRules.onlyStopping(wish, BECAUSE);
+          AdoptionRules.onlyStopping(intended, BECAUSE);
     };
   }
 

@@ -25,7 +25,7 @@ public record DiskWatch(
 
   private static final Duration MEASURE_EVERY = Duration.ofSeconds(2);
 
-  /** Unless the disk hangs. */
+  /** A measurement takes less than this, unless the disk hangs. */
   private static final Duration MEASURED_WITHIN = Duration.ofMillis(200);
 
   /** The result is {@link #measuring} if a measurement is in progress or has to begin. */

@@ -11,7 +11,7 @@ import java.util.Optional;
 /** How an operation ended, and what is known now that was not known before. */
 public record OperationResult(Operation operation, Outcome outcome, Learned learned) {
 
-  /** One leadership. */
+  /** The leader and term that the local WAL was compared against. */
   public record Against(NodeId leader, long term) {}
 
   /** What an operation found out. */

@@ -20,7 +20,7 @@ public record Rejoining(
 
   private static final Duration FOLLOW_HOLDS = Duration.ofSeconds(10);
 
-  /** How the local WAL gets behind that of one leadership. */
+  /** The result of one comparison, which is valid only for that leader and term. */
   public record Judgement(OperationResult.Against against, Rejoin rejoin, Duration at) {}
 
   /** "Can follow" expires; "cannot follow" holds until the data changes. */

@@ -94,17 +94,19 @@ public record SeenPostgres(
    * @param idle whether no operation is in progress
    * @param streaming whether a standby streams the leader's timeline
    */
-  public SeenPostgres with(Observation look, boolean idle, boolean streaming, Duration now) {
-    var role = look.status().map(InstanceStatus::role);
-    var silent = look.seen() instanceof Observation.Seen.Silent;
+  public SeenPostgres with(Observation observation, boolean idle, boolean streaming, Duration now) {
+    var role = observation.status().map(InstanceStatus::role);
+    var silent = observation.seen() instanceof Observation.Seen.Silent;
     var standby = role.filter(InstanceStatus.Standby.class::isInstance).isPresent();
     return new SeenPostgres(
-        Optional.of(look),
+        Optional.of(observation),
         shutDown,
-        look.seen() instanceof Observation.Seen.NoData ? Optional.empty() : look.incarnation(),
+        observation.seen() instanceof Observation.Seen.NoData
+            ? Optional.empty()
+            : observation.incarnation(),
         role.isEmpty() ? primarySince : since(primarySince, !standby, now),
         since(silentSince, silent, now),
-        since(endingSince, look.ending() && idle, now),
+        since(endingSince, observation.ending() && idle, now),
         silent ? notStreamingSince : since(notStreamingSince, standby && !streaming, now));
   }
 
@@ -113,9 +115,15 @@ public record SeenPostgres(
   }
 
   /** Replaces the observation without changing the times. */
-  public SeenPostgres with(Optional<Observation> look) {
+  public SeenPostgres with(Optional<Observation> observation) {
     return new SeenPostgres(
-        look, shutDown, incarnation, primarySince, silentSince, endingSince, notStreamingSince);
+        observation,
+        shutDown,
+        incarnation,
+        primarySince,
+        silentSince,
+        endingSince,
+        notStreamingSince);
   }
 
   public SeenPostgres shutDown(Observation.Seen.Down last) {

@@ -2,7 +2,7 @@ package dev.matriarch.protocol.callback;
 
 import java.util.Locale;
 
-/** What a script can be called for; the names are Patroni's. */
+/** The events that trigger a callback script; the names are Patroni's. */
 public enum Hook {
   ON_START,
   ON_STOP,
@@ -10,7 +10,7 @@ public enum Hook {
   ON_RELOAD,
   ON_ROLE_CHANGE;
 
-  /** As in the file, and as the script's first argument. */
+  /** The name in the configuration file, and in the script's first argument. */
   public String text() {
     return name().toLowerCase(Locale.ROOT);
   }

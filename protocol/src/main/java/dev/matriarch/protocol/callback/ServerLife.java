@@ -6,24 +6,24 @@ import dev.matriarch.protocol.status.NodeView;
 import java.util.Optional;
 
 /**
- * What scripts have heard of the local PostgreSQL so far. Nothing is told of a server that is being
- * started: it counts once it accepts connections.
+ * The state of the local PostgreSQL as last reported to callback scripts. A server counts as
+ * started once it accepts connections.
  *
- * @param runs whether it did when it was last looked at
- * @param role in which it ran last; absent: it has not run since the agent's start
- * @param start when that server was started, in PostgreSQL's text form
+ * @param runs whether it counts as running
+ * @param role its last role; empty if it has not run since the agent started
+ * @param start the postmaster's start time, in PostgreSQL's text form
  */
 public record ServerLife(boolean runs, Optional<PgRole> role, Optional<String> start) {
   public static final ServerLife UNKNOWN =
       new ServerLife(false, Optional.empty(), Optional.empty());
 
-  /** A hook, with the role that its script is told. */
+  /** A callback, with the role that is passed to its script. */
   public record Call(Hook hook, PgRole role) {}
 
   /**
-   * The same after another look.
+   * Returns the state after another observation.
    *
-   * @param ends whether the agent does: then there will be no other look
+   * @param ends the agent is exiting, so this is the last observation
    */
   public ServerLife after(NodeView view, boolean ends) {
     var state = view.self().state();
@@ -31,14 +31,16 @@ public record ServerLife(boolean runs, Optional<PgRole> role, Optional<String> s
       return new ServerLife(
           true, Optional.of(view.self().role()), view.detail().postmasterStart().or(() -> start));
     }
-    // A leader's server that is down comes back, as long as nobody else may lead; so does one
-    // that an operator restarts.
+    // A server that is about to return is not reported as stopped: the leader restarts its primary,
+    // and so does an operator's restart.
     var comesBack =
         state == PgState.STARTING || ((view.holdsLease() || view.detail().restarting()) && !ends);
     return runs && comesBack ? this : new ServerLife(false, role, start);
   }
 
-  /** What there is to tell since {@code before}; at most one call, the one that says most. */
+  /**
+   * The callback for the change since {@code before}; the most significant one if several apply.
+   */
   public Optional<Call> since(ServerLife before) {
     if (!runs) {
       return before.runs ? role.map(it -> new Call(Hook.ON_STOP, it)) : Optional.empty();

@@ -1,4 +1,4 @@
-/** When an operator's scripts are to hear of PostgreSQL. */
+/** Decides when the operator's callback scripts run. */
 @NullMarked
 package dev.matriarch.protocol.callback;
 

@@ -18,11 +18,11 @@ import java.util.stream.Stream;
 final class CandidateReasons {
   private CandidateReasons() {}
 
-  static Verdict of(ExplanationFacts scene, NodeId node) {
-    if (scene.leads(node)) {
+  static Verdict of(ExplanationFacts cluster, NodeId node) {
+    if (cluster.leads(node)) {
       return Verdict.no("it is already the leader");
     }
-    var heard = scene.status(node);
+    var heard = cluster.status(node);
     if (heard.isEmpty()) {
       return Verdict.no("its agent is unreachable");
     }
@@ -33,34 +33,35 @@ final class CandidateReasons {
     var obstacles = new ArrayList<String>();
     tags(status).ifPresent(obstacles::add);
     status.ability().map(Ability::reasons).ifPresent(obstacles::addAll);
-    data(scene, status)
+    data(cluster, status)
         .ifPresent(it -> {
           obstacles.removeIf(it::startsWith); // the same reason, with less detail
           obstacles.add(it);
         });
-    lag(scene, status).ifPresent(obstacles::add);
-    scene.storeObstacle().filter(_ -> scene.isSelf(node)).ifPresent(obstacles::add);
-    alone(scene, node).or(scene::tooFewReachable).ifPresent(obstacles::add);
-    RehearsalReasons.own(scene, status)
+    lag(cluster, status).ifPresent(obstacles::add);
+    cluster.storeObstacle().filter(_ -> cluster.isSelf(node)).ifPresent(obstacles::add);
+    onlyCopyElsewhere(cluster, node).or(cluster::tooFewReachable).ifPresent(obstacles::add);
+    RehearsalReasons.own(cluster, status)
         .map(it -> "it " + it)
-        .or(() -> RehearsalReasons.fences(scene))
+        .or(() -> RehearsalReasons.fences(cluster))
         .ifPresent(obstacles::add);
-    if (obstacles.isEmpty() && RehearsalReasons.isUnrehearsed(scene, status)) {
+    if (obstacles.isEmpty() && RehearsalReasons.isUnrehearsed(cluster, status)) {
       obstacles.add("it " + RehearsalReasons.PENDING); // it has no data yet
     }
     return obstacles.isEmpty()
-        ? Verdict.yes(told(scene, facts(scene, status), status))
-        : Verdict.no(told(scene, obstacles, status));
+        ? Verdict.yes(withReportedProblems(cluster, facts(cluster, status), status))
+        : Verdict.no(withReportedProblems(cluster, obstacles, status));
   }
 
-  /** With what the member itself says of its work and its trouble. */
-  private static String told(ExplanationFacts scene, List<String> reasons, MemberStatus status) {
+  /** Joins the reasons, and appends the clone, rewind or problem that the member reports. */
+  private static String withReportedProblems(
+      ExplanationFacts cluster, List<String> reasons, MemberStatus status) {
     return Stream.of(
             reasons.stream(),
             status.rebuilding().stream()
                 .map(it -> "%s from %s: %s".formatted(it.state(), it.source(), it.because())),
             status.trouble().stream(),
-            OlderPatroni.risk(scene, status).stream()
+            OlderPatroni.risk(cluster, status).stream()
                 .map(it ->
                     "%s, so its promotion can lose acknowledged commits. %s"
                         .formatted(it, OlderPatroni.ADVICE)))
@@ -81,36 +82,38 @@ final class CandidateReasons {
             : "its failover_priority tag is %d".formatted(status.tags().failoverPriority()));
   }
 
-  private static Optional<String> data(ExplanationFacts scene, MemberStatus status) {
-    var cluster = scene.record().flatMap(ClusterRecord::systemIdentifier);
-    if (cluster.isEmpty()) {
-      return Optional.empty(); // whoever founds the cluster may do so with data or without
+  private static Optional<String> data(ExplanationFacts cluster, MemberStatus status) {
+    var expected = cluster.record().flatMap(ClusterRecord::systemIdentifier);
+    if (expected.isEmpty()) {
+      return Optional.empty(); // bootstrap is possible with or without data
     }
     if (status.role() == PgRole.UNINITIALIZED) {
       return Optional.of("its data directory is empty");
     }
-    if (status.systemIdentifier().filter(it -> !it.equals(cluster.get())).isPresent()) {
+    if (status.systemIdentifier().filter(it -> !it.equals(expected.get())).isPresent()) {
       return Optional.of(
           "its data directory belongs to another cluster (system identifier %s, expected %s)"
-              .formatted(status.systemIdentifier().orElseThrow(), cluster.get()));
+              .formatted(status.systemIdentifier().orElseThrow(), expected.get()));
     }
     if (status.newest().isEmpty()) {
       return Optional.of(
           "its WAL position is unknown (PostgreSQL state: %s)".formatted(status.state().text()));
     }
-    var newest = scene.record().map(ClusterRecord::timeline).orElse(0);
+    var newest = cluster.record().map(ClusterRecord::timeline).orElse(0);
     return status
         .timeline()
-        .filter(it -> it > newest && scene.set().isEmpty())
+        .filter(it -> it > newest && cluster.set().isEmpty())
         .map(it -> "it is on timeline %d, which no elected leader created".formatted(it));
   }
 
-  /** In synchronous mode the promises tell what is missing, and the limit does not count. */
-  private static Optional<String> lag(ExplanationFacts scene, MemberStatus status) {
-    var limit = scene.limits().lagOnFailoverMaxBytes();
-    return scene.set().isPresent()
+  /**
+   * The lag limit does not apply in synchronous mode, where the election compares WAL positions.
+   */
+  private static Optional<String> lag(ExplanationFacts cluster, MemberStatus status) {
+    var limit = cluster.limits().lagOnFailoverMaxBytes();
+    return cluster.set().isPresent()
         ? Optional.empty()
-        : behind(scene, status)
+        : behind(cluster, status)
             .filter(it -> it.bytes() > limit)
             .map(it ->
                 "it is %d bytes behind %s; maximum_lag_on_failover is %d"
@@ -119,19 +122,19 @@ final class CandidateReasons {
 
   private record Behind(long bytes, NodeId than) {}
 
-  private static Optional<Behind> behind(ExplanationFacts scene, MemberStatus status) {
+  private static Optional<Behind> behind(ExplanationFacts cluster, MemberStatus status) {
     return status
         .newest()
         .flatMap(own ->
-            scene
+            cluster
                 .most()
                 .filter(it -> !it.node().equals(status.node()))
                 .map(it -> new Behind(own.bytesBehind(it.end()), it.node())));
   }
 
-  /** What one node alone has acknowledged, nobody may leave behind. */
-  private static Optional<String> alone(ExplanationFacts scene, NodeId node) {
-    return scene
+  /** A primary without a synchronous standby may have the only copy of acknowledged commits. */
+  private static Optional<String> onlyCopyElsewhere(ExplanationFacts cluster, NodeId node) {
+    return cluster
         .set()
         .filter(it -> it.copies() == 1)
         .filter(it -> !it.names(node))
@@ -140,9 +143,9 @@ final class CandidateReasons {
                 .formatted(ExplanationFacts.names(it.members())));
   }
 
-  private static List<String> facts(ExplanationFacts scene, MemberStatus status) {
+  private static List<String> facts(ExplanationFacts cluster, MemberStatus status) {
     var facts = new ArrayList<String>();
-    behind(scene, status)
+    behind(cluster, status)
         .map(it ->
             it.bytes() == 0
                 ? "no replication lag behind %s".formatted(it.than())
@@ -151,14 +154,14 @@ final class CandidateReasons {
         .or(() -> Optional.of("it can bootstrap the cluster"))
         .ifPresent(facts::add);
     facts.add("failover priority %d".formatted(status.tags().failoverPriority()));
-    scene.set().map(it -> membership(it, status)).ifPresent(facts::add);
+    cluster.set().map(it -> membership(it, status)).ifPresent(facts::add);
     status
         .ability()
         .flatMap(Ability::fencedFor)
         .map("fenced for ballot %s: it receives no WAL until the new leader is running"::formatted)
         .ifPresent(facts::add);
-    RehearsalReasons.unverified(scene, status).ifPresent(facts::add);
-    if (!hasVote(scene, status.node())) {
+    RehearsalReasons.unverified(cluster, status).ifPresent(facts::add);
+    if (!hasVote(cluster, status.node())) {
       facts.add("it cannot vote yet: its voter state file is not registered in the cluster record");
     }
     return facts;
@@ -174,8 +177,8 @@ final class CandidateReasons {
         : quorum;
   }
 
-  private static boolean hasVote(ExplanationFacts scene, NodeId node) {
-    return scene
+  private static boolean hasVote(ExplanationFacts cluster, NodeId node) {
+    return cluster
         .record()
         .filter(it ->
             !it.isElected()

@@ -17,22 +17,22 @@ import java.util.TreeSet;
 public final class ClusterEvents {
   private ClusterEvents() {}
 
-  /** Sentences without a dot, in a sensible order; none if nothing did. */
+  /** The events in logical order, as sentences without a final period. */
   public static List<String> between(NodeView before, NodeView after) {
-    var told = new ArrayList<String>();
+    var events = new ArrayList<String>();
     var nodes = new TreeSet<>(before.everybody());
     nodes.addAll(after.everybody());
     for (var node : nodes) {
       if (before.heard(node).isPresent() && after.heard(node).isEmpty()) {
-        told.add(node + " became unreachable");
+        events.add(node + " became unreachable");
       }
     }
-    leadership(before, after).ifPresent(told::add);
+    leadership(before, after).ifPresent(events::add);
     for (var node : nodes) {
-      after.heard(node).ifPresent(it -> told.addAll(member(before.heard(node), it)));
+      after.heard(node).ifPresent(it -> events.addAll(member(before.heard(node), it)));
     }
-    settings(before.settings(), after.settings()).ifPresent(told::add);
-    return told;
+    settings(before.settings(), after.settings()).ifPresent(events::add);
+    return events;
   }
 
   private static Optional<String> leadership(NodeView before, NodeView after) {
@@ -50,32 +50,32 @@ public final class ClusterEvents {
       return List.of(after.node() + " became reachable");
     }
     var old = before.get();
-    var told = new ArrayList<String>();
+    var events = new ArrayList<String>();
     var node = after.node();
     if (!ExplanationFacts.isPrimary(old) && ExplanationFacts.isPrimary(after)) {
-      told.add("%s is accepting writes%s".formatted(node, on(after)));
+      events.add("%s is accepting writes%s".formatted(node, on(after)));
     }
     if (old.state() != after.state() && after.state() != PgState.RUNNING) {
-      told.add("%s: PostgreSQL state changed to %s".formatted(node, after.state().text()));
+      events.add("%s: PostgreSQL state changed to %s".formatted(node, after.state().text()));
     }
     if (!ExplanationFacts.streams(old) && ExplanationFacts.streams(after)) {
-      told.add("%s is streaming%s".formatted(node, on(after)));
+      events.add("%s is streaming%s".formatted(node, on(after)));
     }
-    work(node, old.rebuilding(), after.rebuilding()).ifPresent(told::add);
+    work(node, old.rebuilding(), after.rebuilding()).ifPresent(events::add);
     after
         .trouble()
         .filter(_ -> old.trouble().isEmpty())
-        .ifPresent(it -> told.add("%s: %s".formatted(node, it)));
+        .ifPresent(it -> events.add("%s: %s".formatted(node, it)));
     var failed = old.rehearsal().flatMap(Rehearsal::failure).isPresent();
     if (failed && after.rehearsal().equals(Optional.of(Rehearsal.PASSED))) {
-      told.add(node + " passes the failover rehearsal again");
+      events.add(node + " passes the failover rehearsal again");
     } else if (!failed) {
-      after.rehearsal().flatMap(Rehearsal::failure).ifPresent(it -> told.add(node + " " + it));
+      after.rehearsal().flatMap(Rehearsal::failure).ifPresent(it -> events.add(node + " " + it));
     }
     if (!old.pendingRestart() && after.pendingRestart()) {
-      told.add(node + " has a pending restart");
+      events.add(node + " has a pending restart");
     }
-    return told;
+    return events;
   }
 
   private static String on(MemberStatus member) {

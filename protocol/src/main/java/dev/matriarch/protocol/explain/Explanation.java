@@ -9,15 +9,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Why each member is, or is not, leader, candidate and synchronous, as one node sees it now.
+ * Why each member is or is not the leader, a failover candidate and a synchronous standby, as one
+ * node sees it.
  *
- * <p>It decides nothing: the election and the leader judge by what they know themselves, and by
- * newer facts.
+ * <p>This is for display only. The election and the leader decide on their own, newer information.
  *
- * @param leader whom this node takes for the leader
- * @param term of the newest record stored here; 0: there is none
- * @param members all that are configured, heard, or have a vote, by name
- * @param sites by name; empty if no member has one
+ * @param leader the leader known to this node
+ * @param term the term of the newest local cluster record; 0 without one
+ * @param members all configured, reachable or voting members, ordered by name
+ * @param sites ordered by name; empty if no member has a site
  */
 public record Explanation(
     Optional<NodeId> leader, long term, List<Member> members, List<SiteReasons.Site> sites) {
@@ -35,9 +35,9 @@ public record Explanation(
       Optional<Verdict> source) {}
 
   /**
-   * An answer.
+   * A yes or no, with its reason.
    *
-   * @param because one line with the facts
+   * @param because one line of text
    */
   public record Verdict(boolean holds, String because) {
     static Verdict yes(String because) {
@@ -50,9 +50,10 @@ public record Explanation(
   }
 
   /**
-   * The configuration that counts.
+   * The settings that the explanation depends on.
    *
-   * @param lagOnFailoverMaxBytes {@code maximum_lag_on_failover}; asynchronous mode
+   * @param lagOnFailoverMaxBytes {@code maximum_lag_on_failover}, which applies in asynchronous
+   *     mode
    */
   public record Limits(long lagOnFailoverMaxBytes, SyncPolicy synchronous) {}
 
@@ -66,19 +67,19 @@ public record Explanation(
    * @param now on the host's clock since boot
    */
   public static Explanation of(NodeView view, Limits limits, Duration now) {
-    var scene = ExplanationFacts.of(view, limits, now);
+    var cluster = ExplanationFacts.of(view, limits, now);
     return new Explanation(
-        scene.leader(),
+        cluster.leader(),
         view.record().map(ClusterRecord::term).orElse(0L),
         view.everybody().stream()
             .map(it ->
                 new Member(
                     it,
-                    LeaderReasons.of(scene, it),
-                    CandidateReasons.of(scene, it),
-                    SynchronousReasons.of(scene, it),
-                    SourceReasons.of(scene, it)))
+                    LeaderReasons.of(cluster, it),
+                    CandidateReasons.of(cluster, it),
+                    SynchronousReasons.of(cluster, it),
+                    SourceReasons.of(cluster, it)))
             .toList(),
-        SiteReasons.of(scene));
+        SiteReasons.of(cluster));
   }
 }

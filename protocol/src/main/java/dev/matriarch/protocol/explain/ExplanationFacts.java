@@ -22,9 +22,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The facts that reasons are made of.
+ * The state of the cluster from which explanations are derived.
  *
- * @param leader not this node by a lease that has run out
+ * @param leader the known leader; empty if that is this node and its lease has expired
  */
 record ExplanationFacts(
     NodeView view, Explanation.Limits limits, Duration now, Optional<NodeId> leader) {
@@ -82,7 +82,7 @@ record ExplanationFacts(
     return tooFewReachable().or(() -> RehearsalReasons.fences(this));
   }
 
-  /** The leader does not count. */
+  /** Why too few members would be reachable for an election without the current leader. */
   Optional<String> tooFewReachable() {
     return record()
         .filter(ClusterRecord::isElected)
@@ -127,7 +127,7 @@ record ExplanationFacts(
     return !leads(node) && status(node).isPresent();
   }
 
-  /** Data that were made anew are not the ones that commits were on. */
+  /** A data directory that was replaced does not count: it did not acknowledge the commits. */
   private boolean isLeft(Incarnation member) {
     return isLeft(member.node())
         && status(member.node())
@@ -139,7 +139,10 @@ record ExplanationFacts(
     return leader.map(it -> " without " + it).orElse("");
   }
 
-  /** The leader's WAL, or without one the most that the lost one or a member that is heard told. */
+  /**
+   * The end of the leader's WAL. Without a leader, the highest position that the lost leader or a
+   * reachable member has reported.
+   */
   Optional<Best> most() {
     var ofLeader =
         leader
@@ -153,7 +156,7 @@ record ExplanationFacts(
             .max(Comparator.comparing(Best::end)));
   }
 
-  /** What was heard of an earlier leader than the last says nothing of the newest WAL. */
+  /** The last position of the lost leader, unless it is from an earlier timeline. */
   private Optional<Best> lost() {
     return record()
         .flatMap(record ->

@@ -20,31 +20,31 @@ import java.util.stream.Collectors;
 
 /** The problems of a cluster that need an operator's attention. */
 final class HealthIssues {
-  /** An unused slot is no worry before it keeps as much. */
+  /** An inactive slot causes a warning once it retains more WAL than this. */
   private static final long SLOT_KEEPS_MAX_BYTES = 1L << 30;
 
-  private final ExplanationFacts scene;
+  private final ExplanationFacts cluster;
   private final List<Concern> found = new ArrayList<>();
 
-  private HealthIssues(ExplanationFacts scene) {
-    this.scene = scene;
+  private HealthIssues(ExplanationFacts cluster) {
+    this.cluster = cluster;
   }
 
-  static List<Concern> of(ExplanationFacts scene) {
-    var concerns = new HealthIssues(scene);
+  static List<Concern> of(ExplanationFacts cluster) {
+    var concerns = new HealthIssues(cluster);
     concerns.leadership();
-    if (scene.view().pause()) {
+    if (cluster.view().pause()) {
       concerns.add(
           Weight.WARNING,
           "The cluster is paused: automatic failover is disabled",
-          scene.view().members().values().stream().anyMatch(it -> it.procedure().isPresent())
+          cluster.view().members().values().stream().anyMatch(it -> it.procedure().isPresent())
               ? "Do not resume it while its data is being replaced"
               : "To resume, run: matriarch resume");
     }
-    scene.view().everybody().forEach(concerns::member);
+    cluster.view().everybody().forEach(concerns::member);
     concerns.slots();
     concerns.sites();
-    scene
+    cluster
         .record()
         .flatMap(it -> ScheduledSwitchover.in(it.config()))
         .ifPresent(it -> concerns.note("A switchover is scheduled for " + it.at()));
@@ -52,22 +52,22 @@ final class HealthIssues {
   }
 
   private void leadership() {
-    var leader = scene.leader();
+    var leader = cluster.leader();
     if (leader.isEmpty()) {
       add(
           Weight.ALARM,
           "The cluster has no leader"
-              + scene.storeFailure().or(scene::tooFew).map(it -> ": " + it).orElse(""),
+              + cluster.storeFailure().or(cluster::tooFew).map(it -> ": " + it).orElse(""),
           "A failover takes a few seconds. If no leader is elected, run: matriarch explain");
       return;
     }
-    scene
+    cluster
         .storeFailure()
         .ifPresent(
             it -> add(Weight.WARNING, it, "Check etcd. A failover is not possible without it"));
-    var status = leader.flatMap(scene::status);
+    var status = leader.flatMap(cluster::status);
     status
-        .filter(it -> !ExplanationFacts.serves(it) && !scene.view().pause())
+        .filter(it -> !ExplanationFacts.serves(it) && !cluster.view().pause())
         .ifPresent(it ->
             about(
                 Weight.ALARM,
@@ -84,19 +84,19 @@ final class HealthIssues {
         .flatMap(MemberStatus::trouble)
         .ifPresent(
             it -> trouble(Weight.ALARM, status.get(), it, "Check its disk and its PostgreSQL log"));
-    LeaderLoss.of(scene.view(), scene.limits(), scene.now())
-        .filter(it -> it.successor().isEmpty() && !scene.view().pause())
+    LeaderLoss.of(cluster.view(), cluster.limits(), cluster.now())
+        .filter(it -> it.successor().isEmpty() && !cluster.view().pause())
         .ifPresent(it ->
             found.add(
                 new Concern(
-                    scene.view().everybody().size() == 1 ? Weight.NOTE : Weight.WARNING,
+                    cluster.view().everybody().size() == 1 ? Weight.NOTE : Weight.WARNING,
                     Optional.empty(),
                     it.text(),
                     Optional.empty())));
   }
 
   private boolean isStandbyCluster() {
-    return scene.record().filter(ClusterRecord::followsSource).isPresent();
+    return cluster.record().filter(ClusterRecord::followsSource).isPresent();
   }
 
   private void source(MemberStatus leader) {
@@ -117,14 +117,14 @@ final class HealthIssues {
   }
 
   private void sites() {
-    SiteReasons.commits(scene.view(), scene.limits())
+    SiteReasons.commits(cluster.view(), cluster.limits())
         .filter(it -> !it.holds())
         .ifPresent(it ->
             add(
-                scene.limits().synchronous().requiresTwoSites() ? Weight.ALARM : Weight.WARNING,
+                cluster.limits().synchronous().requiresTwoSites() ? Weight.ALARM : Weight.WARNING,
                 it.because(),
                 "Check the other sites and the links to them"));
-    var sites = SiteReasons.of(scene);
+    var sites = SiteReasons.of(cluster);
     for (var site : sites) {
       if (sites.size() > 1 && !site.survivable().holds()) {
         note("If site %s were lost, %s".formatted(site.name(), site.survivable().because()));
@@ -133,7 +133,7 @@ final class HealthIssues {
   }
 
   private void member(NodeId node) {
-    var heard = scene.status(node);
+    var heard = cluster.status(node);
     if (heard.isEmpty()) {
       found.add(
           new Concern(
@@ -147,7 +147,7 @@ final class HealthIssues {
     var status = heard.get();
     status.procedure().ifPresent(it -> about(Weight.NOTE, status, Procedure.describe(it), ""));
     if (status.postgres().isPresent()) {
-      if (!scene.leads(node)) {
+      if (!cluster.leads(node)) {
         follower(status);
         rehearsal(status);
       }
@@ -156,7 +156,7 @@ final class HealthIssues {
     for (var problem : status.problems().orElse(List.of())) {
       about(Weight.WARNING, status, problem, "");
     }
-    OlderPatroni.risk(scene, status)
+    OlderPatroni.risk(cluster, status)
         .ifPresent(it ->
             about(
                 Weight.WARNING,
@@ -209,12 +209,12 @@ final class HealthIssues {
           status,
           failure.get(),
           "Fix the cause. The agent repeats the failover rehearsal every few seconds");
-    } else if (status.streams() && RehearsalReasons.isRunningUnrehearsed(scene, status)) {
+    } else if (status.streams() && RehearsalReasons.isRunningUnrehearsed(cluster, status)) {
       about(Weight.WARNING, status, RehearsalReasons.PENDING, "");
     }
   }
 
-  /** Before the first look at the disk nothing is known, and PostgreSQL does not run yet. */
+  /** Checks only running members, because the free space may not have been measured before. */
   private void disk(MemberStatus status) {
     if (ExplanationFacts.runs(status)
         && status
@@ -243,14 +243,14 @@ final class HealthIssues {
   }
 
   private void slots() {
-    var self = scene.view().self();
+    var self = cluster.view().self();
     var primary =
-        scene
+        cluster
             .leader()
             .filter(it -> !it.equals(self.node()))
-            .flatMap(scene::status)
+            .flatMap(cluster::status)
             .flatMap(MemberStatus::slots);
-    for (var slot : scene.view().detail().slots()) {
+    for (var slot : cluster.view().detail().slots()) {
       var retained = SlotOverview.retainedBytes(slot, self);
       if (primary.flatMap(it -> it.find(slot.name())).isPresent()) {
         continue; // a copy: the leader reports the original
@@ -271,7 +271,7 @@ final class HealthIssues {
                 .formatted(slot.name()));
       }
     }
-    for (var slot : SlotOverview.of(scene.view()).slots()) {
+    for (var slot : SlotOverview.of(cluster.view()).slots()) {
       if (slot.state() == SlotSummary.State.LOST && slot.retainedBytes().isEmpty()) {
         add(
             Weight.WARNING,
@@ -289,7 +289,7 @@ final class HealthIssues {
     found.add(new Concern(weight, Optional.empty(), text, Optional.of(advice)));
   }
 
-  /** A member words its trouble as a sentence with a subject of its own. */
+  /** A member reports its problem as a full sentence, so its name is only a prefix. */
   private void trouble(Weight weight, MemberStatus member, String trouble, String advice) {
     var node = member.node();
     found.add(new Concern(weight, Optional.of(node), node + ": " + trouble, Optional.of(advice)));

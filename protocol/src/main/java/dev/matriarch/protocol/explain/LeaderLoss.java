@@ -16,59 +16,62 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * What would come of it if the leader were lost now, by what one node has heard: a forecast, since
- * candidates judge by what is promised to them then.
+ * A forecast of what would happen if the leader failed now, from one node's view. A real election
+ * uses the positions that the voters report at that time.
  *
- * @param successor who would lead; empty: nobody
- * @param atRiskBytes WAL that {@code successor} is known to lack, and nobody would have; {@link
- *     Long#MAX_VALUE}: nobody knows how much. 0 where no acknowledged commit would be lost
- * @param text one sentence without a dot
+ * @param successor the probable new leader; empty if there would be none
+ * @param atRiskBytes the WAL that would be lost; {@link Long#MAX_VALUE} if unknown, 0 if no
+ *     acknowledged commit would be lost
+ * @param text one sentence without a final period
  */
 public record LeaderLoss(NodeId leader, Optional<NodeId> successor, long atRiskBytes, String text) {
   private static final long KILOBYTE = 1024;
 
   /**
-   * The forecast for {@code view}; empty: nobody leads.
+   * The forecast for {@code view}, or empty without a leader.
    *
    * @param now on the host's clock since boot
    */
   public static Optional<LeaderLoss> of(NodeView view, Limits limits, Duration now) {
-    var scene = ExplanationFacts.of(view, limits, now);
-    return scene.leader().map(it -> of(scene, it));
+    var cluster = ExplanationFacts.of(view, limits, now);
+    return cluster.leader().map(it -> of(cluster, it));
   }
 
-  private static LeaderLoss of(ExplanationFacts scene, NodeId leader) {
-    if (scene.view().pause()) {
-      return nobody(leader, "there would be no automatic failover: the cluster is paused");
+  private static LeaderLoss of(ExplanationFacts cluster, NodeId leader) {
+    if (cluster.view().pause()) {
+      return noSuccessor(leader, "there would be no automatic failover: the cluster is paused");
     }
-    if (scene.view().everybody().size() == 1) {
-      return nobody(leader, "no failover would be possible: it is the only member");
+    if (cluster.view().everybody().size() == 1) {
+      return noSuccessor(leader, "no failover would be possible: it is the only member");
     }
-    if (scene.storeFailure().isPresent()) {
-      return nobody(leader, "a failover might not succeed: etcd is unreachable or rejects writes");
+    if (cluster.storeFailure().isPresent()) {
+      return noSuccessor(
+          leader, "a failover might not succeed: etcd is unreachable or rejects writes");
     }
     var able =
-        scene.view().members().values().stream()
-            .filter(it -> scene.leads(it.node()) || CandidateReasons.of(scene, it.node()).holds())
+        cluster.view().members().values().stream()
+            .filter(
+                it -> cluster.leads(it.node()) || CandidateReasons.of(cluster, it.node()).holds())
             .toList();
-    return SuccessorRules.best(leader, able, _ -> true, byWal(scene))
-        .flatMap(scene::status)
-        .map(it -> somebody(scene, leader, it))
-        .orElseGet(() -> nobody(leader, prospect(scene, leader) + ": " + why(scene, leader)));
+    return SuccessorRules.best(leader, able, _ -> true, byWal(cluster))
+        .flatMap(cluster::status)
+        .map(it -> withSuccessor(cluster, leader, it))
+        .orElseGet(
+            () -> noSuccessor(leader, prospect(cluster, leader) + ": " + why(cluster, leader)));
   }
 
   /** An election ignores rehearsals, so a standby that has not passed one might still succeed. */
-  private static String prospect(ExplanationFacts scene, NodeId leader) {
+  private static String prospect(ExplanationFacts cluster, NodeId leader) {
     var isInDoubt =
-        scene.tooFewReachable().isEmpty()
-            && scene.set().filter(it -> it.copies() == 1).isEmpty()
-            && scene.view().members().values().stream()
+        cluster.tooFewReachable().isEmpty()
+            && cluster.set().filter(it -> it.copies() == 1).isEmpty()
+            && cluster.view().members().values().stream()
                 .filter(it -> !it.node().equals(leader))
-                .anyMatch(it -> RehearsalReasons.own(scene, it).isPresent());
+                .anyMatch(it -> RehearsalReasons.own(cluster, it).isPresent());
     return isInDoubt ? "a failover might not succeed" : "no failover would be possible";
   }
 
-  private static LeaderLoss nobody(NodeId leader, String text) {
+  private static LeaderLoss noSuccessor(NodeId leader, String text) {
     return new LeaderLoss(leader, Optional.empty(), 0, begin(leader) + text);
   }
 
@@ -76,13 +79,13 @@ public record LeaderLoss(NodeId leader, Optional<NodeId> successor, long atRiskB
     return "If %s failed now, ".formatted(leader);
   }
 
-  private static LeaderLoss somebody(
-      ExplanationFacts scene, NodeId leader, MemberStatus successor) {
-    var isSafe = scene.set().isPresent(); // of one member alone nobody could take over
-    var bytes = isSafe ? 0 : lostBytes(scene, leader, successor);
+  private static LeaderLoss withSuccessor(
+      ExplanationFacts cluster, NodeId leader, MemberStatus successor) {
+    var isSafe = cluster.set().isPresent(); // a set of one member has no successor
+    var bytes = isSafe ? 0 : lostBytes(cluster, leader, successor);
     var lost = isSafe ? "no acknowledged commit would be lost" : lost(bytes);
     var outcome =
-        RehearsalReasons.unverified(scene, successor)
+        RehearsalReasons.unverified(cluster, successor)
             .map(it -> "would probably be promoted, and %s (%s)".formatted(lost, it))
             .orElse("would be promoted, and " + lost);
     return new LeaderLoss(
@@ -107,11 +110,11 @@ public record LeaderLoss(NodeId leader, Optional<NodeId> successor, long atRiskB
     return kilobytes < KILOBYTE ? kilobytes + " kB" : (kilobytes + KILOBYTE - 1) / KILOBYTE + " MB";
   }
 
-  private static long lostBytes(ExplanationFacts scene, NodeId leader, MemberStatus successor) {
-    var history = scene.record().map(ClusterRecord::history).orElse(List.of());
+  private static long lostBytes(ExplanationFacts cluster, NodeId leader, MemberStatus successor) {
+    var history = cluster.record().map(ClusterRecord::history).orElse(List.of());
     return position(successor, successor.newest())
         .flatMap(has ->
-            scene
+            cluster
                 .status(leader)
                 .flatMap(it -> position(it, end(successor).or(it::newest)))
                 .map(all -> WalLoss.bytes(has, all, history)))
@@ -122,30 +125,33 @@ public record LeaderLoss(NodeId leader, Optional<NodeId> successor, long atRiskB
     return member.timeline().flatMap(timeline -> end.map(lsn -> new Position(timeline, lsn)));
   }
 
-  /** The end of the leader's WAL as the standby knew it when it told how much it has itself. */
+  /** The end of the leader's WAL as the standby knew it when it reported its own position. */
   private static Optional<Lsn> end(MemberStatus standby) {
     return standby.leaderEnd().filter(_ -> standby.streams());
   }
 
-  /** The less a member lacks the greater; what members told at different times is not compared. */
-  private static Comparator<MemberStatus> byWal(ExplanationFacts scene) {
-    var newest = scene.most().map(ExplanationFacts.Best::end).orElse(Lsn.ZERO);
+  /**
+   * Ranks a smaller lag higher. Positions themselves were reported at different times, and are not
+   * comparable.
+   */
+  private static Comparator<MemberStatus> byWal(ExplanationFacts cluster) {
+    var newest = cluster.most().map(ExplanationFacts.Best::end).orElse(Lsn.ZERO);
     Comparator<MemberStatus> byLag =
         Comparator.comparingLong(
             it -> it.newest().orElse(Lsn.ZERO).bytesBehind(end(it).orElse(newest)));
     return byLag.reversed();
   }
 
-  private static String why(ExplanationFacts scene, NodeId leader) {
-    return scene
+  private static String why(ExplanationFacts cluster, NodeId leader) {
+    return cluster
         .set()
         .filter(it -> it.copies() == 1)
         .map(_ -> "it has no synchronous standby")
-        .or(scene::tooFew)
+        .or(cluster::tooFew)
         .orElseGet(() ->
-            scene.view().everybody().stream()
+            cluster.view().everybody().stream()
                 .filter(it -> !it.equals(leader))
-                .map(it -> "%s: %s".formatted(it, CandidateReasons.of(scene, it).because()))
+                .map(it -> "%s: %s".formatted(it, CandidateReasons.of(cluster, it).because()))
                 .collect(Collectors.joining("; ")));
   }
 }

@@ -7,25 +7,25 @@ import dev.matriarch.protocol.status.MemberStatus;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Why a member leads, or does not. */
+/** Why a member is or is not the leader. */
 final class LeaderReasons {
   private LeaderReasons() {}
 
-  static Verdict of(ExplanationFacts scene, NodeId node) {
-    return scene.leads(node)
-        ? Verdict.yes(whyItLeads(scene, node))
-        : Verdict.no(whyItDoesNot(scene, node));
+  static Verdict of(ExplanationFacts cluster, NodeId node) {
+    return cluster.leads(node)
+        ? Verdict.yes(whyItLeads(cluster, node))
+        : Verdict.no(whyItDoesNot(cluster, node));
   }
 
-  private static String whyItLeads(ExplanationFacts scene, NodeId node) {
-    var term = scene.record().map(ClusterRecord::term).orElse(0L);
+  private static String whyItLeads(ExplanationFacts cluster, NodeId node) {
+    var term = cluster.record().map(ClusterRecord::term).orElse(0L);
     var how =
-        scene.isSelf(node)
+        cluster.isSelf(node)
             ? "it holds the lease for term %d (%d ms remaining)"
-                .formatted(term, scene.view().leaseUntil().minus(scene.now()).toMillis())
+                .formatted(term, cluster.view().leaseUntil().minus(cluster.now()).toMillis())
             : "it was elected in term %d and is sending heartbeats".formatted(term);
     var postgres =
-        scene
+        cluster
             .status(node)
             .map(it ->
                 ExplanationFacts.serves(it)
@@ -33,37 +33,38 @@ final class LeaderReasons {
                     : "; PostgreSQL does not accept writes yet (%s, %s)"
                         .formatted(it.role().text(), it.state().text()))
             .orElse("; its PostgreSQL state is unknown");
-    var commits = scene.status(node).flatMap(MemberStatus::trouble).map(it -> "; " + it);
-    var store = scene.storeFailure().filter(_ -> scene.isSelf(node)).map(it -> "; " + it);
+    var commits = cluster.status(node).flatMap(MemberStatus::trouble).map(it -> "; " + it);
+    var store = cluster.storeFailure().filter(_ -> cluster.isSelf(node)).map(it -> "; " + it);
     return how + postgres + commits.orElse("") + store.orElse("");
   }
 
-  private static String whyItDoesNot(ExplanationFacts scene, NodeId node) {
+  private static String whyItDoesNot(ExplanationFacts cluster, NodeId node) {
     var who =
-        scene
+        cluster
             .leader()
             .map(it -> it + " is the leader")
-            .orElseGet(() -> "no leader is known to %s".formatted(scene.view().self().node()));
+            .orElseGet(() -> "no leader is known to %s".formatted(cluster.view().self().node()));
     var lost =
-        scene.isSelf(node) && scene.view().holdsLease() && !scene.leads(node)
+        cluster.isSelf(node) && cluster.view().holdsLease() && !cluster.leads(node)
             ? "; its lease has expired"
             : "";
     var last =
-        scene.leader().isEmpty()
-                && scene.record().flatMap(ClusterRecord::elected).filter(node::equals).isPresent()
+        cluster.leader().isEmpty()
+                && cluster.record().flatMap(ClusterRecord::elected).filter(node::equals).isPresent()
             ? "; it was the last leader"
             : "";
     var primary =
-        scene.status(node).filter(ExplanationFacts::isPrimary).isPresent()
+        cluster.status(node).filter(ExplanationFacts::isPrimary).isPresent()
             ? "; its PostgreSQL is still running as primary and is being stopped"
             : "";
-    var why = scene.leader().isEmpty() ? scene.tooFew().map(it -> "; " + it).orElse("") : "";
-    var replaced = scene.status(node).flatMap(MemberStatus::replacedAlive).map(it -> "; it " + it);
+    var why = cluster.leader().isEmpty() ? cluster.tooFew().map(it -> "; " + it).orElse("") : "";
+    var replaced =
+        cluster.status(node).flatMap(MemberStatus::replacedAlive).map(it -> "; it " + it);
     // Without a leader, any problem of a member may be the cause.
     var problems =
-        scene
+        cluster
             .status(node)
-            .filter(_ -> scene.leader().isEmpty())
+            .filter(_ -> cluster.leader().isEmpty())
             .flatMap(MemberStatus::problems)
             .stream()
             .flatMap(List::stream)

@@ -8,51 +8,51 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * Members of Patroni below 4.0 where commits wait for a quorum: they take that mode for {@code
- * off}, and lead without asking who has all commits.
+ * Detects members that run Patroni before 4.0 in quorum mode. They treat that mode as {@code off},
+ * and promote themselves without checking that they have all commits.
  */
 public final class OlderPatroni {
-  /** The first version that knows the mode. */
+  /** The first major version of Patroni that supports quorum mode. */
   private static final int KNOWS_QUORUM = 4;
 
   static final String ADVICE = "Set synchronous_mode to on, or replace the Patroni agent";
 
   private OlderPatroni() {}
 
-  /** What the leader's log is to say; empty: there is none. */
+  /** The warning for the leader's log, or empty if no member is affected. */
   public static Optional<String> warning(NodeView view, SyncMode mode) {
-    var them =
+    var affected =
         view.members().values().stream()
-            .filter(it -> isOne(view, mode, it))
+            .filter(it -> isAffected(view, mode, it))
             .map(it -> "%s (%s)".formatted(it.node(), it.version()))
             .collect(Collectors.joining(", "));
-    return Optional.of(them)
+    return Optional.of(affected)
         .filter(it -> !it.isEmpty())
         .map(it ->
             "Patroni before 4.0 treats synchronous_mode quorum as off, so promoting these members can lose acknowledged commits: %s. %s."
                 .formatted(it, ADVICE));
   }
 
-  /** What is to be known of a member that is one. */
-  static Optional<String> risk(ExplanationFacts scene, MemberStatus member) {
-    return isOne(scene.view(), scene.limits().synchronous().mode(), member)
+  /** Describes the risk, if {@code member} is affected. */
+  static Optional<String> risk(ExplanationFacts cluster, MemberStatus member) {
+    return isAffected(cluster.view(), cluster.limits().synchronous().mode(), member)
         ? Optional.of(
             "Patroni %s treats synchronous_mode quorum as off".formatted(member.version()))
         : Optional.empty();
   }
 
-  /** Whether it is one that does not say either if it streams: not all versions do. */
+  /** Whether the member runs an old Patroni that does not report its replication state. */
   static boolean tellsNothing(MemberStatus member) {
     return isOlder(member) && member.replicationState().isEmpty();
   }
 
-  private static boolean isOne(NodeView view, SyncMode mode, MemberStatus member) {
+  private static boolean isAffected(NodeView view, SyncMode mode, MemberStatus member) {
     return mode == SyncMode.QUORUM
         && view.record().filter(ClusterRecord::isElected).isEmpty()
         && isOlder(member);
   }
 
-  /** Agents of ours tell what they are able to. */
+  /** Only Matriarch agents report an ability, so a member without one runs Patroni. */
   private static boolean isOlder(MemberStatus member) {
     return member.ability().isEmpty()
         && major(member.version()).filter(it -> it < KNOWS_QUORUM).isPresent();

@@ -5,12 +5,12 @@ import dev.matriarch.protocol.status.NodeView;
 import java.time.Duration;
 import java.util.stream.Collectors;
 
-/** Why nobody leads, as one node sees it. */
+/** Why the cluster has no leader, as one node sees it. */
 public final class Outage {
   private Outage() {}
 
   /**
-   * One line, of the facts of which {@link Explanation} is made.
+   * Returns the reason as one line, from the same facts as {@link Explanation}.
    *
    * @param now on the host's clock since boot
    */
@@ -24,20 +24,20 @@ public final class Outage {
   }
 
   private static String why(NodeView view, Limits limits, Duration now) {
-    var scene = ExplanationFacts.of(view, limits, now);
+    var cluster = ExplanationFacts.of(view, limits, now);
     var self = view.self().node();
     // Whether the others can take the key in etcd is known only to them.
-    if (scene.storeObstacle().isPresent()) {
-      return scene
+    if (cluster.storeObstacle().isPresent()) {
+      return cluster
           .storeFailure()
           .orElseGet(() ->
               "%s cannot acquire the leader key: %s"
-                  .formatted(self, CandidateReasons.of(scene, self).because()));
+                  .formatted(self, CandidateReasons.of(cluster, self).because()));
     }
     if (view.record().isEmpty()) {
       return "the cluster has not been bootstrapped yet";
     }
-    var tooFew = scene.tooFew();
+    var tooFew = cluster.tooFew();
     if (tooFew.isPresent()) {
       return tooFew.get();
     }

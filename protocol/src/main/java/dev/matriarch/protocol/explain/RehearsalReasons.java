@@ -22,28 +22,28 @@ final class RehearsalReasons {
   private RehearsalReasons() {}
 
   /** Why the member itself would not take over, worded to follow its name. */
-  static Optional<String> own(ExplanationFacts scene, MemberStatus member) {
+  static Optional<String> own(ExplanationFacts cluster, MemberStatus member) {
     return member
         .rehearsal()
-        .map(it -> scene.leader().isPresent() ? it : neededNow(scene, it))
+        .map(it -> cluster.leader().isPresent() ? it : neededNow(cluster, it))
         .flatMap(Rehearsal::failure)
-        .or(() -> Optional.of(PENDING).filter(_ -> isRunningUnrehearsed(scene, member)));
+        .or(() -> Optional.of(PENDING).filter(_ -> isRunningUnrehearsed(cluster, member)));
   }
 
   /** Asynchronous mode fences no standby, and few elections fetch WAL. */
-  private static Rehearsal neededNow(ExplanationFacts scene, Rehearsal all) {
-    var fence = all.fenceFailure().filter(_ -> scene.set().isPresent());
+  private static Rehearsal neededNow(ExplanationFacts cluster, Rehearsal all) {
+    var fence = all.fenceFailure().filter(_ -> cluster.set().isPresent());
     return new Rehearsal(all.recent(), fence, all.promotionFailure());
   }
 
   /** Why no candidate would get the fences that an election in synchronous mode needs. */
-  static Optional<String> fences(ExplanationFacts scene) {
-    var missed = missed(scene, _ -> false);
+  static Optional<String> fences(ExplanationFacts cluster) {
+    var missed = missed(cluster, _ -> false);
     return Optional.of(missed)
         .filter(it -> !it.isEmpty())
         .map(all ->
             all.stream()
-                .map(it -> "%s %s".formatted(it.node(), own(scene, it).orElse(PENDING)))
+                .map(it -> "%s %s".formatted(it.node(), own(cluster, it).orElse(PENDING)))
                 .collect(Collectors.joining("; ", "too few standbys can be fenced: ", "")));
   }
 
@@ -51,10 +51,10 @@ final class RehearsalReasons {
    * The caveat for a takeover that relies on members whose agents report no rehearsal: those of
    * earlier versions, and Patroni.
    */
-  static Optional<String> unverified(ExplanationFacts scene, MemberStatus successor) {
+  static Optional<String> unverified(ExplanationFacts cluster, MemberStatus successor) {
     Predicate<MemberStatus> older = it -> it.rehearsal().isEmpty() && it.postgres().isPresent();
     var names =
-        Stream.concat(Stream.of(successor), missed(scene, older).stream())
+        Stream.concat(Stream.of(successor), missed(cluster, older).stream())
             .filter(older)
             .map(it -> it.node().value())
             .distinct()
@@ -65,12 +65,13 @@ final class RehearsalReasons {
         .map("not verified: no failover rehearsal is reported by %s"::formatted);
   }
 
-  static boolean isRunningUnrehearsed(ExplanationFacts scene, MemberStatus member) {
-    return ExplanationFacts.runs(member) && isUnrehearsed(scene, member);
+  static boolean isRunningUnrehearsed(ExplanationFacts cluster, MemberStatus member) {
+    return ExplanationFacts.runs(member) && isUnrehearsed(cluster, member);
   }
 
-  static boolean isUnrehearsed(ExplanationFacts scene, MemberStatus member) {
-    return scene.leader().isPresent() && member.rehearsal().filter(it -> !it.recent()).isPresent();
+  static boolean isUnrehearsed(ExplanationFacts cluster, MemberStatus member) {
+    return cluster.leader().isPresent()
+        && member.rehearsal().filter(it -> !it.recent()).isPresent();
   }
 
   private static Optional<String> fenceFailure(MemberStatus member) {
@@ -82,21 +83,22 @@ final class RehearsalReasons {
    * server needs no fence to vote, but it has to start to report its WAL position.
    */
   private static List<MemberStatus> missed(
-      ExplanationFacts scene, Predicate<MemberStatus> alsoUnfit) {
-    if (scene.set().isEmpty()) {
+      ExplanationFacts cluster, Predicate<MemberStatus> alsoUnfit) {
+    if (cluster.set().isEmpty()) {
       return List.of();
     }
-    var set = scene.set().get();
+    var set = cluster.set().get();
     var unfit = alsoUnfit.or(it -> fenceFailure(it).isPresent());
     var copies =
-        missed(scene.copiesLeft(set), set.readQuorum(), unfit.or(it -> isUnrehearsed(scene, it)));
+        missed(
+            cluster.copiesLeft(set), set.readQuorum(), unfit.or(it -> isUnrehearsed(cluster, it)));
     var votes =
-        scene.record().filter(ClusterRecord::isElected).map(ClusterRecord::voters).stream()
+        cluster.record().filter(ClusterRecord::isElected).map(ClusterRecord::voters).stream()
             .flatMap(voters ->
                 missed(
-                    scene.votesLeft(voters),
+                    cluster.votesLeft(voters),
                     voters.majority(),
-                    unfit.or(it -> isRunningUnrehearsed(scene, it))));
+                    unfit.or(it -> isRunningUnrehearsed(cluster, it))));
     return Stream.concat(copies, votes)
         .distinct()
         .sorted(Comparator.comparing(MemberStatus::node))

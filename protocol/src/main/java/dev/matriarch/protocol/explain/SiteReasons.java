@@ -38,21 +38,21 @@ public final class SiteReasons {
     return sites;
   }
 
-  static List<Site> of(ExplanationFacts scene) {
+  static List<Site> of(ExplanationFacts cluster) {
     var bySite = new TreeMap<String, List<NodeId>>();
-    sites(scene.view())
+    sites(cluster.view())
         .forEach((node, site) -> bySite.computeIfAbsent(site, _ -> new ArrayList<>()).add(node));
     bySite.remove("");
-    return scene.record().stream()
+    return cluster.record().stream()
         .flatMap(record ->
             bySite.entrySet().stream()
-                .map(
-                    it -> new Site(it.getKey(), it.getValue(), loss(scene, record, it.getValue()))))
+                .map(it ->
+                    new Site(it.getKey(), it.getValue(), loss(cluster, record, it.getValue()))))
         .toList();
   }
 
-  private static Verdict loss(ExplanationFacts scene, ClusterRecord record, List<NodeId> lost) {
-    Predicate<NodeId> remains = it -> !lost.contains(it) && scene.status(it).isPresent();
+  private static Verdict loss(ExplanationFacts cluster, ClusterRecord record, List<NodeId> lost) {
+    Predicate<NodeId> remains = it -> !lost.contains(it) && cluster.status(it).isPresent();
     var voters = record.voters();
     var votes = voters.stores().keySet().stream().filter(remains).count();
     if (record.isElected() && votes < voters.majority()) {
@@ -61,8 +61,8 @@ public final class SiteReasons {
               .formatted(votes, voters.stores().size(), voters.majority()));
     }
     var quorum = record.isElected() ? "" : ", provided that etcd keeps its quorum";
-    if (scene.leader().filter(remains).isPresent()) {
-      return Verdict.yes("%s would remain the leader%s".formatted(scene.leader().get(), quorum));
+    if (cluster.leader().filter(remains).isPresent()) {
+      return Verdict.yes("%s would remain the leader%s".formatted(cluster.leader().get(), quorum));
     }
     for (var set : record.sync().stream().toList()) {
       var copies = set.members().stream().map(Incarnation::node).filter(remains).count();
@@ -73,7 +73,7 @@ public final class SiteReasons {
       }
     }
     var hasCandidate =
-        scene.view().members().values().stream()
+        cluster.view().members().values().stream()
             .anyMatch(
                 it -> remains.test(it.node()) && it.postgres().isPresent() && it.tags().mayLead());
     return hasCandidate

@@ -12,14 +12,15 @@ final class SourceReasons {
   private SourceReasons() {}
 
   /** Empty for the leader, and for a member without such tags. */
-  static Optional<Verdict> of(ExplanationFacts scene, NodeId node) {
-    return scene
+  static Optional<Verdict> of(ExplanationFacts cluster, NodeId node) {
+    return cluster
         .leader()
         .filter(it -> !it.equals(node))
-        .flatMap(leader -> scene.status(node).flatMap(it -> of(scene, leader, it)));
+        .flatMap(leader -> cluster.status(node).flatMap(it -> of(cluster, leader, it)));
   }
 
-  private static Optional<Verdict> of(ExplanationFacts scene, NodeId leader, MemberStatus member) {
+  private static Optional<Verdict> of(
+      ExplanationFacts cluster, NodeId leader, MemberStatus member) {
     if (member.tags().noStream()) {
       return Optional.of(Verdict.yes("it replays only the WAL archive (nostream)"));
     }
@@ -28,24 +29,24 @@ final class SourceReasons {
           Verdict.yes(
               "it is a delayed replica, and connects once it has replayed the WAL that it holds"));
     }
-    return member.tags().replicateFrom().map(it -> behind(scene, leader, member, it));
+    return member.tags().replicateFrom().map(it -> behind(cluster, leader, member, it));
   }
 
   private static Verdict behind(
-      ExplanationFacts scene, NodeId leader, MemberStatus child, NodeId parent) {
+      ExplanationFacts cluster, NodeId leader, MemberStatus child, NodeId parent) {
     if (child.upstream().equals(Optional.of(parent))) {
       return Verdict.yes("it streams from " + parent);
     }
     if (parent.equals(leader) || !child.streams()) {
       return Verdict.no("it is not streaming from %s at the moment".formatted(parent));
     }
-    var members = scene.view().members();
-    var timeline = scene.record().map(ClusterRecord::timeline).orElse(0);
-    var policy = scene.policy();
+    var members = cluster.view().members();
+    var timeline = cluster.record().map(ClusterRecord::timeline).orElse(0);
+    var policy = cluster.policy();
     var why =
         CascadeRules.obstacle(child.node(), parent, leader, timeline, members)
             .orElseGet(() ->
-                CascadeRules.isNeeded(child.node(), child.tags(), policy, scene.set(), members)
+                CascadeRules.isNeeded(child.node(), child.tags(), policy, cluster.set(), members)
                     ? "commits need it as a synchronous standby"
                     : "it returns once %s has been healthy for 30 s and keeps up"
                         .formatted(parent));

@@ -10,27 +10,27 @@ import dev.matriarch.protocol.sync.SyncMode;
 import java.util.Comparator;
 import java.util.Optional;
 
-/** Why commits wait for a member, or do not. */
+/** Why a member is or is not a synchronous standby. */
 final class SynchronousReasons {
   private SynchronousReasons() {}
 
-  static Verdict of(ExplanationFacts scene, NodeId node) {
-    var mode = scene.limits().synchronous().mode();
-    var set = scene.set();
+  static Verdict of(ExplanationFacts cluster, NodeId node) {
+    var mode = cluster.limits().synchronous().mode();
+    var set = cluster.set();
     if (set.isEmpty()) {
       return Verdict.no(
           mode == SyncMode.OFF
               ? "synchronous_mode is off"
               : "the leader has not enabled synchronous replication yet");
     }
-    if (scene.leads(node)) {
-      return Verdict.no(ofLeader(scene, set.get()));
+    if (cluster.leads(node)) {
+      return Verdict.no(ofLeader(cluster, set.get()));
     }
-    var status = scene.status(node);
+    var status = cluster.status(node);
     return status.filter(it -> it.isIn(set.get())).isPresent()
             || (status.isEmpty() && names(set.get(), node))
-        ? Verdict.yes(inSet(scene, set.get(), status))
-        : Verdict.no(status.map(it -> outside(scene, set.get(), it)).orElse(SILENT));
+        ? Verdict.yes(inSet(cluster, set.get(), status))
+        : Verdict.no(status.map(it -> outside(cluster, set.get(), it)).orElse(SILENT));
   }
 
   private static final String SILENT = "its agent is unreachable";
@@ -39,9 +39,9 @@ final class SynchronousReasons {
     return set.copies() > 1 && set.names(node);
   }
 
-  private static String ofLeader(ExplanationFacts scene, SyncSet set) {
+  private static String ofLeader(ExplanationFacts cluster, SyncSet set) {
     if (set.copies() == 1) {
-      return scene.limits().synchronous().strict()
+      return cluster.limits().synchronous().strict()
           ? "it is the leader; no synchronous standby is available, so commits are blocked"
               + " (synchronous_mode_strict)"
           : "it is the leader; no synchronous standby is available, so commits are acknowledged"
@@ -55,20 +55,21 @@ final class SynchronousReasons {
         .formatted(set.copies(), ExplanationFacts.names(set.members()));
   }
 
-  private static String inSet(ExplanationFacts scene, SyncSet set, Optional<MemberStatus> status) {
+  private static String inSet(
+      ExplanationFacts cluster, SyncSet set, Optional<MemberStatus> status) {
     var doubt =
         status
             .map(it -> ExplanationFacts.streams(it) ? "" : "; it is not streaming at the moment")
             .orElse("; " + SILENT);
     var ends =
-        scene.limits().synchronous().mode() == SyncMode.OFF
+        cluster.limits().synchronous().mode() == SyncMode.OFF
             ? "; synchronous_mode is being turned off"
             : "";
     return copies(set) + doubt + ends;
   }
 
-  private static String outside(ExplanationFacts scene, SyncSet set, MemberStatus status) {
-    var policy = scene.limits().synchronous();
+  private static String outside(ExplanationFacts cluster, SyncSet set, MemberStatus status) {
+    var policy = cluster.limits().synchronous();
     if (status.postgres().isEmpty()) {
       return "it is a witness, which does not run PostgreSQL";
     }
@@ -80,10 +81,10 @@ final class SynchronousReasons {
           ? status.tags().imposedBecause().orElse("its nosync tag is set")
           : "its sync_priority tag is %d".formatted(status.tags().syncPriority());
     }
-    if (!scene.policy().placement().admits(status.node())) {
+    if (!cluster.policy().placement().admits(status.node())) {
       return "it is on another site than the leader, and synchronous_cross_site is local_only";
     }
-    var parent = status.tags().replicateFrom().filter(it -> !scene.leads(it));
+    var parent = status.tags().replicateFrom().filter(it -> !cluster.leads(it));
     if (parent.isPresent() && status.upstream().equals(parent)) {
       return "it streams from %s, and only standbys of the leader can be synchronous"
           .formatted(parent.get());
@@ -99,16 +100,16 @@ final class SynchronousReasons {
                   ? status.replicationState().orElse("no replication")
                   : status.state().text());
     }
-    return lag(scene, status)
+    return lag(cluster, status)
         .or(() -> another(set, status))
-        .or(() -> chosen(scene, set))
+        .or(() -> chosen(cluster, set))
         .orElse("it is streaming, and the leader is adding it to the synchronous set");
   }
 
-  private static Optional<String> lag(ExplanationFacts scene, MemberStatus status) {
-    var limit = scene.limits().synchronous().lagMaxBytes();
+  private static Optional<String> lag(ExplanationFacts cluster, MemberStatus status) {
+    var limit = cluster.limits().synchronous().lagMaxBytes();
     var best =
-        scene.view().members().values().stream()
+        cluster.view().members().values().stream()
             .filter(ExplanationFacts::streams)
             .flatMap(it -> it.newest().stream())
             .max(Comparator.naturalOrder());
@@ -127,9 +128,9 @@ final class SynchronousReasons {
         : Optional.empty();
   }
 
-  /** Mode {@code on} takes as many as are asked for, and lets them be. */
-  private static Optional<String> chosen(ExplanationFacts scene, SyncSet set) {
-    var policy = scene.limits().synchronous();
+  /** Mode {@code on} chooses {@code synchronous_node_count} standbys, and then keeps them. */
+  private static Optional<String> chosen(ExplanationFacts cluster, SyncSet set) {
+    var policy = cluster.limits().synchronous();
     return policy.mode() == SyncMode.PRIORITY && set.members().size() > policy.nodeCount()
         ? Optional.of(
             "synchronous_node_count is %d, and the synchronous set is {%s}"

@@ -9,31 +9,31 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Whether a cluster is well, as one node sees it, and what to do if not.
+ * The health of the cluster as one node sees it, with advice for each problem.
  *
- * @param headline a few words
- * @param concerns the weightiest first
+ * @param headline a summary in a few words
+ * @param concerns the most severe first
  */
 public record Wellbeing(Weight weight, String headline, List<Concern> concerns) {
 
-  /** How much something matters. */
+  /** The severity of a concern. */
   public enum Weight {
-    /** Nothing is to be done. */
+    /** Healthy. */
     WELL,
-    /** Good to know. */
+    /** For information only. */
     NOTE,
-    /** It works, and the next failure may cost more. */
+    /** Degraded: the cluster works, but is more vulnerable to the next failure. */
     WARNING,
     /** Writes fail. */
     ALARM
   }
 
   /**
-   * One thing that is not as it should be, or not as usual.
+   * A problem or an unusual condition.
    *
-   * @param member whom it is about; empty: the cluster
-   * @param text a sentence without a dot
-   * @param advice what to do; empty: wait, or nothing
+   * @param member the affected member; empty for the whole cluster
+   * @param text a sentence without a final period
+   * @param advice what the operator should do, if anything
    */
   public record Concern(
       Weight weight, Optional<NodeId> member, String text, Optional<String> advice) {}
@@ -43,14 +43,14 @@ public record Wellbeing(Weight weight, String headline, List<Concern> concerns) 
   }
 
   /**
-   * Judges {@code view}.
+   * Assesses the cluster's health.
    *
    * @param now on the host's clock since boot
    */
   public static Wellbeing of(NodeView view, Limits limits, Duration now) {
-    var scene = ExplanationFacts.of(view, limits, now);
+    var cluster = ExplanationFacts.of(view, limits, now);
     var concerns =
-        HealthIssues.of(scene).stream()
+        HealthIssues.of(cluster).stream()
             .sorted(Comparator.comparing(Concern::weight).reversed())
             .toList();
     var weight = concerns.isEmpty() ? Weight.WELL : concerns.getFirst().weight();

@@ -1,4 +1,6 @@
-/** What operators are told: how a fail-over went, and why each member is what it is. */
+/**
+ * Explanations for operators: the health of the cluster, and the reasons for each member's role.
+ */
 @NullMarked
 package dev.matriarch.protocol.explain;
 

@@ -9,22 +9,28 @@ import java.util.Map;
 import java.util.TreeSet;
 
 /**
- * Decides how an agent gets into the one Pekko cluster of its members.
+ * Decides how an agent joins the single Pekko cluster of all members.
  *
- * <p>Pekko's own rule, "the first seed node founds a cluster when nobody answers it", makes an
- * island of a first node that restarts while it is cut off, and islands never merge. Here only a
- * node that sees a majority of unjoined members founds, and where two clusters meet all the same
- * the smaller one dissolves. So does a member that the others do not know: the only one that did
- * was lost as it let the member in. Nothing about leadership depends on it.
+ * <p>By Pekko's own rule, the first seed node starts a new cluster if no other node answers. If
+ * that node restarts during a network partition, it forms a second cluster, and clusters never
+ * merge. Here a node starts a cluster only if it sees a majority of unjoined members. If two
+ * clusters exist anyway, the members of the smaller one restart and rejoin. So does a member that
+ * the others do not know, because the node that admitted it failed at that moment. Leadership does
+ * not depend on any of this.
  */
 public final class Formation {
-  /** Members tell of themselves, and a link that was refused is tried again, once a second. */
+  /**
+   * Allows for a few rounds: members send their status, and retry refused connections, once a
+   * second.
+   */
   private static final Duration SETTLED = Duration.ofSeconds(3);
 
-  private static final Duration ISLAND_FOR_SURE = Duration.ofSeconds(3);
+  private static final Duration SPLIT_CONFIRMED_AFTER = Duration.ofSeconds(3);
 
-  /** Pekko tells all members of a new one every two seconds, each one other. */
-  private static final Duration FORGOTTEN_FOR_SURE = Duration.ofSeconds(10);
+  /**
+   * News of a member spreads by gossip, in which each node contacts one other every two seconds.
+   */
+  private static final Duration GOSSIP_TIMEOUT = Duration.ofSeconds(10);
 
   /** What to do about the Pekko cluster. */
   public sealed interface Action {
@@ -36,7 +42,7 @@ public final class Formation {
     /** Begin a new cluster with this node. */
     record Found() implements Action {}
 
-    /** Leave an island: begin a new life, and join the others. */
+    /** Leave a minority cluster: restart the actor system, and join the others. */
     record Restart(String because) implements Action {}
   }
 
@@ -52,7 +58,7 @@ public final class Formation {
             .filter(it -> it.getValue().isJoined())
             .max(
                 Comparator.comparingInt(
-                        (Map.Entry<NodeId, Life> it) -> company(view, it.getValue()))
+                        (Map.Entry<NodeId, Life> it) -> clusterSize(view, it.getValue()))
                     .thenComparing(Map.Entry::getKey, Comparator.reverseOrder()));
     if (joined.isPresent()) {
       return new Action.Join(joined.get().getKey());
@@ -71,16 +77,16 @@ public final class Formation {
     var strangers = new ArrayList<NodeId>();
     var companions = new ArrayList<NodeId>();
     companions.add(view.name());
-    var mayNotHaveHeard = view.steadyFor().compareTo(FORGOTTEN_FOR_SURE) < 0;
+    var mayNotHaveHeard = view.steadyFor().compareTo(GOSSIP_TIMEOUT) < 0;
     view.others()
-        .forEach((node, life) -> {
-          if (life.isJoined()) {
+        .forEach((node, system) -> {
+          if (system.isJoined()) {
             var isCompanion =
-                mayNotHaveHeard ? life.isWith(view.self()) : life.isTogetherWith(view.self());
+                mayNotHaveHeard ? system.isWith(view.self()) : system.isTogetherWith(view.self());
             (isCompanion ? companions : strangers).add(node);
           }
         });
-    if (strangers.isEmpty() || view.steadyFor().compareTo(ISLAND_FOR_SURE) < 0) {
+    if (strangers.isEmpty() || view.steadyFor().compareTo(SPLIT_CONFIRMED_AFTER) < 0) {
       return new Action.Wait();
     }
     var smaller =
@@ -94,9 +100,9 @@ public final class Formation {
         : new Action.Wait();
   }
 
-  /** How many of the others that are heard are in the cluster of {@code life}. */
-  private static int company(FormationView view, Life life) {
+  /** How many other reachable members are in the same cluster as the given one. */
+  private static int clusterSize(FormationView view, Life system) {
     return (int)
-        view.others().values().stream().filter(it -> it.isJoined() && it.isWith(life)).count();
+        view.others().values().stream().filter(it -> it.isJoined() && it.isWith(system)).count();
   }
 }

@@ -7,12 +7,12 @@ import java.util.Set;
 import java.util.SortedMap;
 
 /**
- * What an agent knows about who is joined with whom.
+ * What an agent knows about the Pekko cluster membership of all agents.
  *
  * @param configured all configured members
- * @param self this life of the agent
- * @param others the lives of the other agents that were heard a moment ago
- * @param steadyFor how long {@code self} and {@code others} have been as they are
+ * @param self this agent's actor system
+ * @param others the actor systems of the other reachable agents
+ * @param steadyFor how long {@code self} and {@code others} have been unchanged
  */
 public record FormationView(
     NodeId name,
@@ -22,10 +22,10 @@ public record FormationView(
     Duration steadyFor) {
 
   /**
-   * One life of an agent, from the start to the end of its actor system.
+   * One actor system of an agent, from its start to its termination.
    *
-   * @param id unlike any earlier or later life
-   * @param joinedWith the lives in its Pekko cluster, itself included; empty: it has not joined
+   * @param id unique across restarts
+   * @param joinedWith the IDs in its Pekko cluster, including its own; empty until it has joined
    */
   public record Life(String id, Set<String> joinedWith) {
     public Life {
@@ -36,12 +36,14 @@ public record FormationView(
       return !joinedWith.isEmpty();
     }
 
-    /** One of them may not have heard yet that the other joined. */
+    /**
+     * Whether at least one of the two sees the other as a member; gossip may still be in transit.
+     */
     boolean isWith(Life other) {
       return joinedWith.contains(other.id) || other.joinedWith.contains(id);
     }
 
-    /** Both know it. */
+    /** Whether each of the two sees the other as a member. */
     boolean isTogetherWith(Life other) {
       return joinedWith.contains(other.id) && other.joinedWith.contains(id);
     }

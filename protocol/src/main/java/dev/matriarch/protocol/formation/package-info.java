@@ -1,4 +1,4 @@
-/** How agents find together into one Pekko cluster, and how islands dissolve. */
+/** How agents form one Pekko cluster, and recover if several have formed. */
 @NullMarked
 package dev.matriarch.protocol.formation;
 

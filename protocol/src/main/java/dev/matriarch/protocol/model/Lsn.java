@@ -42,7 +42,7 @@ public record Lsn(@JsonValue long bytes) implements Comparable<Lsn> {
     return other.compareTo(this) > 0 ? other.bytes - bytes : 0;
   }
 
-  /** One byte on. */
+  /** The position one byte later. */
   public Lsn next() {
     return new Lsn(bytes + 1);
   }

@@ -10,9 +10,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Small sets and maps that nobody can change, walked in the order of what was copied. Those of
- * {@link Set#copyOf} and {@link Map#copyOf} are walked in another order in each JVM, and a decision
- * must be the same wherever it is made from the same facts.
+ * Immutable copies of small sets and maps that keep their iteration order. The order of {@link
+ * Set#copyOf} and {@link Map#copyOf} differs between JVM runs, and decisions must be deterministic.
  */
 public final class OrderedCopy {
   private OrderedCopy() {}

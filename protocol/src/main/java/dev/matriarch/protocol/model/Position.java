@@ -3,12 +3,12 @@ package dev.matriarch.protocol.model;
 import java.util.Comparator;
 
 /**
- * How much write-ahead log a node holds: its newest timeline, and the end of the log on it.
+ * The end of a node's WAL: its newest timeline, and the LSN on it.
  *
- * <p>Positions compare by timeline first. That is sound because timelines are numbered by the
- * cluster record: whoever won a higher one adopted everything that a majority had stored before.
+ * <p>Positions compare by timeline first. That is sound because the cluster record assigns the
+ * timelines, and the winner of a higher one has adopted everything that a majority stored before.
  *
- * @param timeline PostgreSQL's timeline number, 1 for a new cluster; 0 when there are no data
+ * @param timeline PostgreSQL's timeline ID, 1 for a new cluster; 0 without data
  */
 public record Position(int timeline, Lsn lsn) implements Comparable<Position> {
   private static final Comparator<Position> ORDER =

@@ -57,7 +57,10 @@ public record Tags(
     return all;
   }
 
-  /** Of a member that operators maintain: it neither leads, nor counts for commits or readers. */
+  /**
+   * The tags in maintenance mode: the member is not promoted, not synchronous and not load
+   * balanced.
+   */
   public Tags inMaintenance() {
     var all = new HashMap<>(values);
     all.putAll(
@@ -66,7 +69,7 @@ public record Tags(
   }
 
   /**
-   * Of a member that neither leads nor counts for commits, and serves readers.
+   * The tags of a member that still serves reads, but is neither promoted nor synchronous.
    *
    * @param setting the key of the dynamic configuration that its agent does not support with etcd
    */
@@ -92,13 +95,13 @@ public record Tags(
             .map("the dynamic configuration has '%s', which is not supported with etcd"::formatted);
   }
 
-  /** Never becomes primary: {@code nofailover: true}, or a {@code failover_priority} below 1. */
+  /** False with {@code nofailover: true}, or a {@code failover_priority} below 1. */
   @JsonIgnore
   public boolean mayLead() {
     return failoverPriority() > 0;
   }
 
-  /** Among equal positions the larger wins; 0 or less means never. */
+  /** Among candidates with equal WAL the higher priority wins; 0 or less excludes the member. */
   @JsonIgnore
   public int failoverPriority() {
     if (values.get("nofailover") instanceof Boolean never) {
@@ -108,8 +111,8 @@ public record Tags(
   }
 
   /**
-   * Among standbys the larger is synchronous first; 0 or less means never, as does {@code nosync:
-   * true}.
+   * Standbys with a higher priority become synchronous first; 0 or less excludes the member, as
+   * does {@code nosync: true}.
    */
   @JsonIgnore
   public int syncPriority() {

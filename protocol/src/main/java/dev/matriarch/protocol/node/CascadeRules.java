@@ -41,7 +41,7 @@ public final class CascadeRules {
         : Optional.of(parent + " is not receiving the leader's WAL by streaming");
   }
 
-  /** The leader ignores its own tag, so a cycle through it is none. */
+  /** The leader ignores its own tag, so a chain through the leader is not a cycle. */
   private static boolean isCycle(
       NodeId child, NodeId parent, NodeId leader, Map<NodeId, MemberStatus> members) {
     var next = Optional.of(parent);
@@ -57,7 +57,9 @@ public final class CascadeRules {
     return false;
   }
 
-  /** Whether the streams, as they are, lead from the leader to {@code parent} past the child. */
+  /**
+   * Whether the leader's WAL currently reaches {@code parent} without passing through the child.
+   */
   private static boolean isFed(
       NodeId child, NodeId parent, NodeId leader, int timeline, Map<NodeId, MemberStatus> members) {
     var link = parent;

@@ -136,18 +136,18 @@ final class FollowerRules {
   private static Decision follow(HaView view, Goal.Standby goal) {
     var source = goal.source().member();
     if (!view.numbered()) {
-      return unnumbered();
+      return awaitingId();
     }
     return goal.source().addressed()
         ? new Decision.StartStandby(Optional.of(source), whoLeads(goal))
-        : unaddressed(source);
+        : awaitingAddress(source);
   }
 
-  private static Decision unnumbered() {
+  private static Decision awaitingId() {
     return new Stay("waiting for the data directory's ID to be registered");
   }
 
-  private static Decision unaddressed(NodeId source) {
+  private static Decision awaitingAddress(NodeId source) {
     return new Stay("waiting for " + source + " to report its PostgreSQL address");
   }
 
@@ -177,7 +177,7 @@ final class FollowerRules {
       return HaPolicy.tooSmall();
     }
     if (!standby.upstream().equals(Optional.of(source)) && !view.numbered()) {
-      return unnumbered();
+      return awaitingId();
     }
     if (goal.nextLeader().isPresent() && standby.position().timeline() == record.timeline()) {
       return behindSuccessor(goal.nextLeader().get(), standby);
@@ -188,13 +188,14 @@ final class FollowerRules {
       return behindParent(view, goal, parent, standby);
     }
     var isArchiveOnly = goal.feed() instanceof Goal.Feed.Archive;
-    // Only the agent's own word shows that restore_command has this leader's limit.
+    // An archive-only standby shows no upstream. Only the upstream that the agent configured last
+    // proves that restore_command has this leader's limit.
     var isConfigured =
         isArchiveOnly
             ? standby.upstream().isEmpty() && view.told().equals(Optional.of(source))
             : standby.upstream().equals(Optional.of(source));
     if (!isConfigured) {
-      return goal.source().addressed() ? redirected(view, goal, standby) : unaddressed(source);
+      return goal.source().addressed() ? redirected(view, goal, standby) : awaitingAddress(source);
     }
     if (isArchiveOnly && isCurrent) {
       return Stay.asStandby(view.self(), goal.leader());
@@ -258,9 +259,9 @@ final class FollowerRules {
     var record = goal.record();
     var follow = new Decision.Follow(source, whoLeads(goal));
     // A change of the upstream that was just made may not be visible yet.
-    var isTold = view.resting().contains(Operation.FOLLOW);
+    var justChanged = view.resting().contains(Operation.FOLLOW);
     var timeline = standby.position().timeline();
-    if (isTold
+    if (justChanged
         || goal.passive()
         || record.sync().isEmpty()
         || timeline == record.timeline()

@@ -7,37 +7,37 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * What the guardian process is to be told, so that no primary outlives its lease.
+ * Decides the order for the guardian, the process that stops a primary before its lease expires.
  *
- * <p>A deadline is lifted only while PostgreSQL was just seen as a standby and nothing is under way
- * that could make it a primary.
+ * <p>A deadline is lifted only if PostgreSQL was just observed as a standby and no running
+ * operation could make it a primary, or if the cluster is paused.
  */
 public final class GuardianRules {
   private GuardianRules() {}
 
-  /** A line for the guardian. */
+  /** A command for the guardian. */
   public sealed interface Order {
     /**
      * Stop PostgreSQL before {@code until}, on the host's clock.
      *
-     * @param ttl of the lease
+     * @param ttl the length of the lease
      * @param spare how much later the lease itself ends: with {@code fence_timeout} the guardian
-     *     stops PostgreSQL before that, for the sake of its clients
+     *     stops PostgreSQL early, so that its clients do not hang
      */
     record StopBefore(Duration until, Duration ttl, Duration spare) implements Order {}
 
-    /** Let it run. */
+    /** Let PostgreSQL run without a deadline. */
     record LetRun() implements Order {}
 
-    /** Whatever was said last stays in force. */
+    /** The previous order stays in force. */
     record Nothing() implements Order {}
   }
 
   /**
-   * The order.
+   * Returns the order for the current state.
    *
-   * @param paused whether the cluster is, and the others know what that means: the primary may
-   *     outlive the lease then
+   * @param paused the cluster is paused and the other members honor the pause, so the primary may
+   *     outlive the lease
    */
   public static Order order(
       LeaseView lease,

@@ -49,16 +49,18 @@ public final class HaPolicy {
   private HaPolicy() {}
 
   public static Decision decide(HaView view) {
-    var wish = HandsOffRules.judged(view, WritePathRules.enduring(view, wish(view)));
-    if (isUnstoppable(view) && (wish instanceof Stop || view.instance() instanceof Unseen)) {
+    var intended = HandsOffRules.judged(view, WritePathRules.enduring(view, intended(view)));
+    if (isUnstoppable(view) && (intended instanceof Stop || view.instance() instanceof Unseen)) {
       return new Decision.Resign("PostgreSQL could not be stopped, even with SIGKILL");
     }
     var decision =
-        wish.operation()
+        intended
+            .operation()
             .filter(it -> it != Operation.STOP && view.resting().contains(it))
             .<Decision>map(it ->
-                new Stay("waiting before the next attempt at " + it.noun() + ": " + wish.because()))
-            .orElse(wish);
+                new Stay(
+                    "waiting before the next attempt at " + it.noun() + ": " + intended.because()))
+            .orElse(intended);
     return ConfigureRules.instead(view, decision).orElse(decision);
   }
 
@@ -69,7 +71,7 @@ public final class HaPolicy {
         && view.resting().contains(Operation.STOP);
   }
 
-  private static Decision wish(HaView view) {
+  private static Decision intended(HaView view) {
     return view.busy()
         .map(operation -> whileBusy(view, operation))
         .or(() -> besideSupersededData(view))

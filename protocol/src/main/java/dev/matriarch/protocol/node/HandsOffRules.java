@@ -25,15 +25,15 @@ public final class HandsOffRules {
 
   private HandsOffRules() {}
 
-  /** Returns {@code wish}, or a {@code Stay} if maintenance mode forbids it. */
-  static Decision judged(HaView view, Decision wish) {
+  /** Returns {@code intended}, or a {@code Stay} if maintenance mode forbids it. */
+  static Decision judged(HaView view, Decision intended) {
     return view.pause()
-        .filter(it -> !isWanted(view, it, wish))
-        .<Decision>map(_ -> new Decision.Stay("maintenance mode: not " + wish.text()))
-        .orElse(wish);
+        .filter(it -> !isAllowed(view, it, intended))
+        .<Decision>map(_ -> new Decision.Stay("maintenance mode: not " + intended.text()))
+        .orElse(intended);
   }
 
-  private static boolean isWanted(HaView view, Pause pause, Decision wish) {
+  private static boolean isAllowed(HaView view, Pause pause, Decision intended) {
     if (view.busy().isPresent() || view.goal() instanceof Goal.Down) {
       return true; // an agent that may leave PostgreSQL running exits before it gets here
     }
@@ -42,7 +42,7 @@ public final class HandsOffRules {
       return true; // the cluster still fails over, so a second primary must be stopped
     }
     var isFenced = view.goal() instanceof Goal.Fenced; // an operator requested an election
-    return switch (wish) {
+    return switch (intended) {
       case Decision.Stay _,
           Decision.Identify _,
           Decision.Initialise _,

@@ -10,9 +10,12 @@ import java.util.Comparator;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/** When a node stops copying another one's data, or rewinding to them. */
+/** Chooses the source of a clone, and decides when a clone or rewind is aborted. */
 public final class SourceRules {
-  /** More than a moment's cut, for a copy begins anew; commits may wait for this node, though. */
+  /**
+   * Long enough to survive a brief network outage, because an aborted clone starts over. Not
+   * longer, because commits may be waiting for this node.
+   */
   public static final Duration SILENCE_MAX = Duration.ofSeconds(10);
 
   /** Time for an operator to correct the login for pg_rewind, which costs less than a clone. */
@@ -33,9 +36,9 @@ public final class SourceRules {
    * local site if the leader is elsewhere. The local site goes first, then the tag, then the most
    * WAL.
    *
-   * @param self that needs the copy
-   * @param site of {@code self}
-   * @param members as heard last
+   * @param self the member that needs the copy
+   * @param site the site of {@code self}
+   * @param members the latest status of each reachable member
    */
   public static Optional<NodeId> copied(
       NodeId self, Optional<String> site, int timeline, Collection<MemberStatus> members) {
@@ -56,12 +59,11 @@ public final class SourceRules {
   }
 
   /**
-   * Judges one look.
+   * Returns why a running clone or rewind must be aborted, or empty if it may continue.
    *
-   * @param behind whom the data are to follow: the source itself, if it leads
-   * @param leader who leads, as far as is known here
-   * @param silence for how long neither data nor an answer has come from {@code source}
-   * @return why to end; empty: go on
+   * @param behind the leader that the new standby was going to follow
+   * @param leader the current leader, if known
+   * @param silence how long {@code source} has sent neither data nor a response
    */
   public static Optional<String> whyEnd(
       NodeId source, NodeId behind, Optional<NodeId> leader, Duration silence) {

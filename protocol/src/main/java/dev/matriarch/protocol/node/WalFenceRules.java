@@ -54,7 +54,8 @@ public final class WalFenceRules {
         .fetch()
         .<Decision>map(
             it -> new Decision.Fetch(it, it.from() + " has more WAL but cannot become the leader"))
-        // A fence lasts until there is a leader, and a directory without an ID cannot stand.
+        // A fence lasts until there is a leader, and a member cannot campaign while its data
+        // directory has no ID.
         .or(() -> incarnation(view))
         .orElseGet(() -> new Stay(because));
   }

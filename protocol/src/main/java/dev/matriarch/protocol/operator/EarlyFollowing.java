@@ -11,30 +11,30 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Before a leader hands over, the other standbys go to its successor, which still is a standby
- * itself: when that leads, the first commits need not wait until one of them has connected.
+ * Before a switchover, moves the other standbys to the successor while it is still a standby. Its
+ * first commits as primary then need not wait for a standby to connect.
  *
- * <p>The leader says who is to go. The successor makes the slots for them, and says that it is
- * ready; then they go.
+ * <p>The leader names the standbys. The successor creates their slots and reports that it is ready,
+ * and then they move.
  */
 public final class EarlyFollowing {
   private static final int MEMBERS_MAX = 3;
 
-  /** It comes in while the successor hears that it is to lead. */
+  /** This much WAL arrives in the time that the successor needs to learn of the released lease. */
   private static final long LITTLE_BYTES = 1 << 20;
 
   private EarlyFollowing() {}
 
   /**
-   * Who is to go; empty where commits would miss them, or where one of them could later confirm
-   * what it does not have.
+   * Returns the standbys that move. Empty if the leader's commits need them, or if one of them
+   * could later acknowledge WAL that it does not have.
    *
-   * <p>That takes a standby with WAL that the new primary lacks, and that no promise has fenced
-   * (PostgreSQL's first word to its upstream is how far it has replayed). If the leader dies
-   * meanwhile, the successor of a set of three needs the word of one of the other two: either the
-   * old leader's, which has all there ever was, or the standby's own.
+   * <p>A standby first reports its replay position to its upstream, so an unfenced standby with WAL
+   * that the new primary lacks would acknowledge falsely. A synchronous set of three rules that
+   * out. If the leader dies meanwhile, the successor needs a promise from one of the other two:
+   * from the old leader, which has all WAL, or from that standby, which is then fenced.
    *
-   * @param members all that are heard
+   * @param members the reachable members
    * @param sync the record's synchronous set
    */
   public static Optional<EarlyFollowers> of(
@@ -71,19 +71,19 @@ public final class EarlyFollowing {
   }
 
   /**
-   * Whether the leader may let its lease go once it has written its last WAL: all commits wait for
-   * the successor, which lacks little of the rest.
+   * Whether the leader may release the lease as soon as its last WAL is written, before it is sent.
+   * That holds if all commits wait for the successor, and the successor has little lag.
    *
-   * @param gone who streams from the successor already
+   * @param moved the standbys that already stream from the successor
    */
   public static boolean isClose(
-      NodeId successor, Optional<EarlyFollowers> gone, SwitchoverView leader) {
+      NodeId successor, Optional<EarlyFollowers> moved, SwitchoverView leader) {
     var waitedFor =
         leader.sync().stream()
             .flatMap(it -> it.members().stream())
             .map(Incarnation::node)
             .filter(it -> !it.equals(leader.self()))
-            .filter(it -> gone.filter(early -> early.standbys().contains(it)).isEmpty())
+            .filter(it -> moved.filter(early -> early.standbys().contains(it)).isEmpty())
             .collect(Collectors.toSet());
     return waitedFor.equals(Set.of(successor))
         && Optional.ofNullable(leader.others().get(successor))
@@ -91,7 +91,7 @@ public final class EarlyFollowing {
             .isPresent();
   }
 
-  /** Whether others are to stream from {@code self} before it leads. */
+  /** Whether the leader has told other standbys to move to {@code self}. */
   public static boolean isSuccessor(NodeId self, Optional<MemberStatus> leader) {
     return leader
         .flatMap(MemberStatus::earlyFollowers)

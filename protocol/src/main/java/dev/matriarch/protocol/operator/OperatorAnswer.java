@@ -6,15 +6,15 @@ import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import java.time.Duration;
 
 /**
- * What became of an {@link OperatorRequest}.
+ * The result of an {@link OperatorRequest}.
  *
- * @param text for the operator
+ * @param text the message for the operator
  */
 public record OperatorAnswer(Result result, String text) {
   private static final Duration PATIENCE_AT_LEAST = Duration.ofSeconds(20);
 
   public enum Result {
-    /** As it was asked for. */
+    /** The request was carried out. */
     DONE,
 
     /** Nothing was done: a condition is not met. */
@@ -23,13 +23,13 @@ public record OperatorAnswer(Result result, String text) {
     /** Nothing was done: another request is being carried out, or came first. */
     BUSY,
 
-    /** Nothing was done: what was asked for cannot be. */
+    /** Nothing was done: the request is invalid. */
     WRONG,
 
     /** It was tried, and did not succeed. */
     FAILED,
 
-    /** It may still happen. */
+    /** The outcome is unknown; the request may still succeed. */
     UNKNOWN
   }
 
@@ -51,9 +51,9 @@ public record OperatorAnswer(Result result, String text) {
   }
 
   /**
-   * Somebody else leads now.
+   * The answer once there is a new leader.
    *
-   * @param meant who was to lead
+   * @param meant the intended successor
    */
   public static OperatorAnswer done(SwitchoverRequest.Kind kind, NodeId meant, NodeId leader) {
     var text =

@@ -6,11 +6,11 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.NodeView;
 import java.util.Optional;
 
-/** Whether the vote of a member can be taken, as far as it does not depend on the other voters. */
+/** Checks whether a member may be removed from the voters. The election checks the quorum. */
 public final class RemovalPolicy {
   private RemovalPolicy() {}
 
-  /** Why nothing is done; empty: the election is to be asked. */
+  /** The refusal, or empty if the removal may be proposed. */
   public static Optional<OperatorAnswer> obstacle(NodeId member, NodeView view) {
     var votes = view.record().map(ClusterRecord::voterNodes).filter(it -> it.contains(member));
     if (!view.holdsLease()) {

@@ -11,12 +11,15 @@ public final class RestartPolicy {
   /** How the refusal begins if the request's own conditions exclude the member. */
   public static final String NOT_MET = "conditions are not met: ";
 
-  /** The refusal of a rebuild without {@code force}. Patroni's command looks for its end. */
+  /**
+   * The refusal of a reinitialization without {@code force}. patronictl matches the end of this
+   * text.
+   */
   public static final String COPYING = "creating replica already in progress";
 
   private RestartPolicy() {}
 
-  /** Why it is not restarted; empty: it may be. */
+  /** Why the restart is refused, or empty if it is allowed. */
   public static Optional<String> obstacle(
       Conditions wanted, MemberStatus member, Optional<Integer> version) {
     if (member.postgres().isEmpty()) {
@@ -45,7 +48,7 @@ public final class RestartPolicy {
     };
   }
 
-  /** Why a member's data are not copied anew; empty: they may be. */
+  /** Why the reinitialization is refused, or empty if it is allowed. */
   public static Optional<String> obstacleToRebuild(
       MemberStatus member, Optional<MemberStatus> leader, boolean busy, boolean force) {
     if (member.postgres().isEmpty()) {

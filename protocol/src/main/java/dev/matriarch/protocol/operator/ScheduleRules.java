@@ -10,31 +10,36 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
-/** Whether something can be scheduled, and whether it is due, by the wall clock of who asks. */
+/**
+ * Decides whether a switchover or restart can be scheduled, and when it is due by the local wall
+ * clock.
+ */
 public final class ScheduleRules {
-  /** So late may it begin at most. Nobody expects it any more after that. */
+  /**
+   * A request that is overdue by more than this is dropped, because it would surprise the operator.
+   */
   public static final Duration TOLERANCE = Duration.ofSeconds(30);
 
   private static final String PAUSED = "the cluster is paused";
 
-  /** What to do about something that is scheduled. */
+  /** What to do with a scheduled request. */
   public sealed interface Verdict {
-    /** Its time has not come. */
+    /** The request is not due yet. */
     record Wait() implements Verdict {}
 
     record CarryOut() implements Verdict {}
 
     /**
-     * It never happens.
+     * Discard the request.
      *
-     * @param why for people
+     * @param why the reason for the operator
      */
     record Drop(String why) implements Verdict {}
   }
 
   private ScheduleRules() {}
 
-  /** On the leader, whoever that is when the time has come. */
+  /** Checks a scheduled switchover; runs on the current leader. */
   public static Verdict judge(
       ScheduledSwitchover planned, NodeId leader, boolean paused, Instant now) {
     return judge(
@@ -45,7 +50,7 @@ public final class ScheduleRules {
         now);
   }
 
-  /** On the member itself; conditions are another matter. */
+  /** Checks a scheduled restart; {@link RestartPolicy} checks its conditions. */
   public static Verdict judge(ScheduledRestart planned, boolean paused, Instant now) {
     return judge(planned.at(), Optional.of(PAUSED).filter(_ -> paused), now);
   }
@@ -66,7 +71,7 @@ public final class ScheduleRules {
         : obstacle.<Verdict>map(Verdict.Drop::new).orElseGet(Verdict.CarryOut::new);
   }
 
-  /** On the leader: why this cannot be scheduled; empty: it can. */
+  /** Why the leader refuses to schedule this switchover, or empty if it accepts. */
   public static Optional<OperatorAnswer> obstacle(ScheduledSwitchover wanted, NodeView view) {
     if (!view.holdsLease() || !view.self().node().equals(wanted.from())) {
       return Optional.of(OperatorAnswer.noLeader());

@@ -11,9 +11,9 @@ public final class SitePolicy {
   private SitePolicy() {}
 
   /**
-   * Why the policy must not change so; empty if it may.
+   * Why the change of the policy is refused, or empty if it is allowed.
    *
-   * @param members all that are reachable
+   * @param members the reachable members
    */
   public static Optional<String> refusal(
       SyncPolicy before, SyncPolicy after, Collection<MemberStatus> members) {

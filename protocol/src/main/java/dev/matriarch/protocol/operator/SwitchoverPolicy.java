@@ -11,11 +11,11 @@ import java.util.Comparator;
 import java.util.Optional;
 
 /**
- * Whether the leader may hand over on purpose, and to whom. It is asked twice: before the
+ * Decides whether a switchover is allowed, and chooses the successor. The check runs before the
  * checkpoint, and again right before PostgreSQL is stopped.
  *
- * <p>No answer of it can lose a commit: the successor is elected like any other. It keeps clients
- * from an interruption that would lead back to the old primary.
+ * <p>Safety does not depend on it, because the successor must win an ordinary election. It spares
+ * clients an interruption that would only end with the old primary.
  */
 public final class SwitchoverPolicy {
 
@@ -31,7 +31,7 @@ public final class SwitchoverPolicy {
 
   private SwitchoverPolicy() {}
 
-  /** On the leader. */
+  /** Checks a request on the leader. */
   public static Verdict judge(SwitchoverRequest request, SwitchoverView view) {
     if (!view.primary() || request.leader().filter(it -> !it.equals(view.self())).isPresent()) {
       return new Verdict.Refuse(OperatorAnswer.noLeader());
@@ -54,7 +54,7 @@ public final class SwitchoverPolicy {
         .orElseGet(() -> best(request.kind(), view));
   }
 
-  /** On the candidate, while nobody leads. */
+  /** Checks a manual failover on the candidate, while the cluster has no leader. */
   public static Optional<OperatorAnswer> obstacleToForce(NodeId candidate, Tags tags) {
     return tags.mayLead()
         ? Optional.empty()
@@ -103,7 +103,7 @@ public final class SwitchoverPolicy {
                         .orElse("only witnesses are reachable"))));
   }
 
-  /** A commit may be on no other standby than those of the set. */
+  /** Only the members of the synchronous set are guaranteed to have acknowledged commits. */
   private static boolean mustBeSynchronous(Kind kind, SwitchoverView view) {
     return kind == Kind.SWITCHOVER && view.mode() != SyncMode.OFF && view.sync().isPresent();
   }

@@ -10,17 +10,17 @@ import java.util.Optional;
 import java.util.SortedMap;
 
 /**
- * What the leader knows when it is asked to hand over.
+ * What the leader knows when a switchover is requested.
  *
- * @param primary whether this node leads, and its PostgreSQL is the primary on the record's
+ * @param primary whether this node is the leader, and its PostgreSQL is the primary on the record's
  *     timeline
  * @param written the end of its WAL
- * @param others all other members that are heard
- * @param confirmed how much the standbys that stream from here have on disk, by the same look at
- *     PostgreSQL as {@code written}; a standby's own word may be a second old
+ * @param others the other reachable members
+ * @param confirmed the flushed positions of its standbys, from the same observation as {@code
+ *     written}; a standby's own report may be a second old
  * @param sync the record's synchronous set
- * @param mode as configured
- * @param lagMaxBytes how much WAL a candidate may lack
+ * @param mode the configured synchronous mode
+ * @param lagMaxBytes the maximum replication lag of a candidate
  * @param storeFailure why the leader's calls to etcd fail, if they do
  * @param promotes false in a standby cluster, whose next leader remains a standby
  */

@@ -1,4 +1,4 @@
-/** When an operator's request is refused, and what is answered. */
+/** Validation of operator requests, and the replies to them. */
 @NullMarked
 package dev.matriarch.protocol.operator;
 

@@ -29,7 +29,7 @@ public sealed interface Instance {
     };
   }
 
-  /** Whether a postmaster is there that serves as primary, or did, or will once it has started. */
+  /** Whether a postmaster is running or starting as primary, even if it does not respond. */
   default boolean runsAsPrimary() {
     return switch (this) {
       case Primary _ -> true;
@@ -40,13 +40,13 @@ public sealed interface Instance {
     };
   }
 
-  /** Whether the data are of another database cluster than the record's. */
+  /** Whether the data has a different system identifier than the record. */
   default boolean isForeignTo(ClusterRecord record) {
     var ours = record.systemIdentifier();
     return ours.isPresent() && dataOf().isPresent() && !ours.equals(dataOf());
   }
 
-  /** Not looked at since the last operation; a look is under way. */
+  /** Not observed since the last operation; an observation is in progress. */
   record Unseen() implements Instance {}
 
   /** This node is a witness: it votes and has no PostgreSQL. */
@@ -55,13 +55,12 @@ public sealed interface Instance {
   /**
    * No data: the directory is absent or empty.
    *
-   * @param remains what a clone, rewind or initdb left half done, to be moved out of the way
-   * @param toRestore a new cluster here would be made by a program of the operator, which has yet
-   *     to fill the directory
+   * @param remains an unfinished clone, rewind or initdb has left files, which must be moved aside
+   * @param toRestore a custom bootstrap method is configured, and has not filled the directory yet
    * @param hasBackup a replica method can fill the directory without a leader
    */
   record Empty(boolean remains, boolean toRestore, boolean hasBackup) implements Instance {
-    /** Where initdb would make a new cluster. */
+    /** An empty directory without a custom bootstrap method or a backup. */
     public Empty(boolean remains) {
       this(remains, false, false);
     }
@@ -86,10 +85,9 @@ public sealed interface Instance {
   }
 
   /**
-   * All processes of the server were killed, and the kernel holds some of them, as it does while a
-   * disk hangs. None of them runs an instruction of its program any more, so none writes, answers
-   * or acknowledges; but nothing can be started in the directory, nor looked at, until they are
-   * gone.
+   * All server processes were killed, but some are stuck in the kernel, as on a hung disk. They
+   * execute no more code, so they cannot write, respond or acknowledge. The directory can be
+   * neither inspected nor used until they have exited.
    */
   record Killed() implements Instance {}
 
@@ -106,9 +104,9 @@ public sealed interface Instance {
    * Running as standby.
    *
    * @param upstream the member it is configured to stream from
-   * @param measured it has streamed since its start, so no WAL on its disk is unread; what is not
-   *     read yet is not in the position
-   * @param source whom it streams from at present
+   * @param measured it has streamed since its start, so {@code position} covers all WAL on its
+   *     disk; before that, WAL that is not replayed yet is missing from it
+   * @param source the member it is streaming from now
    * @param notStreamingFor zero while it streams
    */
   record Standby(

@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a PostgreSQL that accepts connections says of itself at one moment.
+ * A snapshot of the status of a PostgreSQL server that accepts connections.
  *
- * @param systemIdentifier of the database cluster, the same on all its copies
+ * @param systemIdentifier the same on all copies of the database cluster
  * @param serverVersion {@code server_version_num}, 150018 for 15.18
- * @param pendingRestart what was changed and waits for a restart
- * @param walSenders who streams from this node
+ * @param pendingRestart changed parameters that need a restart
+ * @param walSenders the replication connections from other servers
  */
 public record InstanceStatus(
     String systemIdentifier,
@@ -30,7 +30,7 @@ public record InstanceStatus(
         systemIdentifier, serverVersion, startedAt, other, pendingRestart, walSenders, slots);
   }
 
-  /** The same standby, which has more WAL on its disk. */
+  /** A copy in which the standby has received WAL up to {@code end}. */
   public InstanceStatus received(Lsn end) {
     return role instanceof Standby standby ? as(standby.having(end)) : this;
   }
@@ -38,20 +38,20 @@ public record InstanceStatus(
   public sealed interface Role {}
 
   /**
-   * Writable.
+   * Running as primary.
    *
-   * @param timeline that it writes
-   * @param flushed on disk up to here
+   * @param timeline the current timeline
+   * @param flushed the end of the WAL on disk
    */
   public record Primary(int timeline, Lsn written, Lsn flushed) implements Role {}
 
   /**
    * In recovery.
    *
-   * @param timeline the newest that is known to be received or replayed. It may lag: exact is only
-   *     {@link dev.matriarch.postgres.sql.ReplicationProtocol#identifySystem}
-   * @param received by streaming since the start, on disk; empty: nothing was streamed
-   * @param replayed empty: nothing yet
+   * @param timeline the newest timeline known to be received or replayed. It may be outdated; only
+   *     {@code IDENTIFY_SYSTEM} is exact
+   * @param received the end of the WAL that was streamed and flushed since the start, if any
+   * @param replayed the end of the replayed WAL, if any
    * @param replayedAt commit time of the last replayed transaction
    * @param replayDelayed replay is waiting for {@code recovery_min_apply_delay}
    */
@@ -65,7 +65,7 @@ public record InstanceStatus(
       Optional<WalReceiver> walReceiver,
       boolean replayDelayed)
       implements Role {
-    /** One whose replay is not delayed. */
+    /** A standby without a replay delay. */
     public Standby(
         int timeline,
         Optional<Lsn> received,
@@ -77,7 +77,7 @@ public record InstanceStatus(
       this(timeline, received, replayed, replayedAt, replayPaused, upstream, walReceiver, false);
     }
 
-    /** The same, on a timeline that is newer. */
+    /** A copy with a newer timeline. */
     public Standby on(int newer) {
       return new Standby(
           newer,
@@ -113,7 +113,9 @@ public record InstanceStatus(
       return new Position(timeline, end.compareTo(replayedTo) > 0 ? end : replayedTo);
     }
 
-    /** How the stream stands, seen from a standby that should follow {@code leader}. */
+    /**
+     * Whether this standby streams {@code leadersTimeline} from {@code leader}, and if not, why.
+     */
     public Following following(Endpoint leader, int leadersTimeline) {
       if (walReceiver.isEmpty()) {
         return new Following.No(
@@ -136,7 +138,7 @@ public record InstanceStatus(
     }
   }
 
-  /** Whether a standby streams what it should. */
+  /** Whether a standby streams the expected timeline from the expected server. */
   public sealed interface Following {
     record Yes() implements Following {}
 
@@ -169,14 +171,14 @@ public record InstanceStatus(
   }
 
   /**
-   * The local receiver (PostgreSQL documentation, "pg_stat_wal_receiver"). One that is just
-   * starting is not shown: no receiver here is no proof that there is none.
+   * The row of {@code pg_stat_wal_receiver}. A receiver that is just starting has no row, so a
+   * missing row does not prove that there is no receiver.
    *
-   * @param status {@code streaming} when all is well
-   * @param timeline of the log on disk
-   * @param latestEnd the upstream's end, as last reported by it
-   * @param sender as the upstream setting names it
-   * @param silence since the upstream's last message, WAL or not; absent: none came yet
+   * @param status normally {@code streaming}
+   * @param timeline the timeline of the flushed WAL
+   * @param latestEnd the end of the upstream's WAL, as it last reported it
+   * @param sender the upstream's address, as in {@code primary_conninfo}
+   * @param silence the time since the upstream's last message of any kind; empty before the first
    */
   public record WalReceiver(
       String status,
@@ -188,9 +190,9 @@ public record InstanceStatus(
       Optional<Duration> silence) {}
 
   /**
-   * One that streams from here (PostgreSQL documentation, "pg_stat_replication").
+   * A row of {@code pg_stat_replication}.
    *
-   * @param clientAddress empty: by a Unix socket
+   * @param clientAddress empty for a Unix socket
    */
   public record WalSender(
       String user,

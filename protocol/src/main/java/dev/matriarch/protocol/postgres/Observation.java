@@ -8,10 +8,11 @@ import java.util.Optional;
 /**
  * One observation of the local PostgreSQL.
  *
- * @param epoch how many operations had begun or ended before the look; an older one is out of date
+ * @param epoch how many operations had begun or ended before it; an observation of an earlier epoch
+ *     is out of date
  * @param postmaster the running server process
  * @param ending the postmaster is shutting down, and rejects connections
- * @param incarnation the number in the data directory; 0: data without one; absent: no data
+ * @param incarnation the ID of the data directory; 0 for data without an ID, empty without data
  * @param generation the generation ID in the data directory, or {@link Generation#NONE}
  */
 public record Observation(
@@ -68,7 +69,10 @@ public record Observation(
         : this;
   }
 
-  /** The same, of a standby that has received more on its timeline meanwhile. */
+  /**
+   * A copy in which the standby has received WAL up to {@code end}, if that is later on the same
+   * timeline.
+   */
   public Observation received(Position end) {
     return seen instanceof Seen.Up(var status, var tooSmall)
             && status.role() instanceof InstanceStatus.Standby standby
@@ -102,8 +106,8 @@ public record Observation(
     /**
      * Data, and no postmaster.
      *
-     * @param newest place that the control file names: the checkpoint record, after an orderly
-     *     shutdown of a primary the last one; or the beginning of a timeline that has none yet
+     * @param newest the latest position in the control file: the checkpoint record (the last record
+     *     of a cleanly stopped primary), or the start of a timeline that has no checkpoint yet
      */
     record Down(String systemIdentifier, Position newest, Shutdown shutdown) implements Seen {}
 
@@ -114,10 +118,10 @@ public record Observation(
     record Starting(Optional<String> systemIdentifier, boolean asPrimary) implements Seen {}
 
     /**
-     * It answers.
+     * The server answers queries.
      *
-     * @param tooSmall a standby whose replay has stopped, because the log was written with larger
-     *     limits than it was started with
+     * @param tooSmall replay is paused, because parameters such as {@code max_connections} are
+     *     lower than on the primary
      */
     record Up(InstanceStatus status, boolean tooSmall) implements Seen {}
 

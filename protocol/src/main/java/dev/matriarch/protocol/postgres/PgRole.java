@@ -11,7 +11,7 @@ public enum PgRole {
   STANDBY_LEADER,
   /** It was primary and is being stopped or rejoined. */
   DEMOTED,
-  /** There are no data. */
+  /** The member has no data. */
   UNINITIALIZED;
 
   public boolean isStandby() {

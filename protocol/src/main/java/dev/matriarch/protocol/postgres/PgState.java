@@ -2,7 +2,7 @@ package dev.matriarch.protocol.postgres;
 
 import com.fasterxml.jackson.annotation.JsonValue;
 
-/** The state of a PostgreSQL instance, in the words and numbers that monitoring knows. */
+/** The state of a PostgreSQL instance, with the names and numbers that monitoring relies on. */
 public enum PgState {
   INITIALIZING("initializing new cluster"),
   INITDB_FAILED("initdb failed"),
@@ -26,7 +26,7 @@ public enum PgState {
     this.text = text;
   }
 
-  /** As shown; the number of a state is its ordinal. */
+  /** The displayed name. Metrics use the ordinal. */
   @JsonValue
   public String text() {
     return text;

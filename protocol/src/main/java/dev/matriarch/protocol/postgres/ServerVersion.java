@@ -10,7 +10,7 @@ public final class ServerVersion {
 
   private ServerVersion() {}
 
-  /** Of one like 17 or 17.2; empty: it is none. */
+  /** Parses a version such as 17 or 17.2; empty if the text is not valid. */
   public static Optional<Integer> parse(String text) {
     var parts = WRITTEN.matcher(text.strip());
     if (!parts.matches()) {

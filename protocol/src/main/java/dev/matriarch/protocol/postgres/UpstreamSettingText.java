@@ -6,8 +6,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Reads host and port out of a {@code primary_conninfo} (PostgreSQL documentation, "Keyword/Value
- * Connection Strings"). One that names several hosts, or is a URI, is nobody's that we know.
+ * Parses a {@code primary_conninfo} (PostgreSQL documentation, "Keyword/Value Connection Strings").
+ * A URI or a list of hosts yields no endpoint.
  */
 public final class UpstreamSettingText {
   private static final String DEFAULT_PORT = "5432";
@@ -41,7 +41,7 @@ public final class UpstreamSettingText {
     }
   }
 
-  /** The last value of a keyword counts. */
+  /** If a keyword is repeated, the last value wins. */
   private Map<String, String> values() {
     var values = new HashMap<String, String>();
     skipSpace();
@@ -89,7 +89,7 @@ public final class UpstreamSettingText {
     return value.toString();
   }
 
-  /** One character of a value; a backslash takes the next one as it is. */
+  /** Reads one character of a value; a backslash escapes the next character. */
   private char next() {
     if (peek() == '\\') {
       at++;

@@ -2,10 +2,12 @@ package dev.matriarch.protocol.postgres;
 
 /** Whether the disk of the WAL has room for one more segment. */
 public enum WalDiskState {
-  /** PostgreSQL has ended a moment ago, for what may be a full disk: that is being looked at. */
+  /**
+   * PostgreSQL has just exited, possibly because the disk is full; a measurement is in progress.
+   */
   UNKNOWN,
   THERE,
   NONE,
-  /** There is again, and there was none at some time since PostgreSQL ended. */
+  /** There is space now, but the disk was full at some time since PostgreSQL exited. */
   AGAIN
 }

@@ -2,31 +2,31 @@ package dev.matriarch.protocol.postgres;
 
 import java.time.Duration;
 
-/** What the agent of a primary knows of its commits, tried on a connection of their own. */
+/** Whether the primary can commit, according to test commits on a dedicated connection. */
 public sealed interface WritePath {
-  /** Nothing is tried, or what came of it says nothing about commits. */
+  /** No test is running, or its result says nothing about commits. */
   record Unknown() implements WritePath {}
 
-  /** One has succeeded, or there was nobody who could have waited for one. */
+  /** A commit has succeeded, or the server is idle. */
   record Well() implements WritePath {}
 
   /**
-   * None has succeeded since.
+   * Commits are failing.
    *
-   * @param lasting as long as the agent was there to see it
-   * @param because what was seen last; the same text as long as it is the same thing
+   * @param lasting for how long, counting only time in which the agent was running
+   * @param because the last error; the text is stable while the cause is the same
    */
   record Failing(Fault fault, Duration lasting, String because) implements WritePath {}
 
-  /** What a commit fails of. */
+  /** Why commits fail. */
   enum Fault {
-    /** Newcomers get no answer: a postmaster or a disk that hangs. */
+    /** New connections get no response: the postmaster or a disk hangs. */
     SILENT,
 
     /** A commit does not return: the disk of the WAL hangs. */
     HANGING,
 
-    /** The server was told to shut down, by somebody else, and lets nobody in any more. */
+    /** A shutdown was requested outside the agent, and the server rejects connections. */
     ENDING,
 
     /** There is no space (SQLSTATE 53100). */
@@ -38,10 +38,10 @@ public sealed interface WritePath {
 
   /** What a leader does about a disk that is full. */
   enum OnDiskFull {
-    /** Let a member lead whose disk has room. */
+    /** Step down in favor of a member with free disk space. */
     HAND_OVER,
 
-    /** Lead on, until somebody makes room. */
+    /** Remain the leader, and wait for an operator to free space. */
     STAY
   }
 }

@@ -1,4 +1,4 @@
-/** What can be seen of a PostgreSQL. */
+/** The observed state of a PostgreSQL server. */
 @NullMarked
 package dev.matriarch.protocol.postgres;
 

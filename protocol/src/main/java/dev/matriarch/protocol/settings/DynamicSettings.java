@@ -13,24 +13,25 @@ import java.util.SortedMap;
 /**
  * The typed view of the dynamic configuration, which lives in the cluster record.
  *
- * @param ttl length of the lease
+ * @param ttl the length of the lease
  * @param loopWait part of how long the liveness check allows without a decision
- * @param maximumLagOnFailoverBytes how far behind the last known position of the leader a candidate
- *     may be
- * @param synchronous for whom commits wait; a change of the record's set follows it step by step
- * @param primaryStartTimeout how long a crashed primary may take to start before it gives the lease
- *     up; zero: at once; absent: it is not said
- * @param commitTimeout after it a primary without any successful commit counts as sick; zero: never
- * @param onDiskFull what a leader does whose commits fail for lack of space
- * @param diskFullLeadsAtLeast so long a new leader stays although its disk is full, so that members
- *     whose disks are all full do not drive each other on
- * @param memberSlotsTtl how long the slot of a member that is gone is kept
- * @param pause operators see to PostgreSQL, and to who leads
- * @param maintenance members that neither lead nor count for commits, and whose PostgreSQL is left
- *     to operators
+ * @param maximumLagOnFailoverBytes how far a candidate may be behind the leader's last known
+ *     position
+ * @param synchronous the policy for synchronous standbys; the record's set is adjusted to it step
+ *     by step
+ * @param primaryStartTimeout how long a crashed primary may take to start before the leader steps
+ *     down; empty if not configured
+ * @param commitTimeout how long commits may fail before the leader acts; zero disables the check
+ * @param onDiskFull what a leader does when commits fail for lack of space
+ * @param diskFullLeadsAtLeast the minimum time as leader before stepping down for a full disk,
+ *     which prevents a loop of failovers when all disks are full
+ * @param memberSlotsTtl how long the slot of an absent member is kept
+ * @param pause automatic failover is disabled, and operators manage PostgreSQL
+ * @param maintenance members that are neither promoted nor synchronous, and whose PostgreSQL
+ *     operators manage
  * @param parameters PostgreSQL parameters for every member
- * @param scripts programs of the operator with their first arguments, by the names of their keys,
- *     {@code on_start}; for members whose files name none
+ * @param scripts the operator's commands by key, such as {@code on_start}; a member's own file
+ *     overrides them
  * @param backup present if the leader watches a pgBackRest stanza
  * @param standbyCluster present if this cluster replicates another one
  */

@@ -1,4 +1,4 @@
-/** What is set for the whole cluster while it runs. */
+/** The cluster-wide dynamic configuration. */
 @NullMarked
 package dev.matriarch.protocol.settings;
 

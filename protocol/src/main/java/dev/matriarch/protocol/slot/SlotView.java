@@ -45,7 +45,7 @@ public record SlotView(
     Optional<Lsn> end,
     Optional<WalSpace> space) {
 
-  /** What the node is to the others. */
+  /** The node's role in replication. */
   public enum Place {
     PRIMARY,
     STANDBY_LEADER,

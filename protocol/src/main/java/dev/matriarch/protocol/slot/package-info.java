@@ -1,4 +1,4 @@
-/** Which replication slots there are to be, and their names. */
+/** Decides which replication slots each node creates, advances and drops. */
 @NullMarked
 package dev.matriarch.protocol.slot;
 

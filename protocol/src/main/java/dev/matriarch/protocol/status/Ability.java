@@ -8,13 +8,12 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * What a member says of its own fitness to lead.
+ * A member's own report on whether it could become the leader.
  *
- * @param hindrances empty: none but what its tags, data and position say
- * @param fencedFor the ballot, {@code term/candidate}, for which it receives and writes no WAL
- * @param roomForWal the disk of its WAL was seen to have room for a good while; false as well: not
- *     known
- * @param obstacle of its host, for people: a watchdog that is required and cannot be used
+ * @param hindrances reasons against it, other than its tags, data and position
+ * @param fencedFor the ballot, {@code term/candidate}, for which it neither receives nor writes WAL
+ * @param roomForWal its WAL disk has ample free space; false if unknown
+ * @param obstacle describes a problem of its host, such as a required watchdog that cannot be used
  */
 public record Ability(
     Set<Hindrance> hindrances,
@@ -27,12 +26,12 @@ public record Ability(
     hindrances = OrderedCopy.set(hindrances);
   }
 
-  /** One whose host has nothing against it. */
+  /** A report without a host problem. */
   public Ability(Set<Hindrance> hindrances, Optional<String> fencedFor, boolean roomForWal) {
     this(hindrances, fencedFor, roomForWal, Optional.empty());
   }
 
-  /** All that keeps it from leading, for people; empty: nothing that it knows. */
+  /** All known reasons why the member cannot become the leader, as text for operators. */
   @JsonIgnore
   public List<String> reasons() {
     return Stream.concat(hindrances.stream().sorted().map(Hindrance::text), obstacle.stream())

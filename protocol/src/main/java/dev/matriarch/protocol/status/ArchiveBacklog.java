@@ -20,7 +20,7 @@ public record ArchiveBacklog(String firstSegment, List<String> historyFiles) {
     historyFiles = List.copyOf(historyFiles);
   }
 
-  /** What a standby knows of the most recent primary once it has heard this of the leader. */
+  /** The backlog that a standby remembers: that of the most recent primary to report its status. */
   public static Optional<ArchiveBacklog> remembered(
       Optional<ArchiveBacklog> before, Optional<MemberStatus> leader) {
     return leader

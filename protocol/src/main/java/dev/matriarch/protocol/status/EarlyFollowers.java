@@ -5,9 +5,9 @@ import dev.matriarch.protocol.model.OrderedCopy;
 import java.util.Set;
 
 /**
- * What a leader says that is about to hand over.
+ * The leader's announcement, before a switchover, of the standbys that move to its successor.
  *
- * @param standbys those that are to stream from the successor already, and nobody else
+ * @param standbys only these may stream from the successor before its promotion
  */
 public record EarlyFollowers(NodeId successor, Set<NodeId> standbys) {
   public EarlyFollowers {

@@ -16,16 +16,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * How one node became the leader of a new timeline, as the winner measured it on its own clock.
+ * The timing of one failover or switchover, as the new leader measured it on its own clock.
  *
- * @param from the leader of the timeline before
- * @param released the old leader gave its lease up, after its PostgreSQL had stopped: a hand-over
- * @param cause as in the history
- * @param ballots how many ballots the winner stood with since the suspicion
- * @param phases how long each lasted; those not reached yet are missing
- * @param reachedAt when the last of them ended, on the host's clock since boot
- * @param state how far it is
- * @param evidence why the old leader counted as lost; absent: it stepped down, or etcd decided
+ * @param from the previous leader
+ * @param released the previous leader stopped its PostgreSQL and released the lease
+ * @param cause the reason in the history entry
+ * @param ballots how many ballots the winner needed
+ * @param phases the duration of each completed phase
+ * @param reachedAt when the last phase ended, on the host's clock since boot
+ * @param evidence why the old leader counted as lost; empty if it stepped down, or etcd decided
  */
 public record Failover(
     long term,
@@ -40,14 +39,14 @@ public record Failover(
     State state,
     Optional<String> evidence) {
 
-  /** How far it is. */
+  /** The progress of the failover. */
   public enum State {
     PROMOTING("not promoted yet"),
     ATTACHING("no replica yet"),
     COMPLETE("complete"),
-    /** Nobody came to stream within the time that was waited. */
+    /** No replica connected in time. */
     WITHOUT_REPLICA("no replica came"),
-    /** Leadership, or this life of the agent, ended before a replica came. */
+    /** The leadership ended, or the actor system stopped, before a replica connected. */
     LOST("not followed to its end");
 
     private final String text;
@@ -60,7 +59,7 @@ public record Failover(
       return text;
     }
 
-    /** Whether something is still waited for. */
+    /** Whether the measurement is still running. */
     public boolean isOpen() {
       return this == PROMOTING || this == ATTACHING;
     }
@@ -127,8 +126,8 @@ public record Failover(
   }
 
   /**
-   * The cause without its particulars, which stand last and may be any message of PostgreSQL's: a
-   * label of metrics has few values.
+   * The cause without its trailing details, which may be any PostgreSQL message. A metric label
+   * must have few distinct values.
    */
   public String causeInBrief() {
     return Arrays.stream(cause.split(": ", -1)).limit(2).collect(Collectors.joining(": "));

@@ -15,22 +15,23 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Takes the times of an election from outside: it is shown each step of the machine, and the
- * machine knows nothing of it.
+ * Measures the phases of an election by observing each step of the election machine, without
+ * affecting it.
  *
- * @param lastSign of a leader: heard, released, or an own leadership
- * @param attempt from the suspicion until somebody leads; failed rounds are parts of it
- * @param won the fail-over that the last step decided for this node
+ * @param lastSign the last contact with a leader, the release of its lease, or the end of this
+ *     node's own leadership
+ * @param attempt lasts from the suspicion until there is a leader, including failed rounds
+ * @param won the failover that this node won in the last step
  */
 public record FailoverClock(Duration lastSign, Optional<Attempt> attempt, Optional<Failover> won) {
 
   /**
-   * The way of this node to leadership so far.
+   * The times of this node's campaign so far.
    *
-   * @param since the last sign of the old leader
-   * @param stopTook how long it was stopping its PostgreSQL before, if it told
-   * @param canvass the last one
-   * @param stoodAt when the chain of ballots began that the node stands with now
+   * @param since the last contact with the old leader
+   * @param stopTook how long the old leader took to stop PostgreSQL, if it reported that
+   * @param canvass the duration of the last pre-vote
+   * @param stoodAt when the current series of ballots began
    */
   public record Attempt(
       Duration since,
@@ -49,11 +50,7 @@ public record FailoverClock(Duration lastSign, Optional<Attempt> attempt, Option
     return new FailoverClock(now, Optional.empty(), Optional.empty());
   }
 
-  /**
-   * The machine has made a step.
-   *
-   * @param input what it was made for
-   */
+  /** Records one step of the election machine. */
   public FailoverClock seen(
       ElectionMachine machine, ElectionState before, ElectionInput input, ElectionState after) {
     var now = input.now();
@@ -84,13 +81,13 @@ public record FailoverClock(Duration lastSign, Optional<Attempt> attempt, Option
                 now,
                 0,
                 now));
-    var next = stood(canvassed(begun, before, after, now), before, after, now);
+    var next = timeBallots(timePreVote(begun, before, after, now), before, after, now);
     return leads
         ? new FailoverClock(sign, Optional.empty(), report(next, after, now))
         : new FailoverClock(sign, Optional.of(next), Optional.empty());
   }
 
-  /** Told by the old leader, which may be this node. */
+  /** The shutdown time reported by the old leader, which may be this node. */
   private static Optional<Duration> stopTook(ElectionInput input) {
     return switch (input) {
       case ElectionInput.Received(_, ElectionMessage.Release release, _) ->
@@ -114,8 +111,8 @@ public record FailoverClock(Duration lastSign, Optional<Attempt> attempt, Option
     };
   }
 
-  /** Each step is in time for the beginning and the end of a pre-vote, and may be both. */
-  private static Attempt canvassed(
+  /** Times the pre-vote. A single step can both begin and end it. */
+  private static Attempt timePreVote(
       Attempt it, ElectionState before, ElectionState after, Duration now) {
     var since = after.rounds() > before.rounds() ? Optional.of(now) : it.canvassingSince();
     var ended =
@@ -135,13 +132,13 @@ public record FailoverClock(Duration lastSign, Optional<Attempt> attempt, Option
         it.fencedAt());
   }
 
-  private static Attempt stood(
+  private static Attempt timeBallots(
       Attempt it, ElectionState before, ElectionState after, Duration now) {
     var old = ballot(before.standing());
     var own = ballot(after.standing());
     var begins = own.isPresent() && (old.isEmpty() || it.ballots() == 0);
     var another = own.isPresent() && (begins || !own.equals(old));
-    var fenced = has(after.standing()) && !has(before.standing());
+    var fenced = hasMajority(after.standing()) && !hasMajority(before.standing());
     return new Attempt(
         it.since(),
         it.released(),
@@ -156,11 +153,11 @@ public record FailoverClock(Duration lastSign, Optional<Attempt> attempt, Option
   }
 
   /** Whether a majority has promised. */
-  private static boolean has(ElectionRole standing) {
+  private static boolean hasMajority(ElectionRole standing) {
     return ballot(standing).isPresent() && !(standing instanceof ElectionRole.Preparing);
   }
 
-  /** Of a candidacy for leadership, or of a leadership. */
+  /** The ballot with which this node campaigns for leadership, or leads. */
   private static Optional<Ballot> ballot(ElectionRole standing) {
     return switch (standing) {
       case ElectionRole.Preparing(var ballot, ElectionRole.Purpose.Lead _, _, _, _, _, _) ->
@@ -178,7 +175,7 @@ public record FailoverClock(Duration lastSign, Optional<Attempt> attempt, Option
     };
   }
 
-  /** A leader that stood again goes on, and a new cluster ends no timeline: neither is told. */
+  /** Empty after a re-election or a bootstrap, because neither is a failover. */
   private static Optional<Failover> report(Attempt it, ElectionState after, Duration now) {
     return after
         .voter()

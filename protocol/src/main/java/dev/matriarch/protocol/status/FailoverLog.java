@@ -10,11 +10,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The fail-overs that one node won since its agent's process began.
+ * The failovers that this node has won since its agent started.
  *
- * @param count all of them
+ * @param count the total number
  * @param last the last {@link #KEPT_MAX}, oldest first
- * @param heartbeats how close the cluster came to another one
+ * @param heartbeats how close the cluster came to another failover
  * @param saveTime how long a recent write of the voter state took; a failover waits for several
  */
 public record FailoverLog(
@@ -31,7 +31,7 @@ public record FailoverLog(
     this(count, last, Heartbeats.NONE, Duration.ZERO);
   }
 
-  /** The course of one that has ended, and of which the history of {@code record} has none yet. */
+  /** The timings of a finished failover that are not in the history of {@code record} yet. */
   public Optional<RecordChange.Measured> untold(ClusterRecord record) {
     var newest = record.history().reversed().stream().limit(RecordChange.Measured.COURSES_MAX);
     var without =

@@ -2,23 +2,26 @@ package dev.matriarch.protocol.status;
 
 import java.util.Locale;
 
-/** The parts of a fail-over, in their order. */
+/** The phases of a failover, in order. Their names are released in metrics and JSON. */
 public enum FailoverPhase {
   /**
-   * The old leader, which hands over, stops its PostgreSQL; by its own clock, from the order until
-   * the release of its lease. Absent in a fail-over.
+   * The old leader's shutdown of PostgreSQL until it releases the lease, on its own clock. Absent
+   * if it did not step down.
    */
   STOPPED,
-  /** From the last sign of the old leader, or the release of its lease, until it counts as lost. */
+  /**
+   * Detection: from the last contact with the old leader, or the release of its lease, until it
+   * counts as lost.
+   */
   SUSPECTED,
   /** The pre-vote before the ballot that won; absent where none was needed. */
   CANVASSED,
   /**
-   * All else between the suspicion and that ballot: the end of the old lease in asynchronous mode,
-   * better candidates that went first, rounds that failed.
+   * The remaining time before the winning ballot: waiting for the old lease to expire in
+   * asynchronous mode, waiting for better candidates, and failed rounds.
    */
   WAITED,
-  /** A majority has promised; in synchronous mode behind fences. */
+  /** Until a majority has promised, which in synchronous mode includes fencing their servers. */
   FENCED,
   /** A majority has stored the record that names the new leader. */
   CHOSEN,

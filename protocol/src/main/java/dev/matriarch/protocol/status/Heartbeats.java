@@ -50,13 +50,13 @@ public record Heartbeats(
     }
   }
 
-  /** The leader of {@code timeline} has not been heard since {@code since}. */
+  /** No heartbeat has arrived from the leader of {@code timeline} since {@code since}. */
   public record Overdue(int timeline, Duration since) {}
 
   /** The last renewal of this member's own lease. */
   public record Renewal(Duration at, Duration until, ClusterRecord record) {}
 
-  /** After the election has said something new. */
+  /** Returns the state after a new view from the election. */
   public Heartbeats seen(ElectionView view, DetectionSettings settings, Duration now) {
     return switch (view.lease()) {
       case LeaseView.Mine(_, var until, var record) -> renewed(until, record, settings, now);
@@ -64,7 +64,7 @@ public record Heartbeats(
           followed(view, record, settings, now).replacedBy(leader, settings, now);
       case LeaseView.Vacant(var known) -> {
         var open = silence.or(() -> known.map(it -> silenceOf(view, it, now)));
-        // A lease that is given up was renewed a moment ago.
+        // A lease that was released on purpose has a recent renewal, and is dropped here.
         var unanswered = renewal.filter(it -> isSuspected(it, settings, now));
         yield new Heartbeats(gaps, cleared, replacedAlive, open, unanswered);
       }

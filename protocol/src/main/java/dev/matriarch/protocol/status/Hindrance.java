@@ -1,6 +1,6 @@
 package dev.matriarch.protocol.status;
 
-/** Why a member says that it could not lead at the moment, beside its tags. */
+/** A reason, other than its tags, why a member cannot become the leader at the moment. */
 public enum Hindrance {
   STOPPING("its agent or its PostgreSQL is stopping"),
   REBUILDING("its data directory is being cloned or rewound"),
@@ -15,7 +15,7 @@ public enum Hindrance {
     this.text = text;
   }
 
-  /** For people. */
+  /** The description for operators. */
   public String text() {
     return text;
   }

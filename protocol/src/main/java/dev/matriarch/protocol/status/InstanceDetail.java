@@ -7,14 +7,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What only the node itself tells of its PostgreSQL.
+ * Details of the local PostgreSQL that are not sent to other members.
  *
  * @param postmasterStart PostgreSQL's text form, {@code 2026-01-02 03:04:05.678901+00:00}
  * @param postmasterStartEpochSeconds the same, for metrics
  * @param replayTimestamp commit time of the last replayed transaction, text form as above
  * @param replayTimestampEpochSeconds the same, for metrics
- * @param fencedAt the end of its WAL, while it receives none until another leads; absent: it may
- *     receive some
+ * @param fencedAt the end of its WAL while it is fenced; otherwise empty
  * @param restarting whether it is being stopped, or is down, for a restart
  */
 public record InstanceDetail(
@@ -50,7 +49,7 @@ public record InstanceDetail(
           Optional.empty(),
           true);
 
-  /** One that is not cut off from WAL. */
+  /** The details of a server that is neither fenced nor restarting. */
   public InstanceDetail(
       Optional<String> postmasterStart,
       Optional<Double> postmasterStartEpochSeconds,

@@ -17,47 +17,45 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What a member last said of itself.
+ * The status that a member publishes to the others. The component names are part of the wire
+ * format. An optional component is also empty if the sender is an older agent, or Patroni, and does
+ * not report it.
  *
- * @param version of the agent
+ * @param version the agent's version
  * @param apiUrl {@code http://host:port/patroni}
- * @param postgres where its PostgreSQL is reached; absent on a witness
- * @param rebuilding absent: its data are neither copied nor rewound, or an agent of an earlier
- *     version does not tell
- * @param timeline of the newest WAL it holds
- * @param location primary: the end of flushed WAL
- * @param received replica: the end of received WAL; not below {@code replayed}
- * @param replayed replica: the end of replayed WAL
- * @param replicationState {@code streaming}, {@code in archive recovery}
- * @param systemIdentifier of its data, while PostgreSQL answers
- * @param cluster the system identifier in the newest record that its voter has stored
- * @param ready whether others may rewind and clone from it: a primary on the record's timeline that
- *     has checkpointed since its promotion. Of a standby that others are to follow before it leads:
- *     whether they can
- * @param transport this life of the agent in the Pekko cluster, {@code pekko://…#uid}
- * @param transportPeers the lives that it sees as members of its Pekko cluster, itself included;
- *     empty: it has not joined
- * @param incarnation the number of its data directory in synchronous mode; absent: none yet
- * @param ability absent: an agent of an earlier version does not tell
- * @param trouble for people: what is wrong with the commits of a leader, why a standby does not
- *     stream, or why PostgreSQL does not run; absent: nothing is known
- * @param upstream the member that its standby streams from; absent: none, or not known
- * @param earlyFollowers of a leader that is about to hand over
- * @param leaderEnd replica: the end of the leader's WAL, as far as it was known when {@code
- *     received} and {@code replayed} were looked at; with a newer one it would seem to lack all
- *     that was written since. Absent: not known, or an agent of an earlier version
- * @param pendingParameters what waits for a restart; absent: an agent of an earlier version, or
- *     none
- * @param scheduledRestart of its PostgreSQL at a later time, as it is shown; absent: as above
- * @param rehearsal absent: a witness, or an agent of an earlier version or of Patroni
- * @param replacedAlive for people: this member was still running when a failover replaced it as the
- *     leader, and which timeout would have been enough; absent: it was not
- * @param problems for people: what has failed on this member and needs attention; absent: nothing
- * @param archiveBacklog absent: not a primary, {@code archive_mode} is not {@code on}, or not known
- * @param backup absent: it neither watches the backups as the leader nor has taken one
- * @param slots absent: PostgreSQL is not running, or an agent of an earlier version or of Patroni
- * @param hold of a leader that is about to stop its primary on purpose
- * @param poolers absent: the agent controls no PgBouncer
+ * @param postgres the address of its PostgreSQL; empty on a witness
+ * @param rebuilding the clone or rewind in progress
+ * @param timeline the timeline of its newest WAL
+ * @param location on a primary, the end of flushed WAL
+ * @param received on a replica, the end of received WAL; not below {@code replayed}
+ * @param replayed on a replica, the end of replayed WAL
+ * @param replicationState {@code streaming}, {@link #FROM_ARCHIVE} or {@link #WAITING}
+ * @param systemIdentifier that of its data, while PostgreSQL responds
+ * @param cluster the system identifier in its newest cluster record
+ * @param ready on a primary, it is on the record's timeline and has checkpointed since its
+ *     promotion, so others may rewind and clone from it. On the successor in a switchover, other
+ *     standbys can follow it
+ * @param transport the unique address of its actor system, {@code pekko://…#uid}
+ * @param transportPeers the actor systems in its Pekko cluster, including itself; empty until it
+ *     has joined
+ * @param incarnation the ID of its data directory in synchronous mode, once assigned
+ * @param ability whether it could become the leader
+ * @param trouble for operators, why commits fail, a standby does not stream, or PostgreSQL is down
+ * @param upstream the member that its standby streams from, if known
+ * @param earlyFollowers set by the leader before a switchover
+ * @param leaderEnd on a replica, the end of the leader's WAL as known when {@code received} and
+ *     {@code replayed} were read. A newer value would overstate the lag
+ * @param pendingParameters changed parameters that need a restart
+ * @param scheduledRestart the scheduled restart, as the REST API shows it
+ * @param rehearsal the result of the failover rehearsal; empty on a witness
+ * @param replacedAlive for operators, that a failover replaced this member as the leader while it
+ *     was still running, and which timeout would have avoided that
+ * @param problems for operators, failures on this member that need attention
+ * @param archiveBacklog only on a primary with {@code archive_mode = on}, if known
+ * @param backup only if it watches the backups as the leader, or has taken one
+ * @param slots only while PostgreSQL is running
+ * @param hold the leader's request to pause PgBouncer before a planned stop
+ * @param poolers only if the agent controls a PgBouncer
  * @param procedure the {@link Procedure#command} that the agent is running
  */
 public record MemberStatus(
@@ -111,15 +109,18 @@ public record MemberStatus(
   }
 
   /**
-   * Whether commits wait for these data, or for others of the set in their place; the leader is a
-   * member of it too.
+   * Whether this member's data directory is in {@code set}, and the set requires a standby. The set
+   * includes the leader.
    */
   public boolean isIn(SyncSet set) {
     return set.copies() > 1
         && incarnation.filter(it -> set.members().contains(new Incarnation(node, it))).isPresent();
   }
 
-  /** Whether others wait for what is new in it: they follow, or send clients, by that. */
+  /**
+   * Whether the change is urgent for other members, which choose their upstream or route clients by
+   * it.
+   */
   public boolean isNewsAfter(MemberStatus before) {
     return before.state() != state
         || before.role() != role
@@ -137,7 +138,7 @@ public record MemberStatus(
     return state == PgState.RUNNING && timeline.equals(Optional.of(wanted));
   }
 
-  /** The state of its PostgreSQL, in the words that monitoring knows. */
+  /** The state of its PostgreSQL as shown to operators and monitoring. */
   @JsonIgnore
   public String stateText() {
     return rebuilding.map(Rebuilding::state).orElse(state.text());
@@ -149,7 +150,7 @@ public record MemberStatus(
     return replicationState.equals(Optional.of("streaming"));
   }
 
-  /** Whether it streams, or does not on purpose. */
+  /** Whether it streams, or intentionally does not because it is delayed or archive-only. */
   @JsonIgnore
   public boolean replicates() {
     return streams()
@@ -161,7 +162,7 @@ public record MemberStatus(
             .isPresent();
   }
 
-  /** Why it could not lead, by its own word, for people; empty: it knows of nothing. */
+  /** The first reason that the member reports against becoming the leader, if any. */
   @JsonIgnore
   public Optional<String> inability() {
     return ability.flatMap(it -> it.reasons().stream().findFirst());

@@ -13,27 +13,27 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Everything the REST API answers from: one immutable picture, made anew after each decision.
+ * The immutable snapshot that the REST API serves, replaced after each decision.
  *
- * @param scope the cluster's name
- * @param self what this node says of itself
- * @param holdsLease whether this node held the lease when the picture was made
- * @param leaseUntil end of the own lease on the host's clock since boot; zero: none. A reader
- *     compares it with the clock: a stale picture must not claim a lease
- * @param leader whom this node takes for the leader
- * @param lost while nobody leads, the last position that was heard of a leader
- * @param members what each member last said, this one included; those that fell silent are left out
- * @param silent the configured members that are not heard, and others that were; in {@code
- *     members}, by which decisions are made, such a one stays for {@code ttl}
- * @param configured all configured members, whether heard or not
- * @param record the newest cluster record stored here
- * @param lastQuorumContact when a majority was last known to be there, wall clock
- * @param settings of the whole cluster, as this node goes by them
- * @param nextDecisionBy when the next decision is due at the latest, on the host's clock since boot
+ * @param scope the cluster name
+ * @param self this node's status
+ * @param holdsLease whether this node held the lease when the snapshot was taken
+ * @param leaseUntil the end of this node's lease on the host's clock since boot, or zero. Readers
+ *     compare it with the clock, so that a stale snapshot never claims the lease
+ * @param leader the leader known to this node
+ * @param lost without a leader, the last position that a leader reported
+ * @param members the latest status of each member, including this one. An unreachable member stays
+ *     for {@code ttl}
+ * @param silent the unreachable members, whether configured or seen earlier
+ * @param configured all configured members, reachable or not
+ * @param record the newest local cluster record
+ * @param lastQuorumContact the wall-clock time at which a majority was last reachable
+ * @param settings the dynamic configuration in effect on this node
+ * @param nextDecisionBy the deadline of the next decision, on the host's clock since boot
  * @param decision the last decision and its reason
- * @param writePath how commits fare here while this node leads
- * @param failovers those that this node won
- * @param store absent: the members elect their leader
+ * @param writePath whether commits succeed, while this node is the leader
+ * @param failovers the failovers that this node won
+ * @param store the state of etcd; empty with the built-in election
  */
 public record NodeView(
     String scope,
@@ -55,7 +55,7 @@ public record NodeView(
     FailoverLog failovers,
     Optional<StoreReport> store) {
 
-  /** In a cluster that elects its leader. */
+  /** A view of a cluster without etcd. */
   public NodeView(
       String scope,
       MemberStatus self,
@@ -117,7 +117,7 @@ public record NodeView(
         store);
   }
 
-  /** All that are configured, heard, or have a vote. */
+  /** All configured, reachable or voting members. */
   public SortedSet<NodeId> everybody() {
     var nodes = new TreeSet<>(configured);
     nodes.addAll(members.keySet());
@@ -126,8 +126,8 @@ public record NodeView(
   }
 
   /**
-   * What a member says of itself; empty: it has fallen silent. The beats of a leader are heard all
-   * the time.
+   * The status of a member, or empty if it is unreachable. The leader counts as reachable because
+   * of its heartbeats.
    */
   public Optional<MemberStatus> heard(NodeId node) {
     return Optional.ofNullable(members.get(node))

@@ -4,19 +4,19 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import dev.matriarch.protocol.model.NodeId;
 
 /**
- * A copy or a rewind that is under way.
+ * A clone or rewind in progress.
  *
- * @param rewinds false: all data are copied
- * @param source the member that the data come from
- * @param because why the data are not used as they are
+ * @param rewinds true for a rewind, false for a clone
+ * @param source the member that the data comes from
+ * @param because why the existing data cannot be used
  */
 public record Rebuilding(boolean rewinds, NodeId source, String because, Amount amount) {
   private static final long MEGABYTE = 1024 * 1024;
 
   /**
-   * How far it is, bytes.
+   * The progress in bytes.
    *
-   * @param total 0: not known yet
+   * @param total 0 until it is known
    */
   public record Amount(long copied, long total) {
     public static final Amount UNKNOWN = new Amount(0, 0);
@@ -31,13 +31,12 @@ public record Rebuilding(boolean rewinds, NodeId source, String because, Amount 
       return isKnown() ? (int) Math.min(100, copied * 100 / total) : 0;
     }
 
-    /** For people. */
     public String text() {
       return "%d of %d MB (%d %%)".formatted(copied / MEGABYTE, total / MEGABYTE, percent());
     }
   }
 
-  /** The state of the member, for people and monitoring. */
+  /** The member's state as shown to operators and monitoring. */
   public String state() {
     return rewinds ? "rewinding" : "creating replica";
   }

@@ -4,9 +4,9 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * Of a member that is not heard.
+ * What is known about an unreachable member.
  *
- * @param since its last word, or the begin of the agent that listens
- * @param last what it said then; empty: that agent has never heard it
+ * @param since the time of its last status, or else the start of the local agent
+ * @param last its last status; empty if the local agent has never received one
  */
 public record Silence(Instant since, Optional<MemberStatus> last) {}

@@ -9,16 +9,16 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** Who should lead next in place of a leader that goes, by what is known of the others. */
+/** Chooses the successor of a leader that steps down, from the members' reported status. */
 public final class SuccessorRules {
-  /** How much WAL members have by their own word, which may be a second old. */
+  /** Orders members by their reported WAL position, which may be a second old. */
   public static final Comparator<MemberStatus> BY_OWN_WORD =
       Comparator.comparing(it -> it.newest().orElse(Lsn.ZERO));
 
   /** Smaller differences in replay change from one status to the next. */
   private static final long REPLAY_STEP_BYTES = 32L << 20;
 
-  /** The less WAL a member must replay before its promotion, the greater. */
+  /** Ranks a member higher the less WAL it must replay before its promotion. */
   public static final Comparator<MemberStatus> BY_REPLAY =
       Comparator.comparingLong(it -> -it.toReplay() / REPLAY_STEP_BYTES);
 
@@ -46,13 +46,11 @@ public final class SuccessorRules {
   }
 
   /**
-   * The one with the most WAL; of equals the one with the higher priority, then one on the leader's
-   * site, then the first by name. A member that would lose a logical slot which another has is
-   * passed over.
+   * Chooses the member with the most WAL. Ties go to the higher priority, then the leader's site,
+   * then the first name. A member that would lose a logical slot which another has is skipped.
    *
-   * @param able who could take over, beside that the tags must allow it: that depends on why the
-   *     leader goes
-   * @param byWal the more, the greater
+   * @param able the caller's condition for a candidate, in addition to its tags
+   * @param byWal ranks the better candidate higher
    */
   public static Optional<NodeId> best(
       NodeId leader,

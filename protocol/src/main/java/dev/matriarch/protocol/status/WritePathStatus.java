@@ -4,11 +4,10 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * How commits fare on this node's primary.
+ * Whether commits succeed on this node's primary.
  *
- * @param failingFor for how long none has succeeded although they were tried; zero: all is well, or
- *     nothing is tried here
- * @param trouble what is wrong, for people
+ * @param failingFor how long test commits have been failing; zero if they succeed or are not run
+ * @param trouble the problem, as text for operators
  */
 public record WritePathStatus(Duration failingFor, Optional<String> trouble) {
   public static final WritePathStatus WELL = new WritePathStatus(Duration.ZERO, Optional.empty());

@@ -1,4 +1,4 @@
-/** What nodes tell of themselves, to each other and to the REST API. */
+/** The status that nodes report to each other and through the REST API. */
 @NullMarked
 package dev.matriarch.protocol.status;
 

@@ -12,42 +12,42 @@ public sealed interface Divergence {
   /** It is on an older timeline and has nothing past the fork: it can follow. */
   record Behind() implements Divergence {}
 
-  /** It has log that the leader does not have: rewind, or clone anew. */
+  /** It has WAL that the leader does not have, and must be rewound or cloned. */
   record Diverged(String why) implements Divergence {}
 
   /**
-   * Only pg_rewind can tell: whether the last record of a primary that was stopped in order ends at
-   * the fork is not to be seen in its control file. It answers "no rewind required" if so.
+   * Only pg_rewind can decide. The control file of a cleanly stopped primary does not show whether
+   * its last record ends at the fork; if it does, pg_rewind reports "no rewind required".
    */
   record RewindDecides(String why) implements Divergence {}
 
-  /** It cannot be said yet; {@code why} says what has to be done first. */
+  /** The comparison is not possible yet; {@code why} says what is missing. */
   record Unknown(String why) implements Divergence {}
 
-  /** How the log of a data directory came about, which decides what its position means. */
+  /** How the server last ran, which determines what its position means. */
   enum Origin {
     /** It was in recovery: the position is the end of what it received or replayed. */
     REPLICA,
-    /** A primary that was stopped in order: the position is that of its last checkpoint. */
+    /** A cleanly stopped primary: the position is that of its last checkpoint. */
     STOPPED_PRIMARY,
     /** A primary that crashed: its end is known only after crash recovery. */
     CRASHED_PRIMARY
   }
 
   /**
-   * The log of the local data directory. The position of a stopped replica may be lower than the
-   * log that it holds; then the check after its start finds what this one did not.
+   * The WAL of the local data directory. A stopped replica may have WAL beyond its position; the
+   * comparison after its start then finds any divergence.
    */
   record LocalWal(Origin origin, Position end) {}
 
   /**
-   * The leader's log.
+   * The leader's WAL.
    *
-   * @param history of {@code timeline}, asked from the leader
+   * @param history the history of {@code timeline}, fetched from the leader
    */
   record LeaderWal(int timeline, TimelineHistory history) {}
 
-  /** Whether the record alone tells that its leader has all that ends at {@code end}. */
+  /** Whether the cluster record alone proves that the leader has all WAL up to {@code end}. */
   static boolean isRuledOut(Position end, ClusterRecord record) {
     return end.timeline() == record.timeline()
         || WalLoss.fork(end.timeline(), record.timeline(), record.history())
@@ -56,8 +56,8 @@ public sealed interface Divergence {
   }
 
   /**
-   * Whether nobody who was on {@code timeline} last can hold more than the record's leader has,
-   * however much it is.
+   * Whether the leader has all WAL ever written on {@code timeline}, so that no standby on that
+   * timeline can have diverged.
    */
   static boolean isImpossibleAfter(int timeline, ClusterRecord record) {
     return record.history().stream()
@@ -66,7 +66,10 @@ public sealed interface Divergence {
         .anyMatch(it -> it.parent().equals(Optional.of(timeline)));
   }
 
-  /** Compares the two. It never takes missing or damaged facts for a divergence. */
+  /**
+   * Compares the local WAL with the leader's. Missing or damaged information never counts as
+   * divergence.
+   */
   static Divergence judge(LocalWal local, LeaderWal leader) {
     var timeline = local.end().timeline();
     if (timeline < 1) {

@@ -10,43 +10,45 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The timelines that clients may have written to last.
+ * Finds the timelines that clients may have written to last.
  *
- * <p>A timeline enters the history when its leader is elected, and not each of them is begun: the
- * leader may lose its lease before. Nor need a later one come from an earlier one: its winner may
- * have received nothing of that. So the one that clients wrote to last need not be the newest, nor
- * the newest that anybody holds, and with several that it may be, each way to one of them counts.
+ * <p>A timeline enters the history when its leader is elected, but that leader may lose the lease
+ * before it is promoted. A later timeline also need not descend from it, because the next winner
+ * may have received none of its WAL. So the last timeline with writes need not be the newest in the
+ * history, nor the newest on any member. If several are possible, the WAL that leads to each of
+ * them matters.
  */
 public final class LastWritten {
   private LastWritten() {}
 
   /**
-   * The newest first.
+   * Returns the possible timelines, newest first.
    *
-   * <p>One that somebody holds, or that a later one was left from, was begun; older ones were
-   * overruled by it. One whose leader tells that it holds an older one was not begun.
+   * <p>A timeline was certainly started if a member is on it or a later one forked from it; it then
+   * supersedes older ones. It was not started if its own leader reports an older timeline.
    *
-   * @param told what is known of who holds what
-   * @return empty if the history tells of no timeline that can have been begun
+   * @param reported the positions that members have reported
+   * @return empty if no timeline in the history can have been started
    */
-  public static List<Integer> timelines(List<HistoryEntry> history, Map<NodeId, Position> told) {
-    var begun = begun(history, told);
+  public static List<Integer> timelines(
+      List<HistoryEntry> history, Map<NodeId, Position> reported) {
+    var begun = begun(history, reported);
     var last = new ArrayList<Integer>();
     for (var it : history.reversed()) {
       if (begun.contains(it.timeline())) {
         last.add(it.timeline());
         break;
       }
-      if (!told.containsKey(it.leader())) {
+      if (!reported.containsKey(it.leader())) {
         last.add(it.timeline());
       }
     }
     return last;
   }
 
-  private static Set<Integer> begun(List<HistoryEntry> history, Map<NodeId, Position> told) {
+  private static Set<Integer> begun(List<HistoryEntry> history, Map<NodeId, Position> reported) {
     var begun = new HashSet<Integer>();
-    told.values().forEach(it -> begun.add(it.timeline()));
+    reported.values().forEach(it -> begun.add(it.timeline()));
     var before = 0;
     for (var it : history) {
       begun.add(it.parent().orElse(before));

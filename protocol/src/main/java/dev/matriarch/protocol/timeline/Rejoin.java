@@ -1,11 +1,11 @@
 package dev.matriarch.protocol.timeline;
 
-/** How a node gets back behind the leader, as its WAL was judged against the leader's. */
+/** How a node becomes a standby of the leader, according to the comparison of their WAL. */
 public enum Rejoin {
-  /** Its WAL is a part of the leader's. */
+  /** Its WAL is a prefix of the leader's. */
   FOLLOW,
-  /** It has WAL that the leader has not; it can be rewound. */
+  /** Its WAL has diverged, and it can be rewound. */
   REWIND,
-  /** As above, and it cannot be rewound. */
+  /** It can neither follow nor be rewound. */
   CLONE
 }

@@ -9,15 +9,15 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * How much a standby may take from the WAL archive: of an earlier timeline nothing past the place
- * where its leader left it.
+ * Limits what a standby restores from the WAL archive: nothing of an earlier timeline past the
+ * point where the leader's history forks from it.
  *
- * <p>An old primary that nobody reaches goes on to archive, and a standby looks into the archive
- * before it asks its leader. What it has replayed is the first thing that it says there, and that
- * would count for commits that it does not have (decision 0027).
+ * <p>A partitioned old primary may keep archiving, and a standby reads the archive before it
+ * connects to the leader. It then reports its replay position, which would acknowledge commits that
+ * it does not have (decision 0027).
  *
- * @param timeline the leader's
- * @param history of the timelines, the oldest first
+ * @param timeline the leader's timeline
+ * @param history the timeline history, oldest first
  */
 public record RestoreLimit(int timeline, List<HistoryEntry> history) {
   public static final RestoreLimit NONE = new RestoreLimit(0, List.of());
@@ -27,8 +27,8 @@ public record RestoreLimit(int timeline, List<HistoryEntry> history) {
   }
 
   /**
-   * For a standby of the record's leader. In asynchronous mode nobody counts what it confirms, and
-   * the winner may have received more since the record was made.
+   * The limit for a standby of the record's leader. Asynchronous mode has none: no commit waits for
+   * the standby, and the winner may have received more WAL after the record was written.
    */
   public static RestoreLimit behind(Optional<ClusterRecord> known) {
     return known
@@ -38,9 +38,9 @@ public record RestoreLimit(int timeline, List<HistoryEntry> history) {
   }
 
   /**
-   * Where the WAL ends that may be taken of a timeline, for those that have an end.
+   * The last position that may be restored, for each timeline that has a limit.
    *
-   * @param own the timeline that the standby is on; PostgreSQL reads no earlier one any more
+   * @param own the standby's timeline; PostgreSQL no longer reads earlier ones
    */
   public SortedMap<Integer, Lsn> endsFrom(int own) {
     var ends = new TreeMap<Integer, Lsn>();

@@ -6,19 +6,18 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The way to one timeline: which timelines it came from, and where it left each of them. The oldest
- * is first.
+ * The ancestors of a timeline and their fork positions, oldest first.
  *
- * <p>It is the content of PostgreSQL's file {@code <number>.history}. An empty one is valid: the
- * number was reserved and never used, or the timeline has no ancestor.
+ * <p>This is the content of PostgreSQL's file {@code <number>.history}. An empty history is valid:
+ * the number was reserved and never used, or the timeline has no ancestor.
  */
 public record TimelineHistory(List<Ancestor> ancestors) {
   public static final TimelineHistory EMPTY = new TimelineHistory(List.of());
 
   /**
-   * A timeline that was left.
+   * An ancestor timeline.
    *
-   * @param forkLsn where the next timeline begins; the log up to here is common to both
+   * @param forkLsn where the next timeline begins; both share the WAL up to here
    */
   public record Ancestor(int timeline, Lsn forkLsn, String reason) {}
 
@@ -27,10 +26,10 @@ public record TimelineHistory(List<Ancestor> ancestors) {
   }
 
   /**
-   * Reads the content of a history file: number, position, reason, with white space between; blank
-   * lines and those that begin with {@code #} do not count.
+   * Parses a history file. Each line has a timeline ID, an LSN and a reason, separated by white
+   * space; blank lines and comments are ignored.
    *
-   * @throws IllegalArgumentException if a line is damaged or the numbers do not rise
+   * @throws IllegalArgumentException if a line is invalid or the IDs are not increasing
    */
   public static TimelineHistory parse(String content) {
     var ancestors = new ArrayList<Ancestor>();

@@ -7,29 +7,30 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Whether a data directory was primary on a timeline that the record gave to its node.
+ * Detects a data directory that was promoted outside the cluster's control.
  *
- * <p>PostgreSQL numbers timelines by itself. Whoever promotes a standby by hand gets the number
- * that the record gives to the next winner, and then neither the number nor, if both forked at one
- * place, the history tells the two logs apart: the node would be taken for one that follows, or
- * even win with WAL that nobody else ever saw. What does tell them apart is that the directory was
- * primary, by its control file, and that the record names another leader for that timeline, or
- * none. Such data count for nothing: their position is not told, and they are cloned anew, never
- * rewound. A number that the node was elected for and had not used yet is its own also when a
- * person uses it. Timeline 1 comes from initdb and never from a promotion. It has to be asked
- * before the directory is started as a standby, which wipes out the evidence; and what was found
- * belongs into the directory, for the store that holds the record may be lost. So does the timeline
- * of the last promotion on the cluster's behalf: a store that comes back from earlier does not know
- * of it, and good data must not be given away for that.
+ * <p>A manually promoted standby gets the same timeline ID that the cluster record assigns to the
+ * next winner. If both fork at the same position, neither the ID nor the history distinguishes
+ * their WAL. The node would pass for a valid standby, or even win an election with WAL that no
+ * other member has. The only evidence is that its control file shows a primary, while the record
+ * names another leader for that timeline, or none. Such data reports no position, and is cloned,
+ * never rewound. A timeline that the node was elected for is its own even if an operator promotes
+ * it. Timeline 1 comes from initdb, never from a promotion.
+ *
+ * <p>The check must run before the directory is started as a standby, which erases the evidence.
+ * The result is stored in the data directory, because the voter state file with the record may be
+ * lost. So is the timeline of the agent's last promotion: an outdated voter state file does not
+ * know it, and must not cause good data to be replaced.
  */
 public final class TimelineOwnership {
   private TimelineOwnership() {}
 
   /**
-   * Whether {@code timeline}, on which the directory of {@code self} was primary, is its own.
+   * Whether the cluster assigned {@code timeline}, on which the local data was primary, to {@code
+   * self}.
    *
-   * @param promotedTo the timeline of its last promotion for the cluster, as the directory tells
-   * @param history of the newest record stored at this node; empty: nothing can be said against it
+   * @param promotedTo the timeline of the agent's last promotion, as stored in the data directory
+   * @param history from the newest local cluster record; if it is empty, any timeline is accepted
    */
   public static boolean isGiven(
       NodeId self, int timeline, Optional<Integer> promotedTo, List<HistoryEntry> history) {

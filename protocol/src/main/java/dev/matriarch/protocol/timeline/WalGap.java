@@ -4,22 +4,23 @@ import dev.matriarch.protocol.model.Lsn;
 import java.util.Optional;
 
 /**
- * WAL that a standby needs next, and that its leader has removed: it can never follow as it is.
+ * WAL that a standby needs next, but that the leader has removed. The standby cannot catch up by
+ * streaming.
  *
- * @param from the standby has replayed all that it holds, up to here
- * @param to the leader has nothing that was before this
+ * @param from the end of the standby's WAL, all of which is replayed
+ * @param to the oldest WAL that the leader still has
  */
 public record WalGap(Lsn from, Lsn to) {
-  /** Empty: there is none. */
+  /** The gap between the positions, or empty if there is none. */
   public static Optional<WalGap> between(Lsn from, Lsn to) {
     return from.compareTo(to) < 0 ? Optional.of(new WalGap(from, to)) : Optional.empty();
   }
 
   /**
-   * What to do.
+   * Whether to clone the standby or leave it as it is.
    *
-   * @param isNewCopy the data were copied from the leader, and have not streamed since: another
-   *     copy would be left behind as well, and each keeps what was there before
+   * @param isNewCopy the data was cloned and has not streamed since. Another clone would fail in
+   *     the same way, and each one leaves an old data directory on the disk
    */
   public Rejoin rejoin(boolean isNewCopy) {
     return isNewCopy ? Rejoin.FOLLOW : Rejoin.CLONE;

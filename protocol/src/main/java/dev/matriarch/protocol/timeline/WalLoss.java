@@ -11,13 +11,13 @@ public final class WalLoss {
   private WalLoss() {}
 
   /**
-   * Bytes of WAL that {@code other} holds and {@code winner} does not.
+   * Bytes of WAL that {@code other} has and {@code winner} does not.
    *
-   * <p>WAL counts as common up to the point where the ways to the two timelines part. So the winner
-   * may lack more than it is behind: what it holds past that point is another log.
+   * <p>The two share their WAL only up to the point where their histories fork, so the loss can
+   * exceed the difference of the LSNs.
    *
-   * @return 0 if nothing is lost; {@link Long#MAX_VALUE} if a fork on one of the ways is not in
-   *     {@code history}
+   * @return 0 if nothing is lost; {@link Long#MAX_VALUE} if a required fork is not in {@code
+   *     history}
    */
   public static long bytes(Position winner, Position other, List<HistoryEntry> history) {
     if (winner.timeline() > other.timeline()) {
@@ -42,10 +42,11 @@ public final class WalLoss {
   }
 
   /**
-   * The same, as far as it matters to those who wrote to one of the timelines {@code last}: what
-   * lies on no way to one of these was lost before.
+   * Counts only lost WAL in the history of one of the timelines {@code last}, which clients may
+   * have written to last. Any other WAL was lost in an earlier failover.
    *
-   * @return the most for any of them; without one, what is lost on the way to {@code other}
+   * @return the maximum over those timelines; if there are none, the whole loss against {@code
+   *     other}
    */
   public static long bytes(
       Position winner, Position other, List<HistoryEntry> history, List<Integer> last) {
@@ -66,7 +67,7 @@ public final class WalLoss {
         .orElse(Long.MAX_VALUE);
   }
 
-  /** The end of what {@code held} has of the way to a timeline; empty if that is not known. */
+  /** How far {@code held} shares the history of {@code timeline}; empty if unknown. */
   private static Optional<Lsn> reached(Position held, int timeline, List<HistoryEntry> history) {
     var at = Optional.of(held);
     while (at.isPresent()) {
@@ -84,9 +85,9 @@ public final class WalLoss {
   }
 
   /**
-   * Where the way to timeline {@code to} leaves timeline {@code from}.
+   * Where the history of timeline {@code to} forks from timeline {@code from}.
    *
-   * @return empty if {@code from} is not on that way, or {@code history} does not tell it all
+   * @return empty if {@code from} is not an ancestor, or {@code history} is incomplete
    */
   public static Optional<Lsn> fork(int from, int to, List<HistoryEntry> history) {
     var at = left(to, history);
@@ -96,7 +97,7 @@ public final class WalLoss {
     return at.filter(it -> it.timeline() == from).map(Position::lsn);
   }
 
-  /** Where the way to {@code timeline} leaves its parent; without a known one, the one before. */
+  /** Where {@code timeline} forks from its parent, which defaults to the previous history entry. */
   private static Optional<Position> left(int timeline, List<HistoryEntry> history) {
     var before = 0;
     for (var it : history) {

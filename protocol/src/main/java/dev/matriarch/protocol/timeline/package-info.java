@@ -1,4 +1,6 @@
-/** Which data belong together: timelines, where they part, and how much WAL would be lost. */
+/**
+ * Timelines: where they fork, whether data has diverged, and how much WAL a failover would lose.
+ */
 @NullMarked
 package dev.matriarch.protocol.timeline;
 

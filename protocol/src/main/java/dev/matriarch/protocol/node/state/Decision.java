@@ -6,13 +6,13 @@ import dev.matriarch.protocol.record.RecordChange;
 import java.util.Optional;
 
 /**
- * What to do next, and why: for the log and the history. A decision is a wish: the supervisor
- * carries it out, looks at the world again and asks again.
+ * The agent's next action, with its reason for the log and the history. The action may fail, so the
+ * agent observes PostgreSQL afterward and decides again.
  */
 public sealed interface Decision {
   String because();
 
-  /** The work that carries it out; empty: there is none on PostgreSQL. */
+  /** The operation on PostgreSQL that carries out the decision, if it needs one. */
   default Optional<Operation> operation() {
     return Optional.empty();
   }
@@ -97,7 +97,9 @@ public sealed interface Decision {
     }
   }
 
-  /** Fill the directory of a new cluster from elsewhere; {@link Initialise} starts it. */
+  /**
+   * Fill the data directory with the custom bootstrap method; {@link Initialise} then starts it.
+   */
   record Restore(String because) implements Decision {
 
     @Override
@@ -107,9 +109,9 @@ public sealed interface Decision {
   }
 
   /**
-   * Tell the cluster which database cluster this is.
+   * Store the system identifier of the local data in the cluster record.
    *
-   * @param timeline that it is on
+   * @param timeline the current timeline of that data
    */
   record Identify(String systemIdentifier, int timeline, String because) implements Decision {
     public RecordChange change() {
@@ -141,9 +143,9 @@ public sealed interface Decision {
   }
 
   /**
-   * Make the running standby the primary.
+   * Promote the running standby.
    *
-   * @param from the timeline that it is on
+   * @param from the timeline before the promotion
    */
   record Promote(int from, int timeline, String because) implements Decision {
 
@@ -214,9 +216,9 @@ public sealed interface Decision {
   }
 
   /**
-   * Copy the cluster's data, to follow the leader; what is there is moved aside.
+   * Create a standby from a copy of the cluster's data. Existing data is moved aside.
    *
-   * @param ofLeader the copy is to be one of the leader, and not of a member that is there for it
+   * @param ofLeader copy the leader itself, even if a standby could serve as the source
    */
   record Clone(NodeId leader, boolean ofLeader, String because) implements Decision {
     public Clone(NodeId leader, String because) {
@@ -256,7 +258,7 @@ public sealed interface Decision {
     }
   }
 
-  /** Give the data the number of their incarnation. */
+  /** Write a new ID (the incarnation number) into the data directory. */
   record TakeIncarnation(long number, String because) implements Decision {
 
     @Override
@@ -265,7 +267,7 @@ public sealed interface Decision {
     }
   }
 
-  /** Write the settings into PostgreSQL's files, and have it read them again. */
+  /** Write PostgreSQL's configuration files, and reload them. */
   record Configure(String because) implements Decision {
 
     @Override
@@ -274,9 +276,9 @@ public sealed interface Decision {
     }
   }
 
-  /** Let the lease run out: PostgreSQL can neither serve nor be ended. */
+  /** Let the lease expire, because PostgreSQL can neither serve clients nor be stopped. */
   record Resign(String because) implements Decision {}
 
-  /** Give the lease up; PostgreSQL does not run as primary. */
+  /** Release the lease. PostgreSQL is not running as primary. */
   record GiveUp(Optional<NodeId> successor, String because) implements Decision {}
 }

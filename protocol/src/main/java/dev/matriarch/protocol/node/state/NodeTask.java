@@ -1,13 +1,13 @@
 package dev.matriarch.protocol.node.state;
 
-/** What is wanted of this node's PostgreSQL besides its place in the cluster; one at a time. */
+/** Requested work on the local PostgreSQL that does not change its role; one task at a time. */
 public enum NodeTask {
-  /** Write the settings into its files, and have it read them again. */
+  /** Write the configuration files, and reload them. */
   CONFIGURE,
 
-  /** Stop it in order; whoever is to run it then starts it again. */
+  /** Stop PostgreSQL cleanly; the ordinary rules then start it again. */
   RESTART,
 
-  /** Give its data up, and copy the leader's. */
+  /** Reinitialize the member: replace its data with a copy of the leader's. */
   REBUILD
 }

@@ -4,16 +4,16 @@ import dev.matriarch.protocol.postgres.PgState;
 import java.util.Optional;
 
 /**
- * A piece of work on PostgreSQL, and what has to be known of it while it is under way. There is one
- * at a time.
+ * An operation on PostgreSQL, and its effect on the WAL and the reported state. Only one runs at a
+ * time.
  */
 public enum Operation {
   /** Make a new database cluster and start it as primary. */
   INITIALISE(Wal.WRITTEN, PgState.INITIALIZING),
 
   /**
-   * Have a program of the operator fill the directory of a new cluster, and recover that as far as
-   * it is to go. Nobody can reach what runs there, and it counts as no data until it is started.
+   * Run the custom bootstrap method, and recover its data up to the target. No client can connect
+   * meanwhile, and the directory counts as empty until it is started as primary.
    */
   RESTORE(Wal.AS_IT_WAS, PgState.RUNNING_CUSTOM_BOOTSTRAP),
 
@@ -42,24 +42,24 @@ public enum Operation {
   /** Receive WAL from another fenced standby, up to a position. */
   FETCH(Wal.AS_IT_WAS),
 
-  /** Write the number of the data's incarnation into the directory. */
+  /** Write a new ID (the incarnation number) into the data directory. */
   TAKE_INCARNATION(Wal.AS_IT_WAS),
 
-  /** Write the settings into its files, and have the running server read them again. */
+  /** Write the configuration files, and reload them. */
   CONFIGURE(Wal.AS_IT_WAS);
 
   /** What may happen to the local WAL while an operation is under way. */
   public enum Wal {
-    /** No more than without it. */
+    /** The operation does not change whether PostgreSQL is fenced. */
     AS_IT_WAS,
 
-    /** PostgreSQL receives some after the operation has asked whether it may. */
+    /** PostgreSQL receives WAL only if the node machine allows the operation to set an upstream. */
     RECEIVED_ONCE_OPEN,
 
-    /** Some is received or made at any time. */
+    /** WAL may be received or generated at any time. */
     FLOWS,
 
-    /** PostgreSQL becomes a primary, and writes its own. */
+    /** PostgreSQL becomes a primary, and writes its own WAL. */
     WRITTEN
   }
 
@@ -101,7 +101,7 @@ public enum Operation {
     return wal;
   }
 
-  /** How PostgreSQL's state is told meanwhile; empty: as it is. */
+  /** The state to report during the operation; empty to report the observed state. */
   public Optional<PgState> state() {
     return state;
   }
@@ -110,14 +110,12 @@ public enum Operation {
     return wal == Wal.WRITTEN;
   }
 
-  /** Whether what was known of the data directory holds no more. */
+  /** Whether the operation replaces or rewinds the data, which invalidates earlier observations. */
   public boolean remakesData() {
     return this == CLONE || this == REWIND;
   }
 
-  /**
-   * Whether the server goes by the newest settings afterwards, as far as it can without a restart.
-   */
+  /** Whether the operation applies the latest settings, except those that need a restart. */
   public boolean writesSettings() {
     return switch (this) {
       case INITIALISE, START_PRIMARY, START_STANDBY, FOLLOW, CONFIGURE -> true;

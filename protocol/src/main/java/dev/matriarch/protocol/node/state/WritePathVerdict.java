@@ -5,24 +5,24 @@ import java.util.Optional;
 
 /** What a leader does about a PostgreSQL that does not commit. */
 public sealed interface WritePathVerdict {
-  /** What makes the leader go; empty: it stays. */
+  /** Why the leader steps down, or empty if it does not. */
   default Optional<String> reasonToLeave() {
     return this instanceof Leave(_, var because, _) ? Optional.of(because) : Optional.empty();
   }
 
-  /** Nothing. */
+  /** No action is needed. */
   record Fine() implements WritePathVerdict {}
 
-  /** Leave PostgreSQL as it is for the few milliseconds until more is known. */
+  /** Leave PostgreSQL alone for a few milliseconds, until the free disk space is measured. */
   record Look(String because) implements WritePathVerdict {}
 
-  /** Go on, and say it. */
+  /** Remain the leader, and report the problem. */
   record Endure(String because) implements WritePathVerdict {}
 
   /**
-   * Stop PostgreSQL, and give the lease to {@code successor}.
+   * Stop PostgreSQL, and release the lease to {@code successor}.
    *
-   * @param atOnce its processes hang, and would not end in order
+   * @param atOnce use an immediate shutdown, because a clean one would hang
    */
   record Leave(NodeId successor, String because, boolean atOnce) implements WritePathVerdict {}
 

@@ -1,4 +1,4 @@
-/** What an agent knows of its PostgreSQL and wants of it. */
+/** The inputs and results of the HA policy: goals, views, decisions and operations. */
 @NullMarked
 package dev.matriarch.protocol.node.state;
 

@@ -9,22 +9,22 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Since when a leader's PostgreSQL is not primary, although it was and is to be. That is what
- * {@link WritePathRules} allow a certain time for.
+ * How long the leader's crashed primary has been down. {@link WritePathRules} limit this time.
  *
- * @param since on the host's monotonic clock; empty: it is primary, or not this node's to run
- * @param room whether there is any for its WAL. There is none as long as a start is under way that
- *     began without: it fails for that, although there may be room by now
+ * @param since on the host's monotonic clock; empty if the primary is up or this node is not the
+ *     leader
+ * @param room whether the WAL disk has free space. It counts as full throughout a start that began
+ *     on a full disk, because that start fails even if space is freed meanwhile
  */
 public record Downtime(Optional<Duration> since, WalDiskState room) {
   public static final Downtime NONE = new Downtime(Optional.empty(), WalDiskState.THERE);
 
   /**
-   * What is known after another look.
+   * Returns the state after another observation.
    *
-   * @param busy what is being done to PostgreSQL: one that is being stopped is not waited for,
-   *     however long that takes, and one that is being started as primary is
-   * @param found the room at present
+   * @param busy the running operation. A start as primary counts as downtime; a stop does not,
+   *     however long it takes
+   * @param found the current state of the WAL disk
    */
   public Downtime after(
       LeaseView lease,
@@ -38,15 +38,15 @@ public record Downtime(Optional<Duration> since, WalDiskState room) {
       return new Downtime(Optional.empty(), known);
     }
     var down = starting || isToStart(instance, mine);
-    // Between two attempts of a server that crashes in its recovery, and begins anew by itself.
-    var untold = instance instanceof Instance.Unseen || instance instanceof Instance.Silent;
-    if (!down && !untold) {
+    // A server that keeps crashing in recovery looks like this between two attempts.
+    var unknown = instance instanceof Instance.Unseen || instance instanceof Instance.Silent;
+    if (!down && !unknown) {
       return new Downtime(Optional.empty(), known);
     }
     var lacked = room == WalDiskState.NONE || room == WalDiskState.AGAIN;
     var next = lacked && known != WalDiskState.NONE ? WalDiskState.AGAIN : known;
     var begun = down ? since.or(() -> Optional.of(now)) : since;
-    // No start could succeed until now: giving up in this moment would make the wait one in vain.
+    // Restart the timeout when space is freed, because no start could succeed before.
     return new Downtime(hasRoomAgain(next) ? begun.map(_ -> now) : begun, next);
   }
 
@@ -56,15 +56,17 @@ public record Downtime(Optional<Duration> since, WalDiskState room) {
   }
 
   /**
-   * How long that is, for all that is known: a server that has been started and gives no answer may
-   * be up again, and a busy one is not to be stopped for that.
+   * The length of the downtime. Empty for a started server that does not respond: it may be up and
+   * merely busy, and must not be stopped for that.
    */
   public Optional<Duration> lasting(Instance instance, Optional<Operation> busy, Duration now) {
     var mayBeUp = instance instanceof Instance.Silent && busy.isEmpty();
     return since.filter(_ -> !mayBeUp).map(now::minus);
   }
 
-  /** Whether it was primary on the record's timeline, and is to be so again. */
+  /**
+   * Whether PostgreSQL is starting as primary, or has crashed as primary on the record's timeline.
+   */
   private static boolean isToStart(Instance instance, LeaseView.Mine lease) {
     return switch (instance) {
       case Instance.Starting(_, var asPrimary) -> asPrimary;

@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Who streamed from the local primary when that was last up. After a crash each standby misses the
- * stream in its own time, and may say so before the crash is seen here.
+ * The standbys that were streaming when the local primary was last up. They are remembered for a
+ * second, because a standby may report its broken stream before this agent notices the crash.
  *
  * @param lastSeen on the host's monotonic clock
  */
@@ -23,10 +23,10 @@ public record RecentStandbys(Map<NodeId, Duration> lastSeen) {
   }
 
   /**
-   * What is known after another look.
+   * Returns the state after another observation.
    *
-   * @param streaming who says now that it streams
-   * @param up whether the local primary is known to serve
+   * @param streaming the standbys that are streaming now
+   * @param up whether the local primary is known to be running
    */
   public RecentStandbys after(Set<NodeId> streaming, boolean up, Duration now) {
     if (!up || streaming.isEmpty()) {

@@ -30,44 +30,49 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * What a leader does whose PostgreSQL answers and does not commit, lets nobody in who would, or
- * does not come up again after a crash.
+ * Decides what a leader does when its primary cannot commit, rejects connections, or does not
+ * restart after a crash.
  *
- * <p>It goes only where somebody is there who can take over: a primary that can still be read is
- * worth more than none. One that is shutting down anyway is then started again. A full disk is
- * special, because the others' are often as full: the leader goes only to somebody with room, and a
- * new leader keeps its place for a while.
+ * <p>The leader steps down only if another member can take over, because a primary that still
+ * serves reads is better than none. Without a successor, a primary that is stuck in a shutdown is
+ * restarted. A full disk is special, because the other members' disks are often full too: the
+ * leader steps down only for a member with free space, and only after a minimum time as leader.
  */
 public final class WritePathRules {
-  /** A first crash may have been what filled the disk with its temporary files. */
+  /**
+   * One crash is not enough: temporary files may have filled the disk, and a restart removes them.
+   */
   private static final int CRASHES_OF_A_FULL_DISK = 2;
 
   private static final Duration SILENT_PRIMARY_AT_LEAST = Duration.ofSeconds(10);
   private static final Duration MAY_START_FOR = Duration.ofMinutes(5);
 
-  /** By then a hand-over would have been done; nobody can tell how long recovery goes on. */
+  /**
+   * A failover would have finished in this time, while crash recovery can take arbitrarily long.
+   */
   private static final Duration HAND_OVER_IS_FASTER = Duration.ofSeconds(3);
 
-  /** A standby that has more to replay is stopped by its fence, and begins further back. */
+  /**
+   * Bytes. Fencing stops a standby with a larger replay backlog, which then replays from an earlier
+   * position.
+   */
   private static final long REPLAYED_BY_A_FENCE = 32L << 20;
 
   private WritePathRules() {}
 
   /**
-   * What is known.
+   * The input of {@link WritePathRules#judge}.
    *
-   * @param timeout after it a write path without any commit counts as sick; zero: never
-   * @param paused an operator looks after PostgreSQL, and what he stops is to stop
-   * @param leadsAtLeast so long it stays although its disk is full, counted from the begin of its
-   *     leadership
-   * @param room whether the disk of the WAL has any
-   * @param crashes how often in a row PostgreSQL has ended by itself or could not be started
-   * @param down for how long PostgreSQL has not been primary again since it ended, as long as it is
-   *     this node's to be
-   * @param startTimeout so long it may take
-   * @param ledFor how long this node has led
-   * @param successor who can take over
-   * @param roomy who can, and has room
+   * @param timeout how long commits may fail before the leader acts; zero disables the check
+   * @param paused the cluster is paused, so a server that the operator stops must stay down
+   * @param leadsAtLeast the minimum time as leader before stepping down for a full disk
+   * @param room whether the WAL disk has free space
+   * @param crashes consecutive crashes or failed starts
+   * @param down how long the crashed primary has been down
+   * @param startTimeout the limit for {@code down}
+   * @param ledFor how long this node has been the leader
+   * @param successor the best failover candidate
+   * @param roomy the best failover candidate with free disk space
    */
   public record View(
       Duration timeout,
@@ -88,15 +93,15 @@ public final class WritePathRules {
   }
 
   /**
-   * How long a crashed primary may take to come up again before another one leads, if one can.
+   * How long a crashed primary may take to restart before a failover.
    *
-   * @param said by whoever configured the cluster
-   * @param synchronous nothing is lost if another member leads
-   * @param handsOverFaster see there
+   * @param configured {@code primary_start_timeout}, if configured
+   * @param synchronous whether a failover would keep all acknowledged commits
+   * @param handsOverFaster the result of {@link #handsOverFaster}
    */
   public static Duration startTimeout(
-      Optional<Duration> said, boolean synchronous, boolean handsOverFaster) {
-    return said.orElse(
+      Optional<Duration> configured, boolean synchronous, boolean handsOverFaster) {
+    return configured.orElse(
         !synchronous ? MAY_START_FOR : handsOverFaster ? Duration.ZERO : HAND_OVER_IS_FASTER);
   }
 
@@ -112,15 +117,15 @@ public final class WritePathRules {
   }
 
   /**
-   * Whether another member would serve sooner than a server that has ended, and has to be started:
-   * a standby runs already, and its WAL ends where the new timeline begins. But its commits have to
-   * find somebody to wait for without this node. A server that is being started is given its time,
-   * and so is one that recovers by itself, and one that had to wait for room and was kept.
+   * Whether a failover would restore service sooner than restarting the crashed primary. That
+   * requires a successor with little WAL to replay, and enough synchronous standbys for its commits
+   * without this node. A primary that is already starting or recovering gets its full timeout, and
+   * so does one that had to wait for disk space.
    *
-   * @param busy what is being done with the server
-   * @param room for its WAL
-   * @param streamed who streamed when PostgreSQL was last up
-   * @param toReplay bytes of WAL that the member has to replay that would take over
+   * @param busy the running operation
+   * @param room whether the WAL disk has free space
+   * @param streamed the standbys that were streaming when the primary was last up
+   * @param toReplay the successor's replay backlog in bytes
    */
   public static boolean handsOverFaster(
       Instance instance,
@@ -137,7 +142,7 @@ public final class WritePathRules {
         && toReplay <= REPLAYED_BY_A_FENCE;
   }
 
-  /** The verdict on a leader. */
+  /** Decides whether the leader stays, restarts PostgreSQL or steps down. */
   public static WritePathVerdict judge(View view) {
     var watched = view.timeout().isPositive();
     if (watched && view.isFull() && view.crashes() >= CRASHES_OF_A_FULL_DISK) {
@@ -163,94 +168,95 @@ public final class WritePathRules {
   }
 
   /**
-   * How many crashes in a row count once there is another one. Those of a full disk tell nothing
-   * about this node once there is room: it shall try then, and not give up for them.
+   * The count of consecutive crashes after one more. On a full disk the count stays below the
+   * limit, so that the leader still tries to start once space is freed.
    */
   public static int crashesAfter(int before, boolean fullDisk) {
     return fullDisk ? Math.min(before + 1, CRASHES_OF_A_FULL_DISK) : before + 1;
   }
 
   /**
-   * Whether a primary has crashed, or could not be made: after some of these a leader gives up.
+   * Whether a failed operation counts toward the crashes after which a leader releases the lease.
    *
-   * @param failed what did not succeed
-   * @param leads whether this node was elected
-   * @param serverRuns one that recovers for long has not failed
+   * @param leads whether this node holds the lease
+   * @param serverRuns whether the postmaster is still running; a long recovery is not a failure
    */
   public static boolean isCrash(Operation failed, boolean leads, boolean serverRuns) {
     return failed == Operation.START_PRIMARY
         || failed == Operation.PROMOTE
-        // An elected leader must not try for ever.
+        // An elected leader must not retry forever.
         || (failed == Operation.START_STANDBY && leads && !serverRuns);
   }
 
   private static WritePathVerdict failing(View view, Fault fault, String lasting, String because) {
-    var sick = "no commit has succeeded for %s: %s".formatted(lasting, because);
-    // What does not fit tells so in many ways: a file of a cache that cannot be written lets nobody
-    // in, as an internal error.
+    var problem = "no commit has succeeded for %s: %s".formatted(lasting, because);
+    // A full disk also causes other errors: if a cache file cannot be written, logins fail with an
+    // internal error.
     if (fault == Fault.BROKEN && view.isFull()) {
-      return full(view, sick + ", and the disk of its WAL is full");
+      return full(view, problem + ", and the disk of its WAL is full");
     }
     return switch (fault) {
-      case FULL -> full(view, sick);
+      case FULL -> full(view, problem);
       case ENDING ->
           ending(view, "no connection was accepted for %s: %s".formatted(lasting, because));
       case SILENT, BROKEN, HANGING ->
           view.successor()
               .<WritePathVerdict>map(
-                  it -> new WritePathVerdict.Leave(it, sick, fault == Fault.HANGING))
-              .orElseGet(
-                  () -> new WritePathVerdict.Endure(sick + "; no failover candidate is available"));
+                  it -> new WritePathVerdict.Leave(it, problem, fault == Fault.HANGING))
+              .orElseGet(() ->
+                  new WritePathVerdict.Endure(problem + "; no failover candidate is available"));
     };
   }
 
-  /** Its recovery would go on for nobody knows how long, and somebody else is ready. */
+  /** The verdict on a primary that has not restarted within its timeout. */
   private static WritePathVerdict down(View view) {
-    var sick =
+    var problem =
         view.startTimeout().isZero()
             ? "PostgreSQL is down"
             : "PostgreSQL has not come up again within " + shown(view.startTimeout());
     if (view.paused()) {
       return new WritePathVerdict.Endure(
-          sick + "; the cluster is paused, so the agent does not intervene");
+          problem + "; the cluster is paused, so the agent does not intervene");
     }
     if (view.isFull() && view.timeout().isPositive()) {
-      return full(view, sick + ", and the disk of its WAL is full");
+      return full(view, problem + ", and the disk of its WAL is full");
     }
     return view.successor()
-        .<WritePathVerdict>map(it -> new WritePathVerdict.Leave(it, sick, true))
+        .<WritePathVerdict>map(it -> new WritePathVerdict.Leave(it, problem, true))
         .orElseGet(
-            () -> new WritePathVerdict.Endure(sick + "; no failover candidate is available"));
+            () -> new WritePathVerdict.Endure(problem + "; no failover candidate is available"));
   }
 
-  /** Its clients keep it from ending, and nobody else is served meanwhile. */
-  private static WritePathVerdict ending(View view, String sick) {
+  /**
+   * The verdict on a primary in a shutdown that open sessions block, while new ones are rejected.
+   */
+  private static WritePathVerdict ending(View view, String problem) {
     if (view.paused()) {
       return new WritePathVerdict.Endure(
-          sick + "; the cluster is paused, so the agent does not intervene");
+          problem + "; the cluster is paused, so the agent does not intervene");
     }
     return view.successor()
-        .<WritePathVerdict>map(it -> new WritePathVerdict.Leave(it, sick, false))
+        .<WritePathVerdict>map(it -> new WritePathVerdict.Leave(it, problem, false))
         .orElseGet(() ->
             new WritePathVerdict.Restart(
-                sick + "; no failover candidate is available, so PostgreSQL is restarted"));
+                problem + "; no failover candidate is available, so PostgreSQL is restarted"));
   }
 
-  private static WritePathVerdict full(View view, String sick) {
+  private static WritePathVerdict full(View view, String problem) {
     if (view.onDiskFull() == OnDiskFull.STAY) {
       return new WritePathVerdict.Endure(
-          sick + "; on_disk_full keeps this member as the leader. Free some disk space.");
+          problem + "; on_disk_full keeps this member as the leader. Free some disk space.");
     }
     if (view.roomy().isEmpty()) {
       return new WritePathVerdict.Endure(
-          sick + "; no failover candidate has more free space. Free some disk space.");
+          problem + "; no failover candidate has more free space. Free some disk space.");
     }
     return view.ledFor().compareTo(view.leadsAtLeast()) < 0
         ? new WritePathVerdict.Endure(
-            sick
+            problem
                 + "; this member has been the leader for less than %s (disk_full_leads_at_least), so it does not step down yet. Free some disk space."
                     .formatted(shown(view.leadsAtLeast())))
-        : new WritePathVerdict.Leave(view.roomy().get(), sick, false);
+        : new WritePathVerdict.Leave(view.roomy().get(), problem, false);
   }
 
   private static String shown(Duration timeout) {
@@ -259,9 +265,7 @@ public final class WritePathRules {
         : "%d ms".formatted(timeout.toMillis());
   }
 
-  // --- in the agent's decisions -----------------------------------------------------------------
-
-  /** What is decided on the way out; empty: nothing special. */
+  /** The decision that the verdict requires, or empty if the ordinary rules apply. */
   public static Optional<Decision> leaving(HaView view) {
     return view.lease() instanceof LeaseView.Mine(_, _, var record)
             && view.goal().handover().isEmpty()
@@ -296,7 +300,7 @@ public final class WritePathRules {
     };
   }
 
-  /** A start that takes too long is broken off, so that another can lead. */
+  /** Aborts a start that takes too long, so that another member can take over. */
   public static Optional<Decision> whileStarting(HaView view) {
     return view.writePath() instanceof WritePathVerdict.Leave leave
             && view.goal().handover().isEmpty()
@@ -308,7 +312,7 @@ public final class WritePathRules {
     return "%s; stepping down in favor of %s".formatted(leave.because(), leave.successor());
   }
 
-  /** Giving up after some crashes would only make the next full disk the primary's. */
+  /** Restarts the primary in place: releasing the lease would only move it to another full disk. */
   private static Optional<Decision> restarting(HaView view, ClusterRecord record, String because) {
     return view.instance() instanceof Instance.Stopped(_, var timeline, var history)
             && history != Shutdown.STANDBY
@@ -318,26 +322,25 @@ public final class WritePathRules {
         : Optional.empty();
   }
 
-  /** Where the leader stays although it is sick the reason says so. */
-  public static Decision enduring(HaView view, Decision wish) {
-    return wish instanceof Decision.Stay
+  /** If the leader stays despite failing commits, makes that problem the reason of the decision. */
+  public static Decision enduring(HaView view, Decision intended) {
+    return intended instanceof Decision.Stay
             && view.lease() instanceof LeaseView.Mine
             && view.instance().runsAsPrimary()
             && view.writePath() instanceof WritePathVerdict.Endure(var because)
         ? new Decision.Stay(because)
-        : wish;
+        : intended;
   }
 
-  // --- who could take over ----------------------------------------------------------------------
-
   /**
-   * What counts for a successor.
+   * The requirements for a successor.
    *
-   * @param written the end of the leader's WAL; empty: not known
-   * @param streamed who streamed when PostgreSQL was last up
-   * @param confirmed how much WAL standbys had flushed by then, as the primary saw it. With etcd
-   *     their own reports are seconds old
-   * @param sync the record's synchronous set: without it {@code lagMaxBytes} counts
+   * @param written the end of the leader's WAL, if known
+   * @param streamed the standbys that were streaming when the primary was last up
+   * @param confirmed their flushed positions at that time, as the primary saw them. With etcd their
+   *     own reports are seconds old
+   * @param sync the synchronous set; without one, {@code lagMaxBytes} applies
+   * @param room whether the successor needs free disk space
    */
   public record Wanted(
       NodeId self,
@@ -359,7 +362,7 @@ public final class WritePathRules {
     }
   }
 
-  /** The member that would take over best: it streams, may lead, and nothing hinders it. */
+  /** The best failover candidate among the eligible standbys that were streaming. */
   public static Optional<NodeId> successor(Collection<MemberStatus> members, Wanted wanted) {
     return SuccessorRules.best(
         wanted.self(),
@@ -373,8 +376,8 @@ public final class WritePathRules {
   }
 
   /**
-   * A leader may crash before anybody was seen to stream from it. Its synchronous set holds all
-   * that was acknowledged even then, and an election finds out who of them.
+   * A primary may crash before any standby was seen streaming. The synchronous set still has every
+   * acknowledged commit, and the election finds the member that has them.
    */
   private static boolean mayHaveStreamed(MemberStatus member, Wanted wanted) {
     return member.streams()
@@ -383,8 +386,8 @@ public final class WritePathRules {
   }
 
   /**
-   * Whether a member that led before gets the lease back from one that cannot be promoted. How much
-   * it holds may not be known yet: it was shut down a moment ago.
+   * Whether the previous leader can take the lease back from a member that cannot be promoted. Its
+   * WAL position may still be unknown, because it has just been shut down.
    */
   public static boolean takesBack(MemberStatus predecessor) {
     var known = Set.of(Hindrance.UNKNOWN_POSITION);

@@ -1,4 +1,4 @@
-/** What a leader does that cannot commit. */
+/** What a leader does when its primary cannot commit. */
 @NullMarked
 package dev.matriarch.protocol.node.writepath;
 

@@ -40,6 +40,6 @@ public sealed interface AcceptDataRequest extends OperatorRequest {
     }
   }
 
-  /** How far the last {@link Accept} is. */
+  /** Reports the progress of the last {@link Accept}. */
   record Progress() implements AcceptDataRequest {}
 }

@@ -1,8 +1,8 @@
 package dev.matriarch.protocol.operator.request;
 
 /**
- * The cluster is to leave the store that keeps its lease, and to elect its leader by itself.
+ * Asks the cluster to leave etcd and use the built-in election.
  *
- * @param begins else only how far it is; that any member tells
+ * @param begins false to query only the progress, which any member can report
  */
 public record LeaveStoreRequest(boolean begins) implements OperatorRequest {}

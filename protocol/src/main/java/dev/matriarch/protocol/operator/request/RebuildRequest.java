@@ -1,9 +1,9 @@
 package dev.matriarch.protocol.operator.request;
 
 /**
- * This member's data are to be copied from the leader anew.
+ * Asks a member to reinitialize its data from the leader.
  *
- * @param force also if another long piece of work is under way, which is ended for it
+ * @param force cancel a long operation that is in progress
  * @param details whether the answer has a second line about the data directory that is kept
  */
 public record RebuildRequest(boolean force, boolean details) implements OperatorRequest {}

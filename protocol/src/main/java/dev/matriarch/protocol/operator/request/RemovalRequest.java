@@ -3,8 +3,8 @@ package dev.matriarch.protocol.operator.request;
 import dev.matriarch.protocol.model.NodeId;
 
 /**
- * A member that is gone for good is to have no vote any more. Only the leader can take it.
+ * Asks the leader to remove a member from the voters permanently.
  *
- * @param member its agent must not run: it would get its vote back
+ * @param member its agent must be stopped, or it would become a voter again
  */
 public record RemovalRequest(NodeId member) implements OperatorRequest {}

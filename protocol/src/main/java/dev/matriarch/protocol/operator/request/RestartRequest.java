@@ -4,21 +4,21 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * This member's PostgreSQL is to be stopped in order and started again.
+ * Asks a member to restart its PostgreSQL cleanly.
  *
- * @param conditions under which it is; else nothing is done
- * @param timeout after so long the operator hears that it has not come up yet; empty: the usual
- *     time
+ * @param conditions the restart is refused unless they hold
+ * @param timeout how long the reply waits for the server to start; empty for the default
  */
 public record RestartRequest(Conditions conditions, Optional<Duration> timeout)
     implements OperatorRequest {
 
   /**
-   * Each that is there has to hold.
+   * The conditions of a restart; all that are given must hold.
    *
-   * @param role the member's
-   * @param olderThan the version of the running server, as PostgreSQL writes it: 170002 for 17.2
-   * @param pending only where a setting waits for a restart
+   * @param role the role that the member must have
+   * @param olderThan the running version must be below this {@code server_version_num}, 170002 for
+   *     17.2
+   * @param pending a changed parameter must be waiting for a restart
    */
   public record Conditions(Optional<Role> role, Optional<Integer> olderThan, boolean pending) {}
 

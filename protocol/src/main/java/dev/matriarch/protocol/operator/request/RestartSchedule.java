@@ -3,8 +3,8 @@ package dev.matriarch.protocol.operator.request;
 import java.util.Optional;
 
 /**
- * This member's PostgreSQL is to be restarted at a later time, or no more.
+ * Schedules or cancels a restart of this member's PostgreSQL.
  *
- * @param wanted empty: what was scheduled is forgotten
+ * @param wanted empty to cancel the scheduled restart
  */
 public record RestartSchedule(Optional<ScheduledRestart> wanted) implements OperatorRequest {}

@@ -9,18 +9,18 @@ import java.util.SequencedMap;
 /**
  * A switchover at a later time.
  *
- * <p>The cluster's record keeps it in the map of the settings, below a name that no setting has:
- * voters of every version store what they find there. Operators get to see the settings without it.
+ * <p>It is stored in the cluster record's dynamic configuration under a reserved key, because
+ * agents of every version preserve unknown keys there. The key is hidden from operators.
  *
  * @param at ISO 8601 with zone
- * @param from who has to lead then
- * @param to who is to lead afterwards; absent: the best one
+ * @param from the member that must be the leader at that time
+ * @param to the successor; empty to choose the best candidate
  */
 public record ScheduledSwitchover(String at, NodeId from, Optional<NodeId> to) {
-  /** Its name in the map, and in {@code GET /cluster}. */
+  /** The key in the dynamic configuration, and in {@code GET /cluster}. */
   public static final String KEY = "scheduled_switchover";
 
-  /** The one that a record's map has; empty: none. */
+  /** The switchover that is stored in {@code config}, if any. */
   public static Optional<ScheduledSwitchover> in(Map<String, Object> config) {
     if (config.get(KEY) instanceof Map<?, ?> entry
         && entry.get("at") instanceof String at
@@ -33,7 +33,7 @@ public record ScheduledSwitchover(String at, NodeId from, Optional<NodeId> to) {
     return Optional.empty();
   }
 
-  /** A record's map with this one, or with none, instead of what it had. */
+  /** A copy of {@code config} with the scheduled switchover replaced or removed. */
   public static Map<String, Object> put(
       Optional<ScheduledSwitchover> wanted, Map<String, Object> config) {
     var result = new LinkedHashMap<>(config);
@@ -42,7 +42,7 @@ public record ScheduledSwitchover(String at, NodeId from, Optional<NodeId> to) {
     return result;
   }
 
-  /** The settings in a record's map. */
+  /** A copy of {@code config} without the scheduled switchover. */
   public static Map<String, Object> settings(Map<String, Object> config) {
     return put(Optional.empty(), config);
   }

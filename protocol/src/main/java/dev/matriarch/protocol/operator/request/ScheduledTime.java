@@ -15,7 +15,7 @@ import java.util.Optional;
 
 /** When an operator wants something to be done: ISO 8601 with a zone, or {@code now}. */
 public sealed interface ScheduledTime {
-  /** One that is farther away is taken for a slip of the pen. */
+  /** A time further ahead is rejected as a probable typo. */
   Duration FARTHEST = Duration.ofDays(366);
 
   DateTimeFormatter WRITTEN =
@@ -44,17 +44,17 @@ public sealed interface ScheduledTime {
   record Now() implements ScheduledTime {}
 
   /**
-   * Later.
+   * A time in the future.
    *
    * @param text ISO 8601 with zone, in the form in which schedules are shown
    */
   record Later(String text) implements ScheduledTime {}
 
   /**
-   * It cannot be that.
+   * An invalid time.
    *
    * @param lacksZone whether only the zone is missing
-   * @param why for the operator
+   * @param why the message for the operator
    */
   record Wrong(boolean lacksZone, String why) implements ScheduledTime {}
 
@@ -86,7 +86,7 @@ public sealed interface ScheduledTime {
         .formatted(written);
   }
 
-  /** The moment of a time as {@link Later} has it; empty: it is another text. */
+  /** Parses the text of a {@link Later}; empty if it is not valid. */
   static Optional<Instant> instant(String shown) {
     try {
       return Optional.of(OffsetDateTime.parse(shown).toInstant());

@@ -3,13 +3,13 @@ package dev.matriarch.protocol.operator.request;
 import java.util.Optional;
 
 /**
- * The settings of the whole cluster are to be others.
+ * Changes the dynamic configuration.
  *
- * @param replaces whether {@code json} is all of them; else it is merged into those that there are,
+ * @param replaces whether {@code json} replaces the whole configuration; otherwise it is merged,
  *     and {@code null} removes a key (RFC 7396)
- * @param json an object
- * @param expected nothing is changed unless this is the {@code SettingsVersion} of those that there
- *     are; empty: whatever they are
+ * @param json a JSON object
+ * @param expected if present, the change applies only to the configuration with this {@code
+ *     SettingsVersion}
  */
 public record SettingsRequest(boolean replaces, String json, Optional<String> expected)
     implements OperatorRequest {}

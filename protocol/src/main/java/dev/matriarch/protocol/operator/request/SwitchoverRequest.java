@@ -4,10 +4,10 @@ import dev.matriarch.protocol.model.NodeId;
 import java.util.Optional;
 
 /**
- * An operator wants another member to lead.
+ * Requests a switchover or a manual failover.
  *
- * @param leader who is to lead no more; absent: whoever leads, or nobody does
- * @param candidate who is to lead; absent: the best one
+ * @param leader the expected current leader; empty to accept any leader, or none
+ * @param candidate the successor; empty to choose the best candidate
  */
 public record SwitchoverRequest(Kind kind, Optional<NodeId> leader, Optional<NodeId> candidate)
     implements OperatorRequest {
@@ -16,12 +16,12 @@ public record SwitchoverRequest(Kind kind, Optional<NodeId> leader, Optional<Nod
     return candidate.filter(_ -> kind == Kind.FAILOVER);
   }
 
-  /** What was asked for, with the words that Patroni has for it. */
+  /** The kind of request, with Patroni's wording. */
   public enum Kind {
     /** From a healthy leader to a member that loses nothing. */
     SWITCHOVER("switchover", "switched over"),
 
-    /** To one certain member, which need not be synchronous; there may be no leader. */
+    /** To a named member, which need not be synchronous; there may be no leader. */
     FAILOVER("failover", "failed over");
 
     private final String noun;

@@ -3,8 +3,8 @@ package dev.matriarch.protocol.operator.request;
 import java.util.Optional;
 
 /**
- * The cluster is to switch over at a later time, or no more.
+ * Schedules or cancels a switchover.
  *
- * @param wanted instead of what was scheduled before; empty: nothing
+ * @param wanted replaces any scheduled switchover; empty to cancel it
  */
 public record SwitchoverSchedule(Optional<ScheduledSwitchover> wanted) implements OperatorRequest {}

@@ -59,7 +59,10 @@ public final class ConfigurationReview {
 
   private final PostgresHost host;
 
-  /** Of the first review: what differs from them is a change that an operator expects to see. */
+  /**
+   * The parameters at the first review. A later difference is a change that an operator expects to
+   * take effect.
+   */
   private Optional<SortedMap<String, String>> firstParameters = Optional.empty();
 
   private boolean wasRejected;

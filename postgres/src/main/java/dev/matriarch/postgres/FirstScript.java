@@ -13,16 +13,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The operator's program that prepares a new cluster, as Patroni runs it: with the address of the
- * server as its last argument, before there is any standby. One that fails leaves a cluster that is
- * whole but for its work.
+ * Runs the post-bootstrap script as Patroni does: before there is any standby, with the server's
+ * URL as the last argument. If it fails, the bootstrap completes without it.
  *
  * @param words the program and its first arguments
  */
 record FirstScript(List<String> words, PostgresSettings settings, Optional<String> osUser) {
   private static final Logger LOG = LoggerFactory.getLogger(FirstScript.class);
 
-  /** No standby confirms a commit yet, and the script is there to write. */
+  /** The script must be able to write, although no standby can acknowledge commits yet. */
   private static final String OPTIONS =
       "-c synchronous_commit=local -c statement_timeout=0 -c default_transaction_read_only=off";
 
@@ -44,7 +43,9 @@ record FirstScript(List<String> words, PostgresSettings settings, Optional<Strin
     }
   }
 
-  /** By the socket, if the superuser has no password. */
+  /**
+   * The server's URL; with the Unix socket if that is configured or the superuser has no password.
+   */
   private String url() {
     var user = encoded(settings.superuser().username());
     var socket =

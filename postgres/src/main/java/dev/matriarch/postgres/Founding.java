@@ -30,19 +30,20 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
-/** How a new database cluster begins on this host: empty, or out of a backup. */
+/** Bootstraps a new database cluster on this host, with initdb or from a backup. */
 record Founding(PostgresHost host) {
   private static final String UNFINISHED = "unfinished";
   private static final String FAILED = "failed";
 
-  /** As many may lie beside the data directory: each can be as large as the whole backup. */
+  /** The limit on kept directories of failed attempts; each can be as large as the whole backup. */
   private static final int FAILED_MAX = 3;
 
   /**
-   * Makes a new database cluster, unless {@link #restore} has, and starts it as primary.
+   * Runs initdb, unless {@link #restore} has provided the data, and starts the first primary.
    *
-   * @param deadline end of the lease on the host's clock, milliseconds; asked at the last moment
-   * @param watching gets the guardian as soon as PostgreSQL is being started
+   * @param deadline the end of the lease in milliseconds on the host's clock; read just before the
+   *     start
+   * @param watching receives the guardian as soon as PostgreSQL is starting
    */
   Outcome initialise(DynamicSettings dynamic, LongSupplier deadline, Consumer<Guardian> watching) {
     return host.withTools(tools -> {
@@ -91,7 +92,7 @@ record Founding(PostgresHost host) {
     }
   }
 
-  /** The last step of making a cluster. */
+  /** Creates the replication and rewind roles, which completes the bootstrap. */
   Outcome firstRoles() {
     try (var connection =
         host.local().open(PgConnection.SHORT_JOB, host.settings().pgCtlTimeout())) {
@@ -108,9 +109,8 @@ record Founding(PostgresHost host) {
   }
 
   /**
-   * Fills the data directory by the operator's program, and recovers it up to the target. It is
-   * ready to be started as a primary then, on a timeline that nobody else has. What fails is moved
-   * aside.
+   * Runs the custom bootstrap method, and recovers its data up to the target. The data can then
+   * start as primary on a new timeline. The directory of a failed attempt is moved aside.
    */
   Outcome restore(DynamicSettings dynamic) {
     return host.withTools(tools ->
@@ -149,7 +149,7 @@ record Founding(PostgresHost host) {
     }
   }
 
-  /** What is known to go wrong is said before hours have gone into it. */
+  /** Finds predictable failures before a restore that may take hours. */
   private Optional<String> obstacle(Tools tools, FoundingMethod.Command method) throws IOException {
     var where = "bootstrap." + method.name();
     if (method.words().isEmpty()) {
@@ -215,7 +215,7 @@ record Founding(PostgresHost host) {
     if (conf.unsetTargets() instanceof PgConf.Result.NotWritten(var reason)) {
       return new Outcome.Failed(reason);
     }
-    IncarnationFile.remove(host.dataDir()); // of whom the backup was taken from
+    IncarnationFile.remove(host.dataDir()); // that ID belongs to the backup's source
     var recovered =
         new TargetRecovery(tools.binaries(), tools.user(), host.dataDir(), recovery).run();
     return recovered instanceof Outcome.Failed
@@ -245,7 +245,8 @@ record Founding(PostgresHost host) {
           case Recovery.LeftByCommand() -> LeftRecovery.in(host.dataDir());
           case Recovery.WithoutArchive() -> new TreeMap<String, String>();
         };
-    // PostgreSQL demands one; it then ends where the log ends that came along.
+    // PostgreSQL requires a restore_command. With this one, recovery ends with the WAL in the
+    // backup.
     parameters.putIfAbsent(PgConf.RESTORE_COMMAND, "false");
     parameters.putIfAbsent("recovery_target_timeline", "latest");
     return parameters;

@@ -17,10 +17,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
 /**
- * Where the guardian, the mark of a rebuild, the reserved timelines and the programs are, who sets
- * for whom commits wait, where the other members connect from, and which slot files are to change.
+ * The long-lived objects that all operations on the local PostgreSQL share.
  *
- * @param generation of the newest record that is known here
+ * @param mark marks the data directory as incomplete
+ * @param numbers reserves timeline IDs for a promotion
+ * @param synchrony writes {@code synchronous_standby_names}
+ * @param generation the data generation in the newest local cluster record
  * @param reloadRequested an operator has requested a reload that PostgreSQL has not received yet
  */
 public record HostResources(
@@ -34,7 +36,7 @@ public record HostResources(
     Latest<Optional<Generation>> generation,
     AtomicBoolean reloadRequested) {
   /**
-   * That of an agent.
+   * Creates the resources of an agent.
    *
    * @param source see {@link PostgresHost}
    */

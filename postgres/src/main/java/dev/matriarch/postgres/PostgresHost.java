@@ -41,15 +41,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The local PostgreSQL with its settings: each lifecycle operation as one blocking call. It decides
- * nothing.
+ * The local PostgreSQL, with one blocking method for each lifecycle operation. It makes no
+ * decisions.
  *
- * @param source of the settings in force, which change when the member's file is read again; it has
- *     PostgreSQL
- * @param resources where things are on this host
+ * @param source supplies the current settings, which change when the member's file is reloaded;
+ *     they must have a {@code postgresql} section
  */
 public record PostgresHost(Supplier<AgentSettings> source, HostResources resources) {
-  /** Work on the local disk may take as long as it likes; a disk that hangs is not helped so. */
+  /**
+   * Practically unlimited: local work may take long, and a timeout would not help with a hung disk.
+   */
   public static final Duration LOCAL_WORK = Duration.ofDays(7);
 
   private static final Logger LOG = LoggerFactory.getLogger(PostgresHost.class);
@@ -62,18 +63,18 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
     return source.get();
   }
 
-  /** Those of PostgreSQL. */
+  /** The {@code postgresql} section of the settings. */
   public PostgresSettings settings() {
     return agent().postgresql().orElseThrow();
   }
 
-  /** The server as superuser, with the settings in force. */
+  /** The superuser's connection parameters for the local server. */
   public PgConnection local() {
     return PgConnection.local(settings());
   }
 
   ServerFiles files() {
-    var agent = agent(); // once: it may be replaced meanwhile
+    var agent = agent(); // read once, because a reload may replace it
     return new ServerFiles(
         agent, agent.postgresql().orElseThrow(), resources.synchrony(), resources.members());
   }
@@ -86,7 +87,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
     return agent().cluster().dataDir();
   }
 
-  /** Takes away what an agent left that was killed. */
+  /** Cleans up after a previous agent that was killed. */
   public Outcome clearUp() {
     if (Files.exists(dataDir().resolve("PG_VERSION"))) {
       try {
@@ -96,7 +97,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
       }
     }
     if (resources.mark().isOf(RebuildMark.Work.FOUNDING)) {
-      stop(true); // what recovers a backup ends with its agent
+      stop(true); // the recovery of a custom bootstrap must not outlive its agent
     }
     return new LeftoverCleanup(agentDir(), resources.guardian().controlDir(), settings()).remove();
   }
@@ -138,9 +139,9 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
   }
 
   /**
-   * Starts in place what was the primary.
+   * Restarts the former primary on its timeline.
    *
-   * @param names for whom commits wait from the first one on
+   * @param names the synchronous standbys, which apply from the first commit
    */
   public Outcome startPrimary(
       DynamicSettings dynamic,
@@ -277,7 +278,12 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
     };
   }
 
-  /** See {@link dev.matriarch.actors.operation.FirstWalFile} for a timeline that just begins. */
+  /**
+   * Points the running standby to another upstream.
+   *
+   * @param begins the upstream is just starting a new timeline; see {@link
+   *     ServerFiles#WAL_INIT_ZERO}
+   */
   public Outcome follow(DynamicSettings dynamic, Upstream upstream, boolean begins) {
     return follow(dynamic, upstream, new UpstreamConnection(this).applicationName(dynamic), begins);
   }
@@ -298,9 +304,9 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
   }
 
   /**
-   * Changes the settings of the server that runs.
+   * Applies the settings to the running server.
    *
-   * @param limit for a standby
+   * @param limit restricts a standby's {@code restore_command}
    */
   public Outcome configure(DynamicSettings dynamic, RestoreLimit limit) {
     return withTools(
@@ -317,7 +323,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
         () -> PgConnection.localReplication(settings()));
   }
 
-  /** Writes the configuration of a server that follows nobody. */
+  /** Writes the configuration of a standby without any source of WAL. */
   public Outcome configureFenced(DynamicSettings dynamic) {
     return withTools(tools -> files().write(tools, dynamic, new PgConf.ServerRole.Fenced(), false));
   }
@@ -331,7 +337,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
     return starting(tools, dynamic, new PgConf.ServerRole.Fenced());
   }
 
-  /** Whether the log was written with larger limits than this standby was started with. */
+  /** Whether the primary has higher limits, such as {@code max_connections}, than this standby. */
   public boolean isTooSmall() {
     if (!(control() instanceof ControlData.Reading.Read(var control))) {
       return false;
@@ -352,7 +358,7 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
     }
   }
 
-  /** What the control file says; a started standby knows more. */
+  /** Reads the control file. A running standby may be ahead of it. */
   public ControlData.Reading control() {
     return switch (resources.tools().find()) {
       case PostgresInstallation.Search.Found(var tools) ->
@@ -371,12 +377,12 @@ public record PostgresHost(Supplier<AgentSettings> source, HostResources resourc
     }
   }
 
-  /** What the programs are needed for. */
+  /** Work that needs PostgreSQL's binaries. */
   public interface Work {
     Outcome with(Tools tools);
   }
 
-  /** Does {@code work}, or says what is missing. */
+  /** Runs {@code work}, or fails if the binaries or PostgreSQL's user are missing. */
   public Outcome withTools(Work work) {
     return with(resources.tools().find(), work);
   }

@@ -9,14 +9,14 @@ import java.time.ZoneId;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Data that are of no more use here. They are kept. */
+/** Moves an unusable data directory aside. It is never deleted. */
 public record Remains(Path dataDir) {
   private static final Logger LOG = LoggerFactory.getLogger(Remains.class);
 
   /**
-   * Makes room.
+   * Renames the data directory, unless it is empty.
    *
-   * @param reason part of the new name
+   * @param reason becomes part of the new name
    */
   public Outcome moveAside(String reason) {
     try {

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * A program of the operator for whose end the agent waits.
+ * An operator's script that the agent runs to completion.
  *
  * @param words the program and its arguments
  * @param osUser see {@link PgCommand}
@@ -23,7 +23,7 @@ public record Script(List<String> words, Map<String, String> environment, Option
     environment = Map.copyOf(environment);
   }
 
-  /** One of the configured ones, as PostgreSQL's user; it gets no arguments of the agent's. */
+  /** A configured script, which runs as PostgreSQL's user without additional arguments. */
   public static Optional<Script> of(
       AgentSettings agent,
       DynamicSettings dynamic,
@@ -36,9 +36,9 @@ public record Script(List<String> words, Map<String, String> environment, Option
   }
 
   /**
-   * Runs it, and ends it with all that it has started if it takes longer.
+   * Runs the script, and kills it with its descendants after {@code limit}.
    *
-   * @return what went wrong, to be said after its name; empty: it has exited with 0
+   * @return the failure, worded to follow the script's name; empty if it exited with 0
    */
   public Optional<String> problem(Duration limit) {
     return switch (new PgCommand(osUser, words, environment).run(limit)) {

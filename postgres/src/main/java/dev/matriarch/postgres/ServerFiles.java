@@ -49,7 +49,7 @@ public record ServerFiles(
     PostgresSettings settings,
     SyncSettingWriter synchrony,
     MemberAddresses members) {
-  /** Off while a standby makes the first file of a new timeline. */
+  /** Turned off while a standby creates the first WAL segment of a new timeline, to save time. */
   public static final String WAL_INIT_ZERO = "wal_init_zero";
 
   private static final Set<String> ON_COMMAND_LINE =
@@ -75,7 +75,7 @@ public record ServerFiles(
     return write(tools, dynamic, parameters(tools, dynamic, role), role, isNew);
   }
 
-  /** For a standby that runs, and goes to a primary whose timeline just begins. */
+  /** As {@code write}, for a running standby whose new upstream is just starting a timeline. */
   Outcome writeToBegin(Tools tools, DynamicSettings dynamic, PgConf.ServerRole role) {
     var parameters = parameters(tools, dynamic, role);
     if (!new PgConf(ConfPlace.of(settings), tools.binaries().version())
@@ -153,10 +153,10 @@ public record ServerFiles(
   }
 
   /**
-   * Lets log come from an archive again where one is configured: pg_rewind asks the server's own
-   * configuration for it, out of which a fence has taken it.
+   * Puts back the {@code restore_command} that a fence has removed, because pg_rewind reads it from
+   * the server's configuration.
    *
-   * @return whether there is one
+   * @return whether a command is configured
    */
   boolean openArchive(Tools tools, DynamicSettings dynamic) {
     var conf = new PgConf(ConfPlace.of(settings), tools.binaries().version());
@@ -177,8 +177,9 @@ public record ServerFiles(
   }
 
   /**
-   * Those that an operator's own configuration must not override. A standby gets its primary's
-   * higher limits only here: the file keeps the configured ones, so a restart shows as pending.
+   * The parameters that the operator's own configuration must not override. A standby gets its
+   * primary's higher limits only here: the file keeps the configured ones, so a restart shows as
+   * pending.
    */
   SortedMap<String, String> onCommandLine(
       Tools tools, DynamicSettings dynamic, PgConf.ServerRole role) {
@@ -215,7 +216,8 @@ public record ServerFiles(
         var asked = asked(tools, conf);
         if (!parameters.containsKey(PgConf.RESTORE_COMMAND) && asked.mayBeOperators()) {
           var command = asked.operators();
-          // Under a limit even an empty answer is written: it may stand for "could not ask".
+          // An empty result may mean that the lookup failed. Under a limit it is written anyway, to
+          // override any unrestricted command.
           if (!command.isEmpty() || !limit.equals(RestoreLimit.NONE)) {
             parameters.put(PgConf.RESTORE_COMMAND, command);
           }
@@ -250,7 +252,7 @@ public record ServerFiles(
     if (!(ControlData.read(tools.binaries(), tools.user(), settings.dataDir())
         instanceof ControlData.Reading.Read(var control))) {
       if (!limit.equals(RestoreLimit.NONE)) {
-        configured.put(PgConf.RESTORE_COMMAND, ""); // nobody knows what it may have
+        configured.put(PgConf.RESTORE_COMMAND, ""); // the limit cannot be computed
       }
       return configured;
     }
@@ -274,20 +276,23 @@ public record ServerFiles(
             .toList();
   }
 
-  /** Says what PostgreSQL's programs make of the settings, before they are in force. */
+  /** Checks the settings against PostgreSQL's binaries before they apply, and logs any problems. */
   void tryOut(Tools tools, DynamicSettings dynamic) {
     SyncVersions.problem(tools.binaries().version(), dynamic).ifPresent(LOG::warn);
     var _ = accepted(tools, dynamic);
   }
 
-  /** Those of the configuration; what the agent adds for the role is not in question. */
+  /** The configured parameters that PostgreSQL accepts; those added for the role need no check. */
   private SortedMap<String, String> accepted(Tools tools, DynamicSettings dynamic) {
     var traits = tools.binaries().version().traits();
     var configured = EffectiveParameters.of(dynamic, settings, agent.scope(), traits);
     return tools.accepted().of(tools.binaries(), configured);
   }
 
-  /** What is configured is the whole file, but for {@code bootstrap.pg_hba}, as with Patroni. */
+  /**
+   * As in Patroni, {@code postgresql.pg_hba} replaces the file and {@code bootstrap.pg_hba} extends
+   * it.
+   */
   private PgConf.Result writeHba(Tools tools, PgConf conf, DynamicSettings dynamic, boolean isNew) {
     var configured = configuredHba(dynamic);
     if (isNew

@@ -75,7 +75,10 @@ public record StartCheck(PostgresHost host) {
         .map(it -> it.in("pg_hba.conf"));
   }
 
-  /** Learns which parameters PostgreSQL refuses, and whether it is fit for the settings. */
+  /**
+   * Logs the parameters that PostgreSQL rejects, and the settings that its version does not
+   * support.
+   */
   public void tryParameters(DynamicSettings dynamic) {
     if (host.resources().tools().find() instanceof PostgresInstallation.Search.Found(var tools)) {
       host.files().tryOut(tools, dynamic);

@@ -10,7 +10,7 @@ import java.util.Optional;
 /**
  * A member to stream, rewind or clone from.
  *
- * @param limit of what may come from the archive besides
+ * @param limit restricts what the standby may restore from the archive
  * @param streams false for a standby that replays only the archive
  * @param source present if this is not a member, but the source of a standby cluster
  */

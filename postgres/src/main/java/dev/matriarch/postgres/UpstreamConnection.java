@@ -31,7 +31,9 @@ public record UpstreamConnection(PostgresHost host) {
             () -> Optional.of(SlotNames.of(host.agent().name())).filter(_ -> dynamic.useSlots()));
   }
 
-  /** For a stream that confirms nothing that counts. */
+  /**
+   * Connects under the plain member name, for a stream that is not meant to acknowledge commits.
+   */
   public Conninfo plainConninfo(Upstream upstream) {
     return conninfo(upstream, host.agent().name().value());
   }
@@ -51,7 +53,10 @@ public record UpstreamConnection(PostgresHost host) {
     return upstream.source().map(it -> conninfo.toPrimaryAmong(it.hosts())).orElse(conninfo);
   }
 
-  /** In synchronous mode what is confirmed counts for these data, not for this node. */
+  /**
+   * In synchronous mode the name includes the data directory's ID, so that acknowledgments count
+   * for this copy of the data and not for a later one on the same node.
+   */
   String applicationName(DynamicSettings dynamic) {
     var number =
         host.incarnationFile().read() instanceof IncarnationFile.Reading.Found(var found)

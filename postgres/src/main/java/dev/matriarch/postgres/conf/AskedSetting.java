@@ -10,18 +10,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** What PostgreSQL makes of the configuration files; empty as well if they cannot be read. */
+/**
+ * Reads a parameter from the configuration files with {@code postgres -C}. The value is also empty
+ * if the files cannot be read.
+ */
 public record AskedSetting(PgBinaries binaries, OsUser user, PgConf conf, String name) {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  /** What a server that starts with these files has, whichever of them says so. */
+  /** The value that a server would get from all configuration files. */
   public String inForce() {
     return ask(List.of());
   }
 
   /**
-   * What the operator's own configuration says, whatever is managed. To ask takes some time, so
-   * look first whether it {@linkplain #mayBeOperators may} say anything.
+   * The value in the operator's own configuration, without the managed settings. The lookup is
+   * slow, so check {@link #mayBeOperators} first.
    */
   public String operators() {
     return ask(List.of("-c", "config_file=" + conf.own()));

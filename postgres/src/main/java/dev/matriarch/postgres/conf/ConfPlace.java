@@ -22,11 +22,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Where the server's configuration files are. Outside of the data directory, as on Debian, they are
- * found all the same by programs that know only that directory: a file there includes them. Copies
- * beside it go with the data to the next host, which may have no such files yet.
+ * The location of the server's configuration files. If they are outside the data directory, as on
+ * Debian, a stub {@code postgresql.conf} in the data directory includes them, for programs that
+ * know only that directory. Copies are kept there too, so that a clone brings them to a new host.
  *
- * @param directory of the files; the data directory, if they are not elsewhere
+ * @param directory contains the files; by default the data directory
  * @param custom the operator's own file, in place of {@code postgresql.base.conf}
  */
 public record ConfPlace(Path dataDir, Path directory, Optional<Path> custom) {
@@ -42,7 +42,7 @@ public record ConfPlace(Path dataDir, Path directory, Optional<Path> custom) {
       # The configuration is in the directory that it names.
       """;
 
-  /** Debian starts a cluster by itself, unless this file says that somebody else does. */
+  /** Debian starts a cluster at boot, unless this file says {@code manual}. */
   private static final String START = "start.conf";
 
   private static final Path DEBIAN = Path.of("/etc/postgresql");
@@ -144,7 +144,7 @@ public record ConfPlace(Path dataDir, Path directory, Optional<Path> custom) {
     return !directory.equals(dataDir);
   }
 
-  /** The generated one. */
+  /** The generated {@code postgresql.conf}. */
   public Path main() {
     return file(MAIN);
   }
@@ -169,12 +169,12 @@ public record ConfPlace(Path dataDir, Path directory, Optional<Path> custom) {
     return directory.resolve(name);
   }
 
-  /** The line by which the generated file has the operator's own settings. */
+  /** The directive that includes the operator's own settings in the generated file. */
   String include() {
     return "include %s\n\n".formatted(ParameterText.quote(custom.map(Path::toString).orElse(BASE)));
   }
 
-  /** What a server has to be told that finds its files elsewhere. */
+  /** The path parameters that are needed if the files are outside the data directory. */
   Map<String, String> settings() {
     return isOutside()
         ? Map.of(
@@ -185,8 +185,8 @@ public record ConfPlace(Path dataDir, Path directory, Optional<Path> custom) {
   }
 
   /**
-   * Has programs find the configuration of data that are there already. Nothing of theirs is
-   * changed: they may turn out to be another cluster's.
+   * Adds the stub to an existing data directory that lacks one. No existing file is changed,
+   * because the data may turn out to be another cluster's.
    */
   public void find() throws IOException {
     if (isOutside() && Files.exists(main()) && Files.notExists(dataDir.resolve(MAIN))) {
@@ -200,7 +200,10 @@ public record ConfPlace(Path dataDir, Path directory, Optional<Path> custom) {
             dataDir.resolve(MAIN), pointer().getBytes(StandardCharsets.UTF_8), dataDir);
   }
 
-  /** Has each file in its place that is only in another one: made by initdb, or copied. */
+  /**
+   * Puts missing files into the configuration directory, from those that initdb or a clone has left
+   * in the data directory.
+   */
   void settle() throws IOException {
     if (isOutside()) {
       create();
@@ -217,7 +220,7 @@ public record ConfPlace(Path dataDir, Path directory, Optional<Path> custom) {
     }
   }
 
-  /** For whoever copies the data directory. */
+  /** Copies the files into the data directory, so that clones and backups include them. */
   void keepCopies() throws IOException {
     if (isOutside()) {
       for (var name : List.of(BASE, HBA, IDENT)) {
@@ -230,7 +233,10 @@ public record ConfPlace(Path dataDir, Path directory, Optional<Path> custom) {
     }
   }
 
-  /** What says something else than the file in force is put aside. */
+  /**
+   * Restores one missing file. A duplicate in the data directory is deleted if it is equal, and
+   * otherwise renamed.
+   */
   private void restore(String name, Stream<String> candidates) throws IOException {
     var own = file(name);
     var found = candidates.map(dataDir::resolve).filter(Files::exists).findFirst();
@@ -238,7 +244,7 @@ public record ConfPlace(Path dataDir, Path directory, Optional<Path> custom) {
       var _ = OwnedFile.replace(own, Files.readAllBytes(found.get()), dataDir);
     }
     var inData = dataDir.resolve(name);
-    // A server that runs may have been started with those that it finds there.
+    // A running server may be using the files in the data directory.
     var isFree = name.equals(MAIN) || PidFile.read(dataDir).isEmpty();
     if (isOutside() && isFree && Files.exists(inData)) {
       if (Files.mismatch(inData, own) < 0) {

@@ -12,12 +12,11 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Where and how to connect by libpq. It holds no password: that is in the password file, so that
- * neither configuration files nor process lists show it.
+ * A libpq connection string. The password is in the password file, so that neither configuration
+ * files nor process lists show it.
  *
- * @param applicationName what the other side knows this connection by
  * @param passfile see {@link dev.matriarch.postgres.file.PgPass}
- * @param options further keywords of libpq, {@code sslmode}
+ * @param options further libpq keywords, such as {@code sslmode}
  */
 public record Conninfo(
     Endpoint host,
@@ -26,9 +25,9 @@ public record Conninfo(
     Path passfile,
     SortedMap<String, String> options) {
   /**
-   * For programs that copy. A source whose host is gone is given up after ten seconds, since a copy
-   * that is broken off begins anew. The server waits longer: its client may be writing to a slow
-   * disk, and takes nothing meanwhile.
+   * TCP timeouts for pg_basebackup and pg_rewind. An aborted copy starts over, so the client allows
+   * a silent host ten seconds. The server waits longer, because its client may stop reading while
+   * it writes to a slow disk.
    */
   public static final SortedMap<String, String> PATIENT =
       new TreeMap<>(
@@ -45,11 +44,10 @@ public record Conninfo(
               "-c tcp_keepalives_idle=4 -c tcp_keepalives_interval=2 -c tcp_user_timeout=60000"));
 
   /**
-   * For a stream: both kernels end a connection over which nothing has come through for five
-   * seconds, or has been answered where nothing was to be sent. What is lost is sent again ever
-   * more rarely, so that a connection that a cut has left is of no use long after healing, and its
-   * sender holds the slot by which the standby would connect again (PostgreSQL documentation,
-   * "tcp_user_timeout"; RFC 5482).
+   * TCP timeouts for streaming: both sides close a connection whose data or keepalives go
+   * unacknowledged for five seconds. TCP retransmits with exponential backoff, so a connection
+   * would otherwise stall long after a partition has healed, while its WAL sender holds the slot
+   * that the standby needs to reconnect (PostgreSQL documentation, "tcp_user_timeout"; RFC 5482).
    */
   public static final SortedMap<String, String> STREAM =
       new TreeMap<>(
@@ -76,7 +74,7 @@ public record Conninfo(
     }
   }
 
-  /** As a role of the configuration connects. */
+  /** The connection string for a configured role, with its TLS options. */
   public static Conninfo of(
       Endpoint host,
       Credentials role,

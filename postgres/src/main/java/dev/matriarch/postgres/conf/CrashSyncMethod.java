@@ -5,10 +5,9 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * How a server that crashed gets its files to the disk before it recovers. By default it opens and
- * flushes every one of them, which takes seconds on a busy disk, and clients wait; asking the
- * kernel to flush the file system does the same (PostgreSQL documentation, "Error Handling", {@code
- * recovery_init_sync_method}). Older kernels do not report an error of that flush.
+ * Chooses {@code recovery_init_sync_method}. By default a crashed server opens and flushes every
+ * file before recovery, which takes seconds on a busy disk. {@code syncfs} is faster (PostgreSQL
+ * documentation, "Error Handling"), but Linux reports its errors only since 5.8.
  */
 public final class CrashSyncMethod {
   private static final String PARAMETER = "recovery_init_sync_method";

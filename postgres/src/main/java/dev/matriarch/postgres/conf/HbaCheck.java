@@ -25,7 +25,7 @@ public final class HbaCheck {
 
   private HbaCheck() {}
 
-  /** In the file on disk, whether it is in force or not; empty if the server does not answer. */
+  /** Has the server check the file on disk, loaded or not; empty if the server does not respond. */
   public static Optional<List<Invalid>> byServer(PgConnection server) {
     try (var connection = server.open(PgConnection.SHORT_JOB, QUERY_TIMEOUT)) {
       return Optional.of(
@@ -35,7 +35,10 @@ public final class HbaCheck {
     }
   }
 
-  /** In configured lines, without a server. The options of a method are not checked. */
+  /**
+   * Checks the syntax of configured lines without a server. The options of a method are not
+   * checked.
+   */
   public static List<Invalid> bySyntax(List<String> configured) {
     var invalid = new ArrayList<Invalid>();
     var lines = String.join("\n", configured).lines().toList();

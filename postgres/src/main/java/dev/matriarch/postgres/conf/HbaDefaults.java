@@ -8,9 +8,9 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The {@code pg_hba.conf} of a new cluster: what initdb writes, which lets everybody in from this
- * host, and who may come from others. Where nothing is configured that is the agents' roles, always
- * with a password. Applications on other hosts are let in by the operator.
+ * The {@code pg_hba.conf} of a new cluster: initdb's lines for local connections, plus lines for
+ * other hosts. By default those admit only the agents' roles, with a password. The operator adds
+ * lines for applications.
  */
 public final class HbaDefaults {
   private static final String METHOD = "scram-sha-256";
@@ -39,17 +39,17 @@ public final class HbaDefaults {
     var lines = new ArrayList<String>();
     for (var address : addresses) {
       lines.add("host replication %s %s %s".formatted(replicates, address, METHOD));
-      // By the first of them a standby keeps logical slots ready.
+      // The replication role needs a database connection to synchronize logical slots.
       lines.add("host postgres %s,%s %s %s".formatted(replicates, rewinds, address, METHOD));
     }
     return List.copyOf(lines);
   }
 
   /**
-   * The first line that fits a connection counts. {@code lines} come first, so that a {@code trust}
-   * or {@code peer} in them holds, although initdb was told to ask everybody for a password.
+   * Puts {@code lines} before those of initdb. The first match wins, so a configured {@code trust}
+   * or {@code peer} overrides initdb's password authentication.
    *
-   * @param written by initdb
+   * @param written the file as initdb wrote it
    */
   public static String extend(String written, List<String> lines) {
     var text =
@@ -69,8 +69,8 @@ public final class HbaDefaults {
   }
 
   /**
-   * PostgreSQL lets a name in only if the client's address resolves back to that very name, which
-   * short names and those of containers do not: then the password has to do.
+   * A host name matches only if the client's address resolves back to it, which fails for short
+   * names and containers. Such members are admitted from any address, by password.
    */
   private static String address(String host) {
     if (host.contains(":")) {

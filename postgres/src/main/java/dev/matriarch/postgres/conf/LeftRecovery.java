@@ -10,7 +10,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
-/** The recovery that a program has prepared which restored a backup, as pgBackRest does. */
+/** Reads the recovery parameters that a restore tool such as pgBackRest has written. */
 public final class LeftRecovery {
   private static final Pattern SETTING =
       Pattern.compile(
@@ -19,7 +19,7 @@ public final class LeftRecovery {
 
   private LeftRecovery() {}
 
-  /** Its parameters, which are to be read before the agent's own configuration is written. */
+  /** Must be called before the agent writes its own configuration. */
   public static SortedMap<String, String> in(Path dataDir) throws IOException {
     var settings = new TreeMap<String, String>();
     for (var file : List.of("postgresql.conf", "postgresql.auto.conf")) {

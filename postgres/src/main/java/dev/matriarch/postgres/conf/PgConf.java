@@ -51,7 +51,7 @@ public record PgConf(ConfPlace place, PgVersion version) {
   private static final Pattern GENERATED =
       Pattern.compile("\\A# Do not edit(: Matriarch| this file manually!)");
 
-  /** All that a recovery.conf had: whoever prepared the directory wrote it for one recovery. */
+  /** The former recovery.conf parameters. A restore tool writes them for a single recovery only. */
   private static final Pattern RECOVERY_IN_AUTO_CONF =
       Pattern.compile(
           "(?im)^(?=[ \\t]*(archive_cleanup_command|primary_conninfo|primary_slot_name"
@@ -65,11 +65,15 @@ public record PgConf(ConfPlace place, PgVersion version) {
   private static final List<String> NO_SOURCE =
       List.of("primary_conninfo = ''", "restore_command = ''");
 
-  /** Whoever decides these writes them, and they change while the rest stays. */
-  private static final Set<String> OF_ITS_PLACE =
+  /**
+   * These depend on the server's role and are written separately, so a settings change keeps them.
+   */
+  private static final Set<String> ROLE_PARAMETERS =
       Set.of("primary_conninfo", "primary_slot_name", "synchronous_standby_names", "wal_init_zero");
 
-  /** Some change a part of the file: what another writes in between would be undone. */
+  /**
+   * Serializes writers: a read-modify-write of the file would otherwise undo a concurrent change.
+   */
   private static final ReentrantLock WRITING = new ReentrantLock();
 
   /** With all files in the data directory. */
@@ -88,23 +92,24 @@ public record PgConf(ConfPlace place, PgVersion version) {
     /**
      * A standby.
      *
-     * @param upstream whom it streams from; empty: nobody, only what an archive has
-     * @param slot the upstream's replication slot for it
-     * @param limit of what an archive may bring; the parameters that are written keep to it
+     * @param upstream the server to stream from; empty to use only the archive
+     * @param slot its replication slot on the upstream
+     * @param limit restricts what it restores from the archive; the caller applies it to the
+     *     parameters
      */
     record StandbyOf(Optional<Conninfo> upstream, Optional<String> slot, RestoreLimit limit)
         implements ServerRole {}
 
-    /** A standby that gets no log from anywhere, neither by streaming nor from an archive. */
+    /** A standby that gets no WAL, neither by streaming nor from an archive. */
     record Fenced() implements ServerRole {}
   }
 
-  /** How writing ended. */
+  /** The result of writing the files. */
   public sealed interface Result {
     /**
-     * The files are as they should be.
+     * The files are up to date.
      *
-     * @param changed whether one of them was not; then the server has to reload or restart
+     * @param changed whether any was modified, so that the server must reload or restart
      */
     record Written(boolean changed) implements Result {}
 
@@ -115,8 +120,7 @@ public record PgConf(ConfPlace place, PgVersion version) {
    * Writes {@code postgresql.conf} and the signal file, and takes recovery settings out of {@code
    * postgresql.auto.conf}, which would override them.
    *
-   * @param parameters the managed settings; those of recovery that follow from the role are not
-   *     taken from here
+   * @param parameters the managed settings; {@code role} overrides their recovery parameters
    */
   public Result write(SortedMap<String, String> parameters, ServerRole role) {
     WRITING.lock();
@@ -126,8 +130,8 @@ public record PgConf(ConfPlace place, PgVersion version) {
               HEADER + place.include() + ParameterText.of(settings(parameters, role)));
       place.settle();
       keepBase();
-      // A standby's signal is there before its settings, a primary's goes after: nothing in between
-      // could start as a primary that should not.
+      // standby.signal is created first and removed last, so that a crash in between cannot leave a
+      // directory that wrongly starts as primary.
       var standby = !(role instanceof ServerRole.Primary);
       var changed = standby && OwnedFile.replace(standbySignal(), new byte[0], place.dataDir());
       changed |= OwnedFile.replace(place.file(MAIN), utf8(text), place.dataDir());
@@ -146,10 +150,9 @@ public record PgConf(ConfPlace place, PgVersion version) {
   }
 
   /**
-   * Writes the settings of a server that runs anew, and leaves what follows from its place in the
-   * cluster: where its log comes from, and for whom commits wait. A fenced standby stays fenced: it
-   * gets no {@code restore_command} either. The file of a server that was adopted while it ran
-   * stays until its next start.
+   * Rewrites the settings of a running server, but keeps its upstream and its synchronous standbys.
+   * A fenced standby stays fenced: it gets no {@code restore_command} either. The file of a server
+   * that was adopted while running is left alone until its next start.
    */
   public Result configure(SortedMap<String, String> parameters) {
     WRITING.lock();
@@ -162,12 +165,12 @@ public record PgConf(ConfPlace place, PgVersion version) {
       var isFenced = isStandby() && old.lines().toList().containsAll(NO_SOURCE);
       var settings =
           settings(parameters, isFenced ? new ServerRole.Fenced() : new ServerRole.Primary());
-      settings.keySet().removeAll(OF_ITS_PLACE);
+      settings.keySet().removeAll(ROLE_PARAMETERS);
       var text =
           new String(utf8(HEADER + place.include() + ParameterText.of(settings)), ISO_8859_1);
       for (var line : old.split("(?<=\n)", -1)) {
         var name = line.substring(0, Math.max(0, line.indexOf(" = ")));
-        text = OF_ITS_PLACE.contains(name) ? withLine(text, name, line) : text;
+        text = ROLE_PARAMETERS.contains(name) ? withLine(text, name, line) : text;
       }
       text = SynchronizedSlots.follow(text);
       // The reload must not bring in a source that ALTER SYSTEM has set since the fence.
@@ -179,7 +182,8 @@ public record PgConf(ConfPlace place, PgVersion version) {
         keepBase();
         changed = true;
       }
-      // A fence reorders the lines, and takes a new file for a sign that it may have been undone.
+      // Ignore the order of lines, which a fence changes: it treats a rewritten file as a sign that
+      // it may have been lifted.
       if (!text.lines().sorted().toList().equals(old.lines().sorted().toList())) {
         changed |= OwnedFile.replace(main, text.getBytes(ISO_8859_1), place.dataDir());
       }
@@ -201,7 +205,9 @@ public record PgConf(ConfPlace place, PgVersion version) {
     return Files.exists(base) ? base : place.file(MAIN);
   }
 
-  /** Whether the operator's own configuration sets it. What cannot be read may say anything. */
+  /**
+   * Whether the operator's own configuration sets the parameter; true if that file is unreadable.
+   */
   public boolean isOperators(String name) {
     return sets(own(), name);
   }
@@ -224,9 +230,8 @@ public record PgConf(ConfPlace place, PgVersion version) {
 
   /**
    * Replaces one managed setting in {@code postgresql.conf}, and takes it out of {@code
-   * postgresql.auto.conf}. Who writes the whole file afterwards has to say the same. A file that
-   * was not written here, as that of a server which was adopted while it ran, keeps all else that
-   * it says.
+   * postgresql.auto.conf}. A later write of the whole file must include the same value. A file that
+   * the agent did not write, as on an adopted server, keeps its other settings.
    */
   public Result set(String name, String value) {
     return replace(name, ParameterText.of(new TreeMap<>(Map.of(name, value))), true);
@@ -238,8 +243,8 @@ public record PgConf(ConfPlace place, PgVersion version) {
   }
 
   /**
-   * Leaves room for a recovery target on the command line: beside one PostgreSQL refuses even the
-   * empty others that the file has for all servers that lead or follow.
+   * Removes the empty recovery targets that the generated file normally has. PostgreSQL would
+   * reject them together with a target on the command line.
    */
   public Result unsetTargets() {
     return RECOVERY_TARGETS.stream()
@@ -276,7 +281,7 @@ public record PgConf(ConfPlace place, PgVersion version) {
     }
   }
 
-  /** What Patroni writes has the same form below a header of its own. */
+  /** Converts a file that the agent did not write. Patroni's differs only in its header. */
   private String takenOver(String text) throws IOException {
     keepBase();
     if (!isGenerated(text)) {
@@ -286,12 +291,15 @@ public record PgConf(ConfPlace place, PgVersion version) {
     return HEADER + settings + (settings.endsWith("\n") ? "" : "\n");
   }
 
-  /** Also by what it includes: as the base it would include itself. */
+  /**
+   * A file that mentions the base file also counts as generated: as the base, it would include
+   * itself.
+   */
   private static boolean isGenerated(String text) {
     return GENERATED.matcher(text).find() || text.contains(BASE);
   }
 
-  /** In the order in which the whole file would be written. */
+  /** Inserts or replaces a line, keeping the alphabetical order of a full write. */
   private static String withLine(String text, String name, String line) {
     var result = new StringBuilder();
     var body = false;
@@ -311,16 +319,17 @@ public record PgConf(ConfPlace place, PgVersion version) {
   }
 
   /**
-   * Makes the server a standby and changes only where its log comes from: nothing comes from an
-   * archive any more, and every other setting stays as it is.
+   * Makes the server a standby, and changes only its WAL sources: it sets the upstream and disables
+   * the archive.
    *
-   * @param conninfo whom it streams from, in the text form of libpq; empty: nobody, it is fenced
+   * @param conninfo the upstream's libpq connection string; an empty string fences the standby
    */
   public Result redirect(String conninfo) {
     WRITING.lock();
     try {
       var changed = OwnedFile.replace(standbySignal(), new byte[0], place.dataDir());
-      // First, so that a half of it is at worst what the file below said anyway.
+      // This comes first, so that an interruption leaves at worst the old source in
+      // postgresql.conf.
       changed |= cleanAutoConf(RECOVERY_IN_AUTO_CONF);
       var main = place.file(MAIN);
       keepBase();

@@ -4,18 +4,19 @@ import dev.matriarch.protocol.model.Lsn;
 import java.util.Locale;
 import java.util.SortedMap;
 
-/** {@code restore_command} of a standby that may not have all that the archive has. */
+/** Restricts a standby's {@code restore_command} to WAL that is in the leader's history. */
 public final class RestoreCommand {
   private RestoreCommand() {}
 
   /**
-   * Begins with a look at the name of the file: 24 hexadecimal digits for WAL, the first eight of
-   * them its timeline. What may not come is answered like what is not there, by status 1
-   * (PostgreSQL documentation, "restore_command").
+   * Prefixes the command with a check of the segment name, whose first eight hexadecimal digits are
+   * the timeline. A forbidden segment is reported as missing, by exit status 1 (PostgreSQL
+   * documentation, "restore_command").
    *
-   * @param command empty: there is none, and there will be none
-   * @param ends by timeline, where the WAL ends that may come; a file may not go beyond
-   * @param segmentBytes the size of a file
+   * @param command an empty command stays empty
+   * @param ends the last allowed position of each timeline; a segment that extends beyond it is
+   *     forbidden
+   * @param segmentBytes the WAL segment size
    */
   public static String limited(String command, SortedMap<Integer, Lsn> ends, long segmentBytes) {
     if (command.isBlank()) {
@@ -32,7 +33,9 @@ public final class RestoreCommand {
     return text.append(" esac; ").append(command).toString();
   }
 
-  /** Of the file that has the byte at {@code lsn} (PostgreSQL documentation, "WAL Internals"). */
+  /**
+   * The name of the segment that contains {@code lsn} (PostgreSQL documentation, "WAL Internals").
+   */
   private static String fileName(int timeline, Lsn lsn, long segmentBytes) {
     return String.format(
         Locale.ROOT,

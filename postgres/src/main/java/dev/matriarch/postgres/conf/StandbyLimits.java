@@ -4,13 +4,16 @@ import dev.matriarch.postgres.process.ControlData;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** What a standby must have at least as much of as the primary whose log it replays. */
+/**
+ * The parameters, such as {@code max_connections}, that must not be lower on a hot standby than on
+ * its primary.
+ */
 public final class StandbyLimits {
   private StandbyLimits() {}
 
   /**
-   * Settings with which a hot standby can start: where the primary that wrote the control file had
-   * a larger limit, that one.
+   * Raises each such parameter to the primary's value in the control file, so that the standby can
+   * start.
    */
   public static SortedMap<String, String> raised(
       SortedMap<String, String> parameters, ControlData control) {

@@ -10,17 +10,17 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection that is opened once and kept. A login that takes longer than somebody waits goes on,
- * for whoever asks next: a busy host may need a second for one, and would never get through with
- * any if each began anew. For one thread at a time.
+ * A connection that is opened in the background and then kept. If a caller times out, the login
+ * continues for the next caller: on a busy host it can take a second, and would never finish if
+ * each caller started over. Not thread-safe.
  */
 public final class KeptConnection implements AutoCloseable {
-  /** How it is opened. */
+  /** Opens the connection. */
   public interface Login {
     Connection open() throws SQLException;
   }
 
-  /** The login goes on. */
+  /** The wait has timed out, but the login continues. */
   public static final class StillOpening extends SQLException {
     private StillOpening() {
       super("the connection attempt timed out");
@@ -74,7 +74,7 @@ public final class KeptConnection implements AutoCloseable {
     return await(System.nanoTime());
   }
 
-  /** Gives it to the caller, who closes it; empty if it is not open. */
+  /** Transfers the connection to the caller, which must close it; empty if it is not open. */
   public Optional<Connection> release() {
     var connection =
         opened
@@ -86,7 +86,7 @@ public final class KeptConnection implements AutoCloseable {
     return connection;
   }
 
-  /** Also one that is opened only later. */
+  /** Closes the connection, even if its login finishes only later. */
   @Override
   public void close() {
     opened.ifPresent(it -> {

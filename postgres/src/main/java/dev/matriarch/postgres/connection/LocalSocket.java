@@ -14,17 +14,17 @@ import org.postgresql.Driver;
 import org.postgresql.PGProperty;
 
 /**
- * The way to a local server by its Unix socket, where many let the superuser in without a password.
+ * Connects to a local server through its Unix socket, where the superuser often needs no password.
  */
 final class LocalSocket {
   private LocalSocket() {}
 
   /**
-   * Opens a connection to the server that runs on {@code dataDir}; empty if it has no socket that
-   * can be seen from here, or does not let the agent in by it.
+   * Connects to the server in {@code dataDir}; empty if it has no visible socket or refuses the
+   * login there.
    *
-   * @param properties of the driver, as for TCP
-   * @throws SQLException if it fails for another reason, from which TCP would suffer as well
+   * @param properties the driver's properties, as for TCP
+   * @throws SQLException for any other failure, which would affect TCP too
    */
   static Optional<Connection> open(Path dataDir, String database, Properties properties)
       throws SQLException {
@@ -59,7 +59,7 @@ final class LocalSocket {
             file.port().map(port -> dataDir.resolve(directory).resolve(".s.PGSQL." + port)));
   }
 
-  /** By the rules for the socket, for want of a password, or before anybody has answered. */
+  /** Whether authentication failed, a password was missing, or the socket did not connect. */
   private static boolean isTurnedAway(SQLException failure) {
     var state = Optional.ofNullable(failure.getSQLState()).orElse("");
     return state.startsWith("28")

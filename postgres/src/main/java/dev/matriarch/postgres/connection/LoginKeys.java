@@ -17,15 +17,14 @@ import javax.crypto.spec.PBEKeySpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Remembers the keys that a login with SCRAM-SHA-256 makes of a password (RFC 5802, {@code
- * SaltedPassword}).
+ * Caches the keys that SCRAM-SHA-256 derives from passwords (RFC 5802, {@code SaltedPassword}).
  *
- * <p>They are made slow on purpose, against those who guess. An agent knows its passwords, and logs
- * in to the same few roles again and again: 4096 rounds take its small virtual machine some 10 ms
- * of a processor each time, also in the middle of a fail-over. What is remembered is worth no more
- * than the passwords that are in memory as well.
+ * <p>The derivation is deliberately slow: 4096 iterations cost about 10 ms of CPU on a small
+ * virtual machine, and the agent logs in to the same few roles repeatedly, also during a failover.
+ * The cached keys are no more sensitive than the passwords, which are in memory too.
  *
- * <p>The JDBC driver asks the Java platform for the algorithm; so this is a provider of it.
+ * <p>The JDBC driver gets the algorithm from the Java platform, so the cache is a security
+ * provider.
  */
 final class LoginKeys extends Provider {
   private static final long serialVersionUID = 1;
@@ -45,12 +44,14 @@ final class LoginKeys extends Provider {
         });
   }
 
-  /** From now on, for all of this process. A platform that does not take it works without. */
+  /**
+   * Installs the provider for the whole JVM. If the platform ignores it, logins are only slower.
+   */
   static void install() {
     var _ = Security.insertProviderAt(new LoginKeys(), 1);
   }
 
-  /** How many keys were made, and not remembered. */
+  /** The number of cache misses. */
   static long made() {
     synchronized (Factory.KEYS) {
       return Factory.made;
@@ -119,7 +120,7 @@ final class LoginKeys extends Provider {
       }
     }
 
-    /** The platform's own. */
+    /** The platform's own implementation, without a cache. */
     private static SecretKeyFactory slow() throws InvalidKeySpecException {
       for (var provider : Security.getProviders()) {
         if (!provider.getName().equals(NAME) && provider.getService(FACTORY, ALGORITHM) != null) {

@@ -29,11 +29,11 @@ import org.postgresql.PGProperty;
 import org.postgresql.jdbc.SslMode;
 
 /**
- * Where and as whom connections are opened. Each has time-outs for connecting and for every answer,
- * so that a PostgreSQL or a network that hangs never holds a thread for ever.
+ * The address and role for opening connections. Every connection has connect and read timeouts, so
+ * that a hung server or network never blocks a thread forever.
  *
- * @param otherwise where the same server is to be had if its {@code pg_hba.conf} refuses this role
- *     at {@code server}
+ * @param otherwise another address of the same server, tried if {@code pg_hba.conf} refuses this
+ *     role at {@code server}
  * @param socketOf the data directory of a local server whose Unix socket is tried first
  * @param database not used by physical replication connections
  * @param own the data directory, if this is the agent's own server and the role its superuser
@@ -45,14 +45,17 @@ public record PgConnection(
     String database,
     Credentials credentials,
     Optional<Path> own) {
-  /** The names by which monitoring tells the agent's own connections from others (Patroni's). */
+  /**
+   * The application names are Patroni's, so that existing monitoring recognizes the agent's
+   * sessions.
+   */
   public static final String HEARTBEAT = "Patroni heartbeat";
 
   public static final String SHORT_JOB = "Patroni";
 
   public static final Duration STATEMENT_TIMEOUT = Duration.ofSeconds(2);
 
-  /** For operations whose length nobody knows: checkpoints, grants behind a lock. */
+  /** For statements of unknown duration, such as checkpoints and grants that wait for a lock. */
   public static final Duration LONG_STATEMENT_TIMEOUT = Duration.ofHours(1);
 
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
@@ -71,13 +74,16 @@ public record PgConnection(
           "sslkey", PGProperty.SSL_KEY,
           "sslrootcert", PGProperty.SSL_ROOT_CERT);
 
-  /** Which way was the last that worked: each refusal is a line in the server's log. */
-  private static final Map<PgConnection, Way> WAYS = new ConcurrentHashMap<>();
+  /**
+   * The address and TLS mode that worked last. It is tried first, because the server logs each
+   * refusal.
+   */
+  private static final Map<PgConnection, Route> ROUTES = new ConcurrentHashMap<>();
 
   /** Those that were last refused over TCP and admitted by the socket, with the refusals. */
   private static final Map<PgConnection, List<SQLException>> BY_SOCKET = new ConcurrentHashMap<>();
 
-  private record Way(Endpoint server, SslMode encryption) {}
+  private record Route(Endpoint server, SslMode encryption) {}
 
   static {
     LoginKeys.install();
@@ -95,10 +101,9 @@ public record PgConnection(
   }
 
   /**
-   * The local PostgreSQL as superuser: at a loopback address if it listens on one, where {@code
-   * pg_hba.conf} lets the host's own programs in; else, or if it does not, at the first on which it
-   * listens. With {@code use_unix_socket} or without a password its socket comes before all, and
-   * otherwise last.
+   * The local PostgreSQL as superuser. A loopback address is preferred, because {@code pg_hba.conf}
+   * usually admits it; the first listen address is the fallback. The Unix socket is tried first
+   * with {@code use_unix_socket} or without a password, and otherwise last.
    */
   public static PgConnection local(PostgresSettings settings) {
     var addresses =
@@ -153,24 +158,23 @@ public record PgConnection(
   }
 
   /**
-   * Opens a connection, in autocommit mode, that finds only what is in {@code pg_catalog}.
+   * Opens a connection in autocommit mode, with {@code search_path} set to {@code pg_catalog}.
    *
-   * @param statementTimeout the server ends a statement after it; the client stops waiting a second
-   *     later
+   * @param statementTimeout the server's limit; the client stops waiting a second later
    * @throws SQLException if it cannot be opened; {@link dev.matriarch.postgres.sql.StatusQuery}
-   *     tells the reasons apart
+   *     classifies the reasons
    */
   public Connection open(String applicationName, Duration statementTimeout) throws SQLException {
     var properties = properties(applicationName, statementTimeout.plus(NETWORK_GRACE));
     var major = own.flatMap(PgVersion::majorOf);
     var settings = sessionSettings(major);
     settings.put("statement_timeout", Long.toString(statementTimeout.toMillis()));
-    // Only the superuser may set it, as which the heartbeat connects.
+    // Only a superuser may set this, and the monitoring connection always is one.
     if (applicationName.equals(HEARTBEAT)) {
       settings.put("pg_stat_statements.track", "none");
     }
     PGProperty.OPTIONS.set(properties, SessionSettings.options(settings));
-    // What is asked twice is asked a hundred times: the server plans it once.
+    // Prepared statements are mostly polled, so have the server plan them only once.
     PGProperty.PREPARE_THRESHOLD.set(properties, 1);
     var connection = connect(properties);
     if (major.isEmpty()) {
@@ -248,8 +252,8 @@ public record PgConnection(
   }
 
   /**
-   * Closes a connection a while later. To end a session takes the server up to 10 ms of a
-   * processor, for which clients would wait while it is becoming the primary.
+   * Closes a connection after a delay. Ending a session costs the server up to 10 ms of CPU, which
+   * would delay a promotion.
    */
   public static void closeLater(Connection connection) {
     Thread.ofVirtual()
@@ -278,7 +282,7 @@ public record PgConnection(
         Optional.ofNullable(credentials.tls().get(word))
             .ifPresent(it -> property.set(properties, it)));
     PGProperty.GSS_ENC_MODE.set(properties, "disable");
-    // The servers are the configuration's own, and LoginKeys has the work done once.
+    // No limit is needed: only configured servers are contacted, and LoginKeys caches the result.
     PGProperty.SCRAM_MAX_ITERATIONS.set(properties, 0);
     return properties;
   }
@@ -293,13 +297,13 @@ public record PgConnection(
     }
     BY_SOCKET.remove(this);
     var refusals = new ArrayList<SQLException>();
-    for (var way : ways()) {
+    for (var route : routes()) {
       try {
-        var connection = connect(way, properties);
-        WAYS.put(this, way);
+        var connection = connect(route, properties);
+        ROUTES.put(this, route);
         return connection;
       } catch (SQLException e) {
-        var _ = WAYS.remove(this);
+        var _ = ROUTES.remove(this);
         if (refusals.isEmpty() && WRONG_PASSWORD.equals(e.getSQLState())) {
           // The data may be older or newer than the password, and the socket may need none.
           refusals.add(e);
@@ -322,20 +326,20 @@ public record PgConnection(
   }
 
   /**
-   * Encryption on the way to oneself only costs time, unless it is demanded. The driver could try
-   * both as well, but does so after a time-out, too, which then takes twice as long.
+   * The addresses and TLS modes to try, in order. On loopback, TLS is used only if the server
+   * requires it. The driver's own fallback also runs after a timeout, which would double the wait.
    */
-  private Set<Way> ways() {
-    var ways = new LinkedHashSet<Way>();
-    Optional.ofNullable(WAYS.get(this)).ifPresent(ways::add);
+  private Set<Route> routes() {
+    var routes = new LinkedHashSet<Route>();
+    Optional.ofNullable(ROUTES.get(this)).ifPresent(routes::add);
     if (isLoopback(server.host())) {
-      ways.add(new Way(server, SslMode.DISABLE));
-      ways.add(new Way(server, SslMode.REQUIRE));
+      routes.add(new Route(server, SslMode.DISABLE));
+      routes.add(new Route(server, SslMode.REQUIRE));
     } else {
-      ways.add(new Way(server, encryption()));
+      routes.add(new Route(server, encryption()));
     }
-    otherwise.ifPresent(it -> ways.add(new Way(it, encryption())));
-    return ways;
+    otherwise.ifPresent(it -> routes.add(new Route(it, encryption())));
+    return routes;
   }
 
   private SslMode encryption() {
@@ -345,14 +349,14 @@ public record PgConnection(
         .orElse(SslMode.PREFER);
   }
 
-  private Connection connect(Way way, Properties properties) throws SQLException {
-    PGProperty.SSL_MODE.set(properties, way.encryption.value);
-    var name = way.server.host();
+  private Connection connect(Route route, Properties properties) throws SQLException {
+    PGProperty.SSL_MODE.set(properties, route.encryption.value);
+    var name = route.server.host();
     var host = name.contains(":") ? "[" + name + "]" : name;
     var url =
         "jdbc:postgresql://%s:%d/%s"
             .formatted(
-                host, way.server.port(), URLEncoder.encode(database, StandardCharsets.UTF_8));
+                host, route.server.port(), URLEncoder.encode(database, StandardCharsets.UTF_8));
     var connection = new Driver().connect(url, properties);
     if (connection == null) {
       throw new SQLException("the JDBC driver does not accept the URL " + url);
@@ -360,7 +364,7 @@ public record PgConnection(
     return connection;
   }
 
-  /** An address at which somebody is heard who listens on {@code listened}. */
+  /** The address to connect to for an entry of {@code listen_addresses}. */
   private static String reachable(String listened) {
     return switch (listened.strip()) {
       case "", "*", "0.0.0.0" -> "127.0.0.1";
@@ -381,7 +385,7 @@ public record PgConnection(
     }
   }
 
-  /** The driver counts in whole seconds, and takes 0 for "for ever". */
+  /** The driver uses whole seconds, and treats 0 as no timeout. */
   private static int seconds(Duration duration) {
     return Math.toIntExact(Math.max(1, duration.plusMillis(999).toSeconds()));
   }

@@ -7,9 +7,9 @@ import java.util.TimeZone;
 /**
  * The host's time zone under a name that every PostgreSQL knows.
  *
- * <p>The JDBC driver asks for a session in the Java platform's time zone, by its name, and a server
- * that lacks it lets nobody in: {@code US/Eastern} is one that only some hosts have. Sessions here
- * need no time zone. Logs do, so all but the name stays as it is.
+ * <p>The JDBC driver sends the name of the JVM's time zone at login, and a server that does not
+ * know it rejects the connection; {@code US/Eastern}, for example, is missing on some hosts. The
+ * agent's sessions need no time zone. Its logs do, so only the name is changed.
  */
 final class ServerTimeZone extends TimeZone {
   private static final long serialVersionUID = 1;
@@ -21,7 +21,7 @@ final class ServerTimeZone extends TimeZone {
     setID("GMT");
   }
 
-  /** From now on, for all of this process. */
+  /** Replaces the JVM's default time zone. */
   static void install() {
     var zone = TimeZone.getDefault();
     if (!(zone instanceof ServerTimeZone)) {

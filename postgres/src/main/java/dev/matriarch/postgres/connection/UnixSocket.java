@@ -20,8 +20,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * A connection to a Unix socket as the JDBC driver needs one: Java has channels for them only, and
- * those know no time-outs. For one thread at a time; any other may close it.
+ * Adapts a Unix domain socket to the {@link Socket} that the JDBC driver needs. Java offers only a
+ * channel, without timeouts. One thread may use it at a time; any thread may close it.
  */
 final class UnixSocket extends Socket {
   private final SocketChannel channel;
@@ -36,10 +36,10 @@ final class UnixSocket extends Socket {
   }
 
   /**
-   * Connects at once.
+   * Connects without blocking.
    *
-   * @throws SocketException if nobody listens, this user may not connect, or more wait already than
-   *     the server has room for
+   * @throws SocketException if no server is listening, permission is denied, or the listen backlog
+   *     is full
    */
   static UnixSocket connect(Path path) throws IOException {
     var channel = SocketChannel.open(StandardProtocolFamily.UNIX);
@@ -76,11 +76,11 @@ final class UnixSocket extends Socket {
   private void await(int operation, long nanos) throws IOException {
     try {
       key.interestOps(operation);
-      var millis = Duration.ofNanos(nanos).plusNanos(999_999).toMillis(); // not a moment less
+      var millis = Duration.ofNanos(nanos).plusNanos(999_999).toMillis(); // rounded up
       var ready = nanos > 0 ? selector.select(millis) : 0;
       selector.selectedKeys().clear();
       if (Thread.currentThread().isInterrupted()) {
-        close(); // as any other socket of a virtual thread
+        close(); // like any other socket on a virtual thread
         throw new SocketException("Closed by interrupt");
       }
       if (ready == 0 && nanos != Long.MAX_VALUE) {

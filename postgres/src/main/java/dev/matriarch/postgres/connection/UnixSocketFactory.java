@@ -6,7 +6,9 @@ import java.net.Socket;
 import java.nio.file.Path;
 import javax.net.SocketFactory;
 
-/** Has the JDBC driver, which makes one by its name, connect by the socket of a local server. */
+/**
+ * Makes the JDBC driver connect through a Unix socket. The driver instantiates this class by name.
+ */
 public final class UnixSocketFactory extends SocketFactory {
   private final Path socket;
 

@@ -50,14 +50,15 @@ public record BaseBackup(
           .collect(Collectors.toUnmodifiableSet());
 
   /**
-   * Where the copy comes from.
+   * The server to copy.
    *
-   * @param slot a physical slot there that keeps the log of the copy's time; empty: a temporary one
+   * @param slot a physical slot there that retains WAL during the copy; empty to use a temporary
+   *     one
    */
   public record Source(
       Endpoint server, Credentials replication, String applicationName, Optional<String> slot) {}
 
-  /** Copies. If it fails or is ended early, what was copied so far is removed. */
+  /** Runs pg_basebackup. If it fails or is canceled, the partial copy is removed. */
   public Outcome from(Source source, SourceWatch watch) {
     var given =
         new ProgramOptions(
@@ -96,7 +97,7 @@ public record BaseBackup(
         outcome = watch.during(copy);
       }
       if (outcome instanceof Outcome.Done) {
-        // The source's number: the copy is another incarnation.
+        // The copy must not inherit the ID of the source's data directory.
         IncarnationFile.remove(dataDir);
         succeeded = true;
       }

@@ -6,13 +6,13 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * How far pg_basebackup or pg_rewind is, by what they print with {@code --progress}. PostgreSQL's
- * messages are English: programs run with {@code LC_ALL=C}.
+ * The progress of pg_basebackup or pg_rewind, parsed from their {@code --progress} output. The
+ * messages are English, because programs run with {@code LC_ALL=C}.
  *
- * @param state the newest of it, for the log
- * @param changing pg_rewind is changing the directory: it has said so right before the first file
- * @param received only the local disk is waited for any more
- * @param whole the program has ended, and all that it had to say was heard
+ * @param state the latest message, for the log
+ * @param changing pg_rewind has printed the message that precedes its first change
+ * @param received all data has arrived, and only the local fsync remains
+ * @param whole the program has exited, and all its output was read
  */
 record CopyProgress(String state, boolean changing, boolean received, boolean whole) {
   static final CopyProgress NONE = new CopyProgress("in progress", false, false, false);
@@ -21,7 +21,7 @@ record CopyProgress(String state, boolean changing, boolean received, boolean wh
   private static final Pattern MESSAGE = Pattern.compile("pg_\\w+: (\\w+: )?(.*)");
   private static final Duration WORTH_SAYING = Duration.ofSeconds(5);
 
-  /** Of a line that only counts, as programs print one each second. */
+  /** Parses a progress line, which the programs print once a second. */
   static Optional<Rebuilding.Amount> amount(String line) {
     var figure = FIGURE.matcher(line);
     return figure.matches()
@@ -57,9 +57,9 @@ record CopyProgress(String state, boolean changing, boolean received, boolean wh
   }
 
   /**
-   * For the log.
+   * The progress as text for the log.
    *
-   * @param unchanged since when there was nothing new
+   * @param unchanged the time since the last output
    */
   String text(Duration unchanged) {
     return unchanged.compareTo(WORTH_SAYING) < 0

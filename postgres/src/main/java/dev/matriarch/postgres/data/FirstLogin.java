@@ -14,17 +14,19 @@ import java.util.List;
 import org.postgresql.util.PasswordUtil;
 
 /**
- * Gives the superuser of restored data the configured name and password, in single-user mode: what
- * they were in the backup nobody needs to know.
+ * Creates or updates the configured superuser in restored data, in single-user mode, so that the
+ * backup's credentials are not needed.
  *
  * @param agentDir the agent's own directory, for the file with the statement
  */
 public record FirstLogin(
     PgBinaries binaries, OsUser user, Path dataDir, Path agentDir, Credentials superuser) {
-  /** A server that was stopped in order has nothing to recover. */
+  /** Ample, because the server was stopped cleanly and needs no recovery. */
   private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
-  /** The statement writes, whatever the defaults are, and has a verifier, which no log may get. */
+  /**
+   * The statement must be able to write, and contains a password verifier that must not be logged.
+   */
   private static final List<String> SETTINGS =
       List.of(
           "default_transaction_read_only=off",

@@ -12,10 +12,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 
 /**
- * Has a program of the operator fill the empty data directory of a new cluster. What it leaves when
- * it fails stays where it is.
+ * Runs the custom bootstrap command, which fills the empty data directory of a new cluster. After a
+ * failure its files are left in place.
  *
- * @param scope the cluster's name
+ * @param scope the cluster name
  */
 public record FoundingProgram(
     FoundingMethod.Command method, OsUser user, String scope, Path dataDir) {

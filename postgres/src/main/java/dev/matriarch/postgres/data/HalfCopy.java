@@ -9,16 +9,16 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * What a copy that was broken off leaves in tablespaces. pg_basebackup does not take that away, and
- * copies into no place that is not empty: without this no copy would succeed any more.
+ * Removes what an aborted base backup has left in tablespace directories. pg_basebackup neither
+ * removes those files nor accepts a nonempty directory, so every later attempt would fail.
  *
- * <p>There is a note on disk from the moment on in which pg_basebackup has found all places empty,
- * until a copy is whole. What is in them meanwhile comes from copies.
+ * <p>A marker file exists from the moment when pg_basebackup has found all directories empty until
+ * a copy is complete. Meanwhile their content is known to come from a base backup.
  *
  * @param agentDir the agent's own directory
  */
 public record HalfCopy(Path agentDir) {
-  /** Said once all places were found empty, and before anything is received. */
+  /** Printed after all directories were found empty, and before any data is received. */
   private static final String BEGINS = "starting background WAL receiver";
 
   private static final Pattern TAKEN =
@@ -31,7 +31,7 @@ public record HalfCopy(Path agentDir) {
     return agentDir.resolve("half-copy");
   }
 
-  /** Hears what pg_basebackup says, and passes it on. */
+  /** Wraps a listener, and writes the marker when pg_basebackup begins to copy. */
   PgCommand.Listener noting(PgCommand.Listener next) {
     return new PgCommand.Listener() {
       @Override
@@ -53,20 +53,20 @@ public record HalfCopy(Path agentDir) {
     try {
       Files.writeString(note(), "");
     } catch (IOException e) {
-      // Then an operator has to empty them if this copy is broken off; the copy itself can go on.
+      // The copy can continue. If it is aborted, an operator has to empty the tablespaces.
     }
   }
 
-  /** The data are whole, however they were made. */
+  /** Removes the marker once the data is complete, by whichever method. */
   public void over() throws IOException {
     Files.deleteIfExists(note());
   }
 
   /**
-   * Empties the place that kept pg_basebackup from beginning, if a copy has filled it.
+   * Empties the directory that pg_basebackup has rejected, if an earlier attempt filled it.
    *
-   * @param failure what pg_basebackup said
-   * @return that place
+   * @param failure the error output of pg_basebackup
+   * @return the directory that was emptied
    */
   Optional<Path> clear(String failure) throws IOException {
     var taken = TAKEN.matcher(failure);

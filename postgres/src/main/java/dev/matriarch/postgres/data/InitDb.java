@@ -17,12 +17,12 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Makes a new database cluster in an empty or absent directory: always with data checksums, always
- * with a password for the superuser, unless its authentication is configured otherwise or it has
- * the name of the agent's user, who comes in by the Unix socket.
+ * Runs initdb in an empty or absent directory, always with data checksums. The superuser needs a
+ * password, unless other authentication is configured or it has the name of the agent's user, for
+ * peer authentication.
  *
  * @param agentDir the agent's own directory, for the file with the password
- * @param options of initdb as {@code bootstrap.initdb} has them, {@code "encoding=UTF8"} or a flag
+ * @param options from {@code bootstrap.initdb}, such as {@code "encoding=UTF8"} or a flag
  */
 public record InitDb(
     Path binDir,

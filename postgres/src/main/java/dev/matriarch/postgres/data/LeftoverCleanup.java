@@ -15,17 +15,20 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What an agent leaves that is killed in the middle of its work: files with passwords, the programs
- * that needed them, and files that are not whole. The next agent takes it away before it does
- * anything to PostgreSQL.
+ * Cleans up after an agent that was killed during an operation: temporary password files, the
+ * programs that use them, and partially written files. It runs before the new agent touches
+ * PostgreSQL.
  *
  * @param agentDir the agent's own directory
- * @param controlDir the one in it that is the agent's alone
+ * @param controlDir its private subdirectory
  */
 public record LeftoverCleanup(Path agentDir, Path controlDir, PostgresSettings settings) {
   private static final Duration END_TIMEOUT = Duration.ofSeconds(5);
 
-  /** Says what was removed. What the guardian is writing is not touched: it goes on. */
+  /**
+   * Cleans up, and reports what was removed. The guardian keeps running, so its files are left
+   * alone.
+   */
   public Outcome remove() {
     try {
       var left = new ArrayList<>(files(agentDir, SecretFile.NAMES));
@@ -49,8 +52,8 @@ public record LeftoverCleanup(Path agentDir, Path controlDir, PostgresSettings s
   }
 
   /**
-   * A program goes on when its agent is killed. Nobody waits for it any more, and it would write
-   * into the next copy, or remove it when it fails: that has the same name.
+   * Kills programs that have outlived their agent. One could write into the next copy, which has
+   * the same path, or delete it when it fails.
    */
   private static void endPrograms(List<Path> secrets) {
     var names = secrets.stream().map(it -> it.getFileName().toString()).toList();

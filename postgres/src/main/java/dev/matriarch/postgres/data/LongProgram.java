@@ -7,22 +7,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a program that may take hours, and tells every minute that it does, and what it has said
- * last: nobody else can tell that from one that hangs.
+ * Runs a program that may take hours, and logs its last output every minute, so that operators can
+ * tell whether it hangs.
  *
  * @param name for the log
- * @param verbose whether each of its lines is for the log
+ * @param verbose whether every line of output is logged
  */
 record LongProgram(String name, boolean verbose) {
   private static final Logger LOG = LoggerFactory.getLogger(LongProgram.class);
-  private static final Duration TELL_EVERY = Duration.ofMinutes(1);
+  private static final Duration LOG_EVERY = Duration.ofMinutes(1);
 
-  /** What is heard of it, on threads of their own. */
-  private static final class Words implements PgCommand.Listener {
+  /** Receives the program's output, on the reader threads. */
+  private static final class Output implements PgCommand.Listener {
     private final LongProgram program;
     private volatile Optional<String> last = Optional.empty();
 
-    Words(LongProgram program) {
+    Output(LongProgram program) {
       this.program = program;
     }
 
@@ -42,29 +42,29 @@ record LongProgram(String name, boolean verbose) {
   }
 
   PgCommand.Result run(PgCommand command) {
-    var words = new Words(this);
+    var output = new Output(this);
     var began = System.nanoTime();
-    var teller =
+    var reporter =
         Thread.ofVirtual()
             .name("tell of " + name)
             .start(() -> {
               try {
                 while (true) {
-                  Thread.sleep(TELL_EVERY);
+                  Thread.sleep(LOG_EVERY);
                   LOG.info(
                       "{} has been running for {} min{}",
                       name,
                       Duration.ofNanos(System.nanoTime() - began).toMinutes(),
-                      words.last.map(it -> "; last output: " + it).orElse(""));
+                      output.last.map(it -> "; last output: " + it).orElse(""));
                 }
               } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
               }
             });
     try {
-      return command.run(SourceWatch.UNTIL_ENDED, words);
+      return command.run(SourceWatch.UNTIL_ENDED, output);
     } finally {
-      teller.interrupt();
+      reporter.interrupt();
     }
   }
 }

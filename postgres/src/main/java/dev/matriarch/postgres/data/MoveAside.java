@@ -23,9 +23,8 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Gives a data directory that cannot be used any more another name, so that a new one can be made
- * in its place. Nothing is deleted. The directories that it links to, for the log and tablespaces,
- * get other names as well, and empty ones take their places.
+ * Renames an unusable data directory, so that a new one can be created in its place. Nothing is
+ * deleted. Linked WAL and tablespace directories are renamed too, and replaced by empty ones.
  *
  * <p>PostgreSQL must not be running in it.
  *

@@ -35,10 +35,10 @@ record ProgramOptions(List<Option> options) {
   }
 
   /**
-   * What is wrong with the first bad option: none of the forbidden ones is allowed, nor an
-   * abbreviation of one, which the programs would accept.
+   * Describes the first invalid or forbidden option. Abbreviations are forbidden too, because the
+   * programs accept them.
    *
-   * @param where the place in the configuration, for the message
+   * @param where the configuration key, for the message
    */
   Optional<String> problem(String where, Set<String> forbidden) {
     for (var option : options) {

@@ -21,16 +21,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the local standby the primary on the timeline that the cluster record says.
+ * Promotes the local standby to the timeline that the cluster record names.
  *
- * @param numbers of the local data directory
- * @param slots through which standbys will stream from it; they connect as soon as they know of it
+ * @param numbers reserves the timeline IDs that are skipped
+ * @param slots created first, because standbys connect as soon as they learn of the new leader
  */
 public record Promote(TimelineNumbers numbers, SortedSet<String> slots) {
   private static final Logger LOG = LoggerFactory.getLogger(Promote.class);
   private static final Duration POLL_EVERY = Duration.ofMillis(5);
-  private static final Duration CALL_EVERY = Duration.ofMillis(25);
-  private static final Duration TELL_EVERY = Duration.ofSeconds(10);
+  private static final Duration WAKE_EVERY = Duration.ofMillis(25);
+  private static final Duration LOG_EVERY = Duration.ofSeconds(10);
 
   /** Short queries have ended by then, and so has the replay of most promotions. */
   private static final Duration CONFLICT_GRACE = Duration.ofMillis(200);
@@ -62,15 +62,15 @@ public record Promote(TimelineNumbers numbers, SortedSet<String> slots) {
       "SELECT CASE WHEN pg_is_in_recovery() THEN coalesce(pg_last_wal_replay_lsn(), '0/0') END";
 
   /**
-   * How it ended.
+   * The result of a promotion.
    *
-   * <p>After {@link Pending} PostgreSQL may still promote: it must be stopped before anybody else
-   * is elected, and so it must after {@link WrongTimeline}.
+   * <p>After {@link Pending} PostgreSQL may still become a primary, and after {@link WrongTimeline}
+   * it is one. In both cases it must be stopped before another member is elected.
    */
   public sealed interface Result {
     record Promoted(int timeline, Duration took) implements Result {}
 
-    /** Nothing happened, and nothing will. */
+    /** The promotion was not triggered. */
     record NotPromoted(String why) implements Result {}
 
     record Pending(String why) implements Result {}
@@ -79,13 +79,13 @@ public record Promote(TimelineNumbers numbers, SortedSet<String> slots) {
   }
 
   /**
-   * Promotes, and returns once it can be written, or it is sure that it will not.
+   * Promotes, and waits until the server accepts writes or the attempt has failed.
    *
    * @param connection to the local PostgreSQL as superuser; it stays open through the promotion
-   * @param newest the timeline that it is on
-   * @param wanted the timeline to go to
-   * @param standstill all that was received is replayed first, however long that takes; the
-   *     promotion is given up when replay has not moved for so long
+   * @param newest the current timeline
+   * @param wanted the new timeline
+   * @param standstill how long replay may stall. All received WAL is replayed first, without a time
+   *     limit as long as it advances
    */
   public Result run(Connection connection, int newest, int wanted, Duration standstill) {
     var startedAt = System.nanoTime();
@@ -94,8 +94,8 @@ public record Promote(TimelineNumbers numbers, SortedSet<String> slots) {
     }
     var asked = false;
     try {
-      // The others come as soon as they know of it, and who finds no slot comes back a good while
-      // later. One that could not be made is missed afterwards, and then said.
+      // Create the slots first: a standby that finds none retries only much later. A failure is
+      // ignored here, because slot maintenance notices and reports a missing slot.
       var _ = MemberSlots.createOnStandby(connection, slots);
       asked = true;
       var obstacle = signal(connection);
@@ -114,13 +114,13 @@ public record Promote(TimelineNumbers numbers, SortedSet<String> slots) {
     }
   }
 
-  /** Waits for the end of recovery; returns why it does not come. */
+  /** Waits for the end of recovery; returns the failure if replay stalls. */
   private Optional<String> awaitEnd(Connection connection, Duration standstill)
       throws SQLException, InterruptedException {
     var replay = new Standstill<Lsn>(standstill);
-    var calledAt = System.nanoTime();
-    var toldAt = calledAt;
-    var graceEnd = calledAt + CONFLICT_GRACE.toNanos();
+    var wokenAt = System.nanoTime();
+    var loggedAt = wokenAt;
+    var graceEnd = wokenAt + CONFLICT_GRACE.toNanos();
     var terminated = new HashSet<String>();
     for (var at = replayed(connection); at.isPresent(); at = replayed(connection)) {
       var now = System.nanoTime();
@@ -129,16 +129,16 @@ public record Promote(TimelineNumbers numbers, SortedSet<String> slots) {
         return Optional.of(
             "WAL replay has been stalled at %s for %s".formatted(at.get(), standstill));
       }
-      if (now - calledAt > CALL_EVERY.toNanos()) {
+      if (now - wokenAt > WAKE_EVERY.toNanos()) {
         if (now - graceEnd > 0) {
           endConflicts(connection, terminated);
         }
-        callAgain();
-        calledAt = now;
+        wakeStartup();
+        wokenAt = now;
       }
-      if (now - toldAt > TELL_EVERY.toNanos()) {
+      if (now - loggedAt > LOG_EVERY.toNanos()) {
         LOG.info("promotion is waiting for the replay of received WAL, now at {}", at.get());
-        toldAt = now;
+        loggedAt = now;
       }
       Thread.sleep(POLL_EVERY);
     }
@@ -162,11 +162,10 @@ public record Promote(TimelineNumbers numbers, SortedSet<String> slots) {
   }
 
   /**
-   * The order ends the pause that a server without an upstream makes. But one that takes it in
-   * while it looks for its upstream begins such a pause all the same, of up to {@code
-   * wal_retrieve_retry_interval}, and promotes itself afterwards.
+   * Wakes the startup process again. If the promotion request arrives while it tries to reach its
+   * upstream, it first sleeps for up to {@code wal_retrieve_retry_interval}.
    */
-  private void callAgain() {
+  private void wakeStartup() {
     RunningPostmaster.find(numbers.dataDir())
         .ifPresent(it -> {
           ServerProcesses.wakeReplay(it.process());
@@ -184,7 +183,8 @@ public record Promote(TimelineNumbers numbers, SortedSet<String> slots) {
     try {
       numbers.keep();
     } catch (IOException e) {
-      // The list names its promotion: whoever reads it later sees that it took place.
+      // Harmless: the list names the target timeline, so a later cleanup sees that the promotion
+      // happened.
     }
     return new Result.Promoted(wanted, took);
   }
@@ -218,12 +218,12 @@ public record Promote(TimelineNumbers numbers, SortedSet<String> slots) {
         .map("role \"%s\" is not a superuser"::formatted);
   }
 
-  /** How far it is; empty: it is not in recovery any more. */
+  /** The replay position; empty once recovery has ended. */
   private static Optional<Lsn> replayed(Connection connection) throws SQLException {
     return Sql.value(connection, REPLAYED).map(Lsn::parse);
   }
 
-  /** Orders the promotion; returns why that was not possible. */
+  /** Calls {@code pg_promote()}; returns the failure, if any. */
   private static Optional<String> signal(Connection connection) throws SQLException {
     var signalled = Sql.value(connection, PROMOTE);
     return signalled.isEmpty()

@@ -23,13 +23,13 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 
 /**
- * Has a program of the operator fill an empty data directory. What it leaves is taken for a copy of
- * the leader's cluster at some earlier time.
+ * Runs a custom replica creation method, which fills the empty data directory. Its result is
+ * treated as an earlier copy of the leader's data.
  *
- * @param scope the cluster's name
- * @param mark set before the program begins; it stays until the caller has seen PostgreSQL
+ * @param scope the cluster name
+ * @param mark set before the script starts; it stays until the caller has seen PostgreSQL
  *     consistent
- * @param generation of the cluster; a backup of another one is of no use
+ * @param generation the cluster's data generation; a backup of another one is rejected
  */
 public record ReplicaScript(
     ReplicaMethod.Script method,
@@ -39,7 +39,7 @@ public record ReplicaScript(
     RebuildMark mark,
     Optional<Generation> generation) {
 
-  /** Runs it. If it fails or is ended early, what it has written is removed. */
+  /** Runs the script. If it fails or is canceled, its files are removed. */
   public Outcome from(Endpoint leader, SourceWatch watch) {
     return run(
         Optional.of(leader),

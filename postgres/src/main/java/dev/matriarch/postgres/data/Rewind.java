@@ -27,15 +27,15 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Takes back what the local data directory has beyond the leader's log, by pg_rewind. PostgreSQL is
- * stopped. A crashed primary is recovered by pg_rewind itself; a standby that did not stop in order
- * has to be started and stopped first.
+ * Runs pg_rewind to undo local changes that are not in the leader's history. PostgreSQL must be
+ * stopped. pg_rewind recovers a crashed primary itself; a crashed standby must first be started and
+ * stopped cleanly.
  *
  * @param agentDir the agent's own directory, for the file with the password
- * @param mark set before anything changes; after {@link Result.Done} and {@link Result.Broken} it
- *     stays, until the caller has seen PostgreSQL consistent or made the directory anew
+ * @param mark set before anything changes. After {@link Result.Done} and {@link Result.Broken} it
+ *     stays until the caller has seen PostgreSQL consistent or has replaced the directory
  * @param configFile {@code postgresql.conf} if it is not in the data directory
- * @param restoreCommand one is configured: log that is missing here is fetched from the archive
+ * @param restoreCommand whether missing WAL can be fetched from the archive
  */
 public record Rewind(
     Path binDir,
@@ -45,7 +45,7 @@ public record Rewind(
     RebuildMark mark,
     Optional<Path> configFile,
     boolean restoreCommand) {
-  /** A checkpoint may take long; that the source is gone is noticed otherwise. */
+  /** A checkpoint may take long; {@link SourceWatch} detects a lost source. */
   private static final Duration CHECKPOINT_TIMEOUT = Duration.ofDays(1);
 
   private static final String INSUFFICIENT_PRIVILEGE = "42501";
@@ -53,7 +53,7 @@ public record Rewind(
   private static final Pattern FIRST_LOG =
       Pattern.compile("START WAL LOCATION: \\S+ \\(file ([0-9A-F]{24})\\)");
 
-  /** How it ended. */
+  /** The result of a rewind. */
   public sealed interface Result {
     /** The directory can follow as it is. */
     record NotRequired() implements Result {}
@@ -66,22 +66,22 @@ public record Rewind(
     /** The source has refused the login; nothing was changed. */
     record Refused(String why) implements Result {}
 
-    /** It will not work next time either; nothing was changed. Clone anew. */
+    /** A permanent failure; nothing was changed. The member must be cloned. */
     record Cannot(String why) implements Result {}
 
-    /** It stopped half-way: the directory holds no usable data. Clone anew. */
+    /** The rewind has left the data unusable. The member must be cloned. */
     record Broken(String why) implements Result {}
   }
 
   /**
-   * The leader, as the role that may rewind.
+   * The server to rewind against, with the rewind role.
    *
-   * @param timeline on which it must be
-   * @param mayBeStandby as in a standby cluster; PostgreSQL 13 cannot rewind against one
+   * @param timeline the timeline that it must be on
+   * @param mayBeStandby as in a standby cluster; PostgreSQL 13 cannot rewind against a standby
    */
   public record Source(Endpoint server, Credentials role, int timeline, boolean mayBeStandby) {}
 
-  /** Rewinds; what is ended early has changed nothing, or has broken the directory. */
+  /** Runs the rewind. If it is canceled, the directory is either unchanged or unusable. */
   public Result from(Source source, SourceWatch watch) {
     if (mark.isSet()) {
       return new Result.Broken("%s is incomplete: %s".formatted(dataDir, mark.describe()));
@@ -97,13 +97,13 @@ public record Rewind(
     try (var passFile = SecretFile.passFile(agentDir, source.server(), source.role(), osUser)) {
       mark.set(RebuildMark.Work.REWIND, dataDir);
       var incarnation = IncarnationFile.contentOf(dataDir);
-      // It starts a server if the last one has crashed.
+      // pg_rewind starts a single-user server if crash recovery is needed.
       var environment = RunningPostmaster.ignoringStaleFile(dataDir);
       var command = new PgCommand(osUser, argv(source, passFile.path()), environment);
       var ended = watch.during(() -> command.run(SourceWatch.UNTIL_ENDED, watch));
       var result = usable(judge(ended, watch));
       if (result instanceof Result.Done) {
-        // pg_rewind has put the source's in its place, or removed it.
+        // pg_rewind has replaced the data directory's ID with the source's, or removed it.
         IncarnationFile.restore(dataDir, incarnation);
       }
       switch (result) {
@@ -148,7 +148,10 @@ public record Rewind(
     }
   }
 
-  /** Before PostgreSQL 15 only a superuser may; then the source's own checkpoint is waited for. */
+  /**
+   * Before PostgreSQL 15 only a superuser may run CHECKPOINT. Other roles have to wait for the
+   * source's own.
+   */
   private static void checkpointIfAllowed(Connection connection) throws SQLException {
     try {
       Sql.execute(connection, "CHECKPOINT");
@@ -202,9 +205,10 @@ public record Rewind(
   }
 
   /**
-   * pg_rewind deletes what the source has removed, and keeps log only back to the record of the
-   * last common checkpoint. Replay begins where that checkpoint began, which may be some files
-   * earlier: the server would wait for them for ever.
+   * Checks that the first WAL segment for recovery exists. pg_rewind deletes segments that the
+   * source has removed, and keeps WAL only back to the last common checkpoint record. Replay starts
+   * at that checkpoint's redo position, which may be in an earlier segment; the server would wait
+   * for it forever.
    */
   private Result usable(Result result) throws IOException {
     var label = dataDir.resolve("backup_label");
@@ -233,7 +237,7 @@ public record Rewind(
         || tail.contains("terminating connection");
   }
 
-  /** Where the servers have parted, and how much was fetched for it. */
+  /** The lines that say where the servers diverged, and how much was copied. */
   private static String summary(String tail) {
     return tail.lines()
         .filter(it -> it.contains("servers diverged") || it.contains("need to copy"))

@@ -17,32 +17,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks after work that needs another server, and ends it once that makes no sense any more. A
- * program that copies cannot tell a source that is gone from one that takes long. It also says how
- * far the work is.
+ * Supervises a clone or rewind: reports its progress, and cancels it when its {@link Rule} says so.
+ * The copying program cannot tell a lost source from a slow one.
  *
- * <p>For one operation; the programs' output comes on threads of its own.
+ * <p>An instance serves one operation. The program's output arrives on other threads.
  */
 public final class SourceWatch implements PgCommand.Listener {
-  /** The time-out of a program that is looked after: it may take as long as it gets on. */
+  /** No timeout: a supervised program runs until it finishes or is canceled. */
   static final Duration UNTIL_ENDED = Duration.ofNanos(Long.MAX_VALUE);
 
   private static final Logger LOG = LoggerFactory.getLogger(SourceWatch.class);
-  private static final Duration LOOK_EVERY = Duration.ofMillis(100);
+  private static final Duration POLL_EVERY = Duration.ofMillis(100);
   private static final Duration ASK_AFTER = Duration.ofSeconds(2);
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(5);
-  private static final Duration TELL_EVERY = Duration.ofSeconds(10);
+  private static final Duration LOG_EVERY = Duration.ofSeconds(10);
 
   /** SSLRequest (PostgreSQL documentation, "Message Formats"). */
-  private static final byte[] FIRST_WORD = {0, 0, 0, 8, 0x04, (byte) 0xd2, 0x16, 0x2f};
+  private static final byte[] SSL_REQUEST = {0, 0, 0, 8, 0x04, (byte) 0xd2, 0x16, 0x2f};
 
-  /** What says that the work is to end early. */
+  /** Decides when the work is canceled. */
   public interface Rule {
     /**
-     * Asked all the time.
+     * Polled while the work runs.
      *
-     * @param silence for how long neither data nor an answer has come from the source
-     * @return why to end; empty: go on
+     * @param silence how long the source has sent neither data nor a response
+     * @return the reason to cancel, or empty to continue
      */
     Optional<String> whyEnd(Duration silence);
   }
@@ -53,15 +52,15 @@ public final class SourceWatch implements PgCommand.Listener {
   private final Consumer<Rebuilding.Amount> copied;
   private final AtomicBoolean asking = new AtomicBoolean();
   private volatile long heardAt = System.nanoTime();
-  private volatile long newsAt = heardAt;
+  private volatile long outputAt = heardAt;
   private volatile CopyProgress progress = CopyProgress.NONE;
   private volatile Optional<String> ended = Optional.empty();
 
   /**
-   * Watches nothing yet.
+   * Creates an idle watch.
    *
-   * @param work for the log, "copy of n1"
-   * @param copied hears how far it is, on any thread
+   * @param work a description for the log, such as "copy of n1"
+   * @param copied receives the progress, on any thread
    */
   public SourceWatch(String work, Endpoint server, Rule rule, Consumer<Rebuilding.Amount> copied) {
     this.work = work;
@@ -70,7 +69,7 @@ public final class SourceWatch implements PgCommand.Listener {
     this.copied = copied;
   }
 
-  /** Why the work was ended early; empty: it was not. */
+  /** Why the work was canceled, if it was. */
   Optional<String> ended() {
     return ended;
   }
@@ -82,8 +81,8 @@ public final class SourceWatch implements PgCommand.Listener {
   @Override
   public boolean isNews(String line) {
     progress = progress.after(line);
-    newsAt = System.nanoTime();
-    heardAt = newsAt;
+    outputAt = System.nanoTime();
+    heardAt = outputAt;
     var amount = CopyProgress.amount(line);
     amount.ifPresent(copied);
     return amount.isPresent();
@@ -95,22 +94,22 @@ public final class SourceWatch implements PgCommand.Listener {
   }
 
   /**
-   * Does the work on a thread of its own, which is interrupted to end it.
+   * Runs the task on its own thread, and interrupts that thread to cancel it.
    *
-   * @return what the work makes of the interrupt, if it was ended
+   * @return the task's result, also after a cancellation
    */
   public <T> T during(Supplier<T> task) {
-    newsAt = System.nanoTime();
-    heardAt = newsAt;
+    outputAt = System.nanoTime();
+    heardAt = outputAt;
     var result = new CompletableFuture<T>();
     var worker =
         BlockingWork.start(work, task::get, result::complete, result::completeExceptionally);
     try {
-      var toldAt = System.nanoTime();
-      while (!worker.join(LOOK_EVERY) && ended.isEmpty()) {
-        if (since(toldAt).compareTo(TELL_EVERY) >= 0) {
-          toldAt = System.nanoTime();
-          LOG.info("{}: {}", work, progress.text(since(newsAt)));
+      var loggedAt = System.nanoTime();
+      while (!worker.join(POLL_EVERY) && ended.isEmpty()) {
+        if (since(loggedAt).compareTo(LOG_EVERY) >= 0) {
+          loggedAt = System.nanoTime();
+          LOG.info("{}: {}", work, progress.text(since(outputAt)));
         }
         if (!progress.received()) {
           ask();
@@ -127,7 +126,7 @@ public final class SourceWatch implements PgCommand.Listener {
     return result.join();
   }
 
-  /** Whoever waits for a checkpoint there hears nothing for long. */
+  /** Probes the source, because a program prints nothing while it waits for a checkpoint there. */
   private void ask() {
     if (since(heardAt).compareTo(ASK_AFTER) >= 0 && asking.compareAndSet(false, true)) {
       Thread.ofVirtual()
@@ -146,15 +145,15 @@ public final class SourceWatch implements PgCommand.Listener {
   }
 
   /**
-   * Whether a server reads what it is sent. That takes neither a login nor a free place, and a
-   * frozen one, whose kernel takes connections all the same, does not.
+   * Whether the server answers an SSLRequest. That needs neither a login nor a free connection
+   * slot, and detects a frozen server whose kernel still accepts connections.
    */
   static boolean answers(Endpoint server, Duration timeout) {
     var millis = Math.toIntExact(timeout.toMillis());
     try (var socket = new Socket()) {
       socket.connect(new InetSocketAddress(server.host(), server.port()), millis);
       socket.setSoTimeout(millis);
-      socket.getOutputStream().write(FIRST_WORD);
+      socket.getOutputStream().write(SSL_REQUEST);
       return socket.getInputStream().read() >= 0;
     } catch (IOException e) {
       return false;

@@ -20,11 +20,11 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Has PostgreSQL recover a backup up to a target, begin a timeline of its own there, and stop. No
- * client can reach it meanwhile: it has no network, and its socket is in the data directory.
+ * Recovers a backup up to a target, promotes it to a new timeline, and stops it. No client can
+ * connect meanwhile: TCP is off, and the socket is in the data directory.
  *
- * @param recovery the parameters that say where the log comes from, and how far to go; nothing of
- *     them is left in the configuration
+ * @param recovery the parameters for the WAL source and the target; they are passed only on the
+ *     command line
  */
 public record TargetRecovery(
     PgBinaries binaries, OsUser user, Path dataDir, SortedMap<String, String> recovery) {
@@ -32,8 +32,8 @@ public record TargetRecovery(
   private static final Duration STOP_TIMEOUT = Duration.ofDays(1);
 
   /**
-   * Without {@code hot_standby} it recovers also where the log was written with larger limits. What
-   * is to be archived waits for the server that leads.
+   * With {@code hot_standby} off, recovery also works if the WAL was written with higher limits.
+   * Archiving waits until the data runs as the cluster's primary.
    */
   private static final Map<String, String> ALONE =
       Map.of(
@@ -73,7 +73,7 @@ public record TargetRecovery(
       return new Outcome.Failed("canceled while PostgreSQL was recovering the backup");
     } finally {
       server.interrupt();
-      var _ = ended.join(); // what it has open may be moved next
+      var _ = ended.join(); // the caller may move the directory next
     }
   }
 

@@ -11,17 +11,18 @@ public final class AgentDirectory {
   private AgentDirectory() {}
 
   /**
-   * What the guardian and the marks need; the agent's alone, since a root guardian writes there.
+   * The directory for the guardian's files and the marker files. It is private to the agent,
+   * because a guardian that runs as root writes there.
    */
   public static Path control(Path dataDir) {
     return dataDir.resolve("control");
   }
 
   /**
-   * Makes the directory. PostgreSQL's user must get through it to the password file; what is in it
-   * has permissions of its own.
+   * Creates the directory. PostgreSQL's user must be able to traverse it to reach the password
+   * file; the entries have their own permissions.
    *
-   * @throws UncheckedIOException if it cannot be made
+   * @throws UncheckedIOException if it cannot be created
    */
   public static void prepare(Path dataDir) {
     try {

@@ -21,7 +21,7 @@ import java.util.Set;
 public final class DurableFiles {
   private DurableFiles() {}
 
-  /** Puts a file with this text in place of an old one, as a whole; mode 0600. */
+  /** Replaces a file atomically; mode 0600. */
   public static void replace(Path file, String text) throws IOException {
     var temporary = OwnedFile.unfinished(file);
     Files.deleteIfExists(temporary);

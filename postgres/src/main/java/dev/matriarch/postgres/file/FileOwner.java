@@ -10,10 +10,10 @@ import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.UserPrincipal;
 import java.util.Optional;
 
-/** Whom a file is given to, so that PostgreSQL can use what an agent run as root has made. */
+/** The owner for files that an agent running as root creates for PostgreSQL. */
 public record FileOwner(UserPrincipal user, GroupPrincipal group) {
 
-  /** The user and its primary group; empty: whoever runs the agent. */
+  /** The user and its primary group; empty if files stay with the agent's user. */
   public static Optional<FileOwner> of(Optional<String> osUser) throws IOException {
     if (osUser.isEmpty()) {
       return Optional.empty();
@@ -32,7 +32,7 @@ public record FileOwner(UserPrincipal user, GroupPrincipal group) {
     return new FileOwner(attributes.owner(), attributes.group());
   }
 
-  /** Changes nothing where it would not make a difference: only root may give files away. */
+  /** Changes the file's owner, but only if it differs, because that requires root. */
   public void own(Path file) throws IOException {
     if (like(file).equals(this)) {
       return;

@@ -11,30 +11,30 @@ import java.util.HexFormat;
 import java.util.Optional;
 
 /**
- * The number of a data directory's incarnation, kept in the directory itself: with the directory it
- * is lost, and with it an older copy comes back.
+ * The ID of a data directory (its incarnation number). It is stored in the directory itself, so it
+ * is lost with the data, and a restored older copy has its older ID.
  *
- * <p>The text names its node. A directory that was copied from another member, by whatever means,
- * brings that member's file along, and must not pass for data that were here before.
+ * <p>The file also names its member. A directory copied from another member contains that member's
+ * file, and must not be mistaken for this member's earlier data.
  */
 public record IncarnationFile(Path dataDir, NodeId node) {
   /** Not a file of PostgreSQL's; pg_basebackup copies it, and pg_rewind replaces it. */
   public static final String NAME = "matriarch.incarnation";
 
-  /** No incarnation has it: the election orders another number in its place. */
+  /** Stands for data without an ID; the election then assigns one. */
   public static final long NONE = 0;
 
-  /** What is in the directory. */
+  /** The result of reading the file. */
   public sealed interface Reading {
     record Found(long number) implements Reading {}
 
-    /** No file, a damaged one, or one of another member: these data are not known here. */
+    /** The data has no ID: the file is missing, damaged, or another member's. */
     record Unknown(String why) implements Reading {}
 
-    /** It may be there: the disk does not say. Nothing may be concluded from that. */
+    /** An I/O error; the data may or may not have an ID. */
     record Unreadable(String reason) implements Reading {}
 
-    /** What to tell the election; empty: nothing yet. */
+    /** The ID to report to the election; empty if it could not be read. */
     default Optional<Long> report() {
       return switch (this) {
         case Found(var number) -> Optional.of(number);
@@ -66,7 +66,7 @@ public record IncarnationFile(Path dataDir, NodeId node) {
     }
   }
 
-  /** Gives these data a number; it is durable when the call returns. */
+  /** Writes the ID, which is durable when the call returns. */
   public Outcome write(long number) {
     var text = HexFormat.of().toHexDigits(number) + rest();
     try {
@@ -77,12 +77,12 @@ public record IncarnationFile(Path dataDir, NodeId node) {
     }
   }
 
-  /** Forgets whose data these were: they were made anew. */
+  /** Removes the ID from data that was just cloned or restored. */
   public static void remove(Path dataDir) throws IOException {
     DurableFiles.delete(dataDir.resolve(NAME));
   }
 
-  /** For a rewind, which keeps whose data these are; empty: nothing that could be read. */
+  /** Saves the file before a rewind, which must preserve the ID; empty if it is unreadable. */
   public static Optional<byte[]> contentOf(Path dataDir) {
     try {
       return Optional.of(Files.readAllBytes(dataDir.resolve(NAME)));
@@ -91,7 +91,7 @@ public record IncarnationFile(Path dataDir, NodeId node) {
     }
   }
 
-  /** After a rewind; without a content they count as unknown data. */
+  /** Puts the saved file back after a rewind; without one, the data has no ID. */
   public static void restore(Path dataDir, Optional<byte[]> content) throws IOException {
     if (content.isPresent()) {
       OwnedFile.replace(dataDir.resolve(NAME), content.get(), dataDir);

@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * A place in a log that several programs write to, one after the other: what follows is of the one
- * that was started then.
+ * An offset in a log that successive programs append to. It marks where one program's output
+ * begins.
  */
 public record LogPlace(Path log, long position) {
   private static final int TAIL_BYTES = 4096;
@@ -23,8 +23,8 @@ public record LogPlace(Path log, long position) {
   }
 
   /**
-   * The end of what follows, for a message; empty if there is nothing. An interrupt, by which the
-   * program may have been ended, does not keep it from being read.
+   * The last lines after the offset, for a message; empty if there are none. This also works in a
+   * thread that was interrupted to cancel the program.
    */
   public Optional<String> read() {
     if (Files.notExists(log)) {
@@ -32,7 +32,7 @@ public record LogPlace(Path log, long position) {
     }
     try (var file = new RandomAccessFile(log.toFile(), "r")) {
       var end = file.length();
-      // Somebody may have emptied it.
+      // The log may have been truncated.
       var begin = position > end ? 0 : position;
       var from = Math.max(begin, end - TAIL_BYTES);
       var bytes = new byte[(int) (end - from)];

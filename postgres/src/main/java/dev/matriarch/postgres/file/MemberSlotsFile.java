@@ -10,18 +10,18 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Remembers over restarts of the agent which slots it maintains. One that was taken out of the
- * configuration is not known otherwise, and its slot would hold WAL until the disk is full.
+ * Records which slots the agent maintains, across its restarts. Otherwise the slot of a member that
+ * was removed from the configuration would retain WAL until the disk is full.
  *
  * @param controlDir the agent's own directory, outside the data directory
  */
 public record MemberSlotsFile(Path controlDir) {
   private static final Pattern SLOT = Pattern.compile("[a-z0-9_]+");
 
-  /** Not the name of a slot. */
+  /** Marks the file as complete; it is not a valid slot name. */
   private static final String LAST_LINE = "end of list";
 
-  /** What is noted. */
+  /** The result of reading the file. */
   public sealed interface Reading {
     record Noted(Set<String> names) implements Reading {}
 
@@ -46,7 +46,7 @@ public record MemberSlotsFile(Path controlDir) {
         : new Reading.Unreadable(file() + " is damaged");
   }
 
-  /** In place of what was noted; durable when the call returns. */
+  /** Replaces the list, which is durable when the call returns. */
   public void note(Set<String> names) throws IOException {
     var text = new StringBuilder();
     names.forEach(it -> text.append(it).append('\n'));

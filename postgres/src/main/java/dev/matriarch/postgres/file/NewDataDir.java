@@ -12,14 +12,14 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /**
- * An empty directory about to be filled, which is as it was before if that does not work.
+ * An empty directory that is about to be filled, and can be reset if that fails.
  *
- * @param existed it was there before, empty
+ * @param existed the empty directory was already there
  */
 public record NewDataDir(Path path, boolean existed) {
   private static final Pattern EXISTS = Pattern.compile("(?i)(file|already) exists");
 
-  /** What it takes to begin: the directory, or why not. */
+  /** The prepared directory, or the reason why it cannot be used. */
   public sealed interface Preparation {
     record Ready(NewDataDir directory) implements Preparation {}
 
@@ -104,7 +104,7 @@ public record NewDataDir(Path path, boolean existed) {
     }
   }
 
-  /** Removes what was put there since. */
+  /** Removes everything that was created since {@link #prepare}. */
   public void undo() throws IOException {
     DurableFiles.deleteContent(path);
     if (!existed) {

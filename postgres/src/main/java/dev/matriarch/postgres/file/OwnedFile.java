@@ -19,14 +19,14 @@ import java.util.Set;
 /** Writes files that PostgreSQL's user owns, also when the agent is root. */
 public final class OwnedFile {
   /**
-   * How the name of a file begins that is not whole yet. Base backups leave out what is called so
-   * ({@code sendDir}, {@code basebackup.c}); they would fail at a file that is still root's.
+   * The name prefix of a file that is being written. Base backups skip such files ({@code sendDir},
+   * {@code basebackup.c}); they would fail on one that root still owns.
    */
   public static final String UNFINISHED = "pgsql_tmp.";
 
   private OwnedFile() {}
 
-  /** What a file is called until it is whole. */
+  /** The temporary name of a file while it is being written. */
   public static Path unfinished(Path file) {
     return file.resolveSibling(UNFINISHED + file.getFileName());
   }
@@ -88,10 +88,7 @@ public final class OwnedFile {
         : otherwise;
   }
 
-  /**
-   * As {@link #replace}, readable for nobody but the owner, and written also if only its owner or
-   * mode differs.
-   */
+  /** As {@link #replace}, but with mode 0600, and also if only the owner or mode differs. */
   public static void replacePrivate(Path file, byte[] text, Path dataDir) throws IOException {
     var like = Files.getFileAttributeView(dataDir, PosixFileAttributeView.class).readAttributes();
     var permissions = EnumSet.of(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE);
@@ -118,7 +115,7 @@ public final class OwnedFile {
       create(temporary, text, like, permissions, syncs);
       Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
     } catch (IOException e) {
-      Files.deleteIfExists(temporary); // it may hold passwords, and a full disk's last room
+      Files.deleteIfExists(temporary); // it may contain passwords, or take a full disk's last space
       throw e;
     }
     if (syncs) {

@@ -24,19 +24,19 @@ public record PidFile(
     Status status) {
   public static final String NAME = "postmaster.pid";
 
-  /** What the postmaster says of itself. */
+  /** The postmaster's status line. */
   public enum Status {
     STARTING,
     STOPPING,
     /** Accepts connections. */
     READY,
-    /** A standby that accepts none, as {@code hot_standby} is off. */
+    /** A standby that accepts no connections, because {@code hot_standby} is off. */
     STANDBY,
     /** Not written yet. */
     UNKNOWN
   }
 
-  /** Empty when there is no file, or no process number in it. */
+  /** Empty if the file is missing or has no PID. */
   public static Optional<PidFile> read(Path dataDir) {
     try {
       return parse(Files.readString(dataDir.resolve(NAME), StandardCharsets.ISO_8859_1));
@@ -46,9 +46,9 @@ public record PidFile(
   }
 
   /**
-   * Whether a postmaster that was seen to end did so in order: it takes the file away when all its
-   * children have ended (postmaster.c, PostmasterStateMachine), and one that was killed leaves it.
-   * Then nobody has to search all processes for what it may have left.
+   * Whether the lock file is gone. A postmaster removes it after all its children have exited
+   * (postmaster.c, PostmasterStateMachine), so no search for orphans is needed then. A killed
+   * postmaster leaves the file.
    */
   public static boolean isGone(Path dataDir) {
     return Files.notExists(dataDir.resolve(NAME));

@@ -9,17 +9,19 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * The timeline of a data directory's last promotion for the cluster, kept in the directory itself:
- * it tells that promotion from one by hand also where the voter's store has come back from an
- * earlier day, or is lost.
+ * The timeline of the agent's last promotion, stored in the data directory. It distinguishes that
+ * promotion from a manual one even if the voter state file is outdated or lost.
  *
- * <p>The text names its node, for copies bring along what the source was.
+ * <p>The file also names its member, because a clone contains the file of its source.
  */
 public record PromotionFile(Path dataDir, NodeId node) {
   /** Not a file of PostgreSQL's; pg_basebackup copies it, and pg_rewind replaces it. */
   static final String NAME = "matriarch.promoted";
 
-  /** Empty: there was none, or the file cannot be read; then the record alone tells. */
+  /**
+   * Empty if the file is missing, unreadable or another member's; only the cluster record counts
+   * then.
+   */
   public Optional<Integer> read() {
     try {
       var text = Files.readString(file(), StandardCharsets.UTF_8);

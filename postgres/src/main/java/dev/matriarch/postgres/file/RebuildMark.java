@@ -8,34 +8,35 @@ import java.time.Instant;
 import java.util.Locale;
 
 /**
- * The note that the data directory is being re-made, or has to be. As long as it is there the
- * directory counts as no data, whatever it holds: a half-made copy, or a log that no leader ever
- * wrote, must neither be voted on nor be started as primary.
+ * A marker file that says that the data directory is being rebuilt, or must be. While it exists the
+ * directory counts as empty: a partial copy, or WAL that no elected leader wrote, must neither
+ * count in an election nor start as primary.
  *
- * <p>It is on disk before the first byte of the directory changes, and is taken away by whoever has
- * seen PostgreSQL consistent in it.
+ * <p>The marker is on disk before the directory changes, and is removed once PostgreSQL has reached
+ * a consistent state in it.
  *
  * @param controlDir the agent's own directory, outside the data directory
  */
 public record RebuildMark(Path controlDir) {
   private static final String NAME = "rebuild";
 
-  /** What was under way. */
+  /** Why the marker is set. The names are stored in the file. */
   public enum Work {
     INITDB,
 
-    /**
-     * A program of the operator fills it, or PostgreSQL recovers that, out of everybody's reach.
-     */
+    /** A custom bootstrap method is filling the directory, or its data is being recovered. */
     FOUNDING,
 
-    /** That is done, and it was not started yet as the first primary of its cluster. */
+    /** The custom bootstrap has finished, but the first primary has not started yet. */
     RESTORED,
 
     CLONE,
     REWIND,
 
-    /** Nothing yet: it was primary where the record has another leader. */
+    /**
+     * The data was primary on a timeline that this member was not elected for, and must be
+     * replaced.
+     */
     DISOWNED
   }
 
@@ -43,18 +44,18 @@ public record RebuildMark(Path controlDir) {
     return controlDir.resolve(NAME);
   }
 
-  /** Puts the mark; it is durable when the call returns. */
+  /** Writes the marker, which is durable when the call returns. */
   public void set(Work work, Path dataDir) throws IOException {
     var text = "%s of %s since %s%n".formatted(text(work), dataDir, Instant.now());
     DurableFiles.replace(file(), text);
   }
 
-  /** True as well if it cannot be seen whether there is a mark. */
+  /** Also true if an I/O error hides whether the marker exists. */
   public boolean isSet() {
     return !Files.notExists(file());
   }
 
-  /** True if there is a mark, and it says so. */
+  /** Whether the marker is set for this reason. */
   public boolean isOf(Work work) {
     return isSet() && describe().startsWith(text(work));
   }
@@ -72,7 +73,7 @@ public record RebuildMark(Path controlDir) {
     }
   }
 
-  /** The directory is good. */
+  /** Removes the marker. */
   public void clear() throws IOException {
     DurableFiles.delete(file());
   }

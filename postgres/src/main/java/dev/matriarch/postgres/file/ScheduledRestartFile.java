@@ -14,7 +14,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * Remembers over restarts of the agent that PostgreSQL is to be restarted at a later time.
+ * Stores a scheduled restart of PostgreSQL, so that it survives a restart of the agent.
  *
  * @param controlDir the agent's own directory, outside the data directory
  */
@@ -31,9 +31,9 @@ public record ScheduledRestartFile(Path controlDir) {
           .build();
 
   /**
-   * What is scheduled; empty: nothing.
+   * The scheduled restart, if any.
    *
-   * @throws IOException if it cannot be told
+   * @throws IOException if the file is unreadable or damaged
    */
   public Optional<ScheduledRestart> read() throws IOException {
     try {

@@ -9,19 +9,19 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A file with a password that exists only while a program of PostgreSQL needs it: mode 0600, owned
- * by the user that the program runs as. The program is told its name, which no other file ever has.
+ * A temporary file with a password for one run of a PostgreSQL program. It has a unique name and
+ * mode 0600, and belongs to the user that runs the program.
  */
 public record SecretFile(Path path) implements AutoCloseable {
   public static final String PREFIX = "secret-";
 
-  /** The names as a glob: whole, since programs are ended by them. */
+  /** A glob for these files. It is exact, because leftover programs that use a match are killed. */
   public static final String NAMES = PREFIX + "????????-????-????-????-????????????";
 
   /**
-   * Makes one.
+   * Creates the file.
    *
-   * @param agentDir the agent's own directory; PostgreSQL's user gets through it
+   * @param agentDir the agent's own directory, which PostgreSQL's user can traverse
    */
   public static SecretFile of(Path agentDir, String text, Optional<String> osUser)
       throws IOException {

@@ -12,14 +12,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Remembers over restarts of the agent by which values of {@code synchronous_standby_names} some
- * process of the local PostgreSQL may still go. A value is noted before it is written where
- * PostgreSQL reads it, and crossed out only after it was proven that nobody goes by it.
+ * Records, across restarts of the agent, which values of {@code synchronous_standby_names} some
+ * PostgreSQL process may still be using. A value is added before it is written to the
+ * configuration, and removed only once no process can be using it.
  *
  * @param controlDir the agent's own directory, outside the data directory
  */
 public record SyncSettingFile(Path controlDir) {
-  /** The parameter of PostgreSQL. */
   public static final String PARAMETER = "synchronous_standby_names";
 
   private static final String NAME = "synchronous-standby-names";
@@ -27,14 +26,14 @@ public record SyncSettingFile(Path controlDir) {
   private static final String UNSETTLED = "unsettled";
   private static final int HEAD = 2;
 
-  /** What is noted. */
+  /** The result of reading the file. */
   public sealed interface Reading {
     record Noted(ActiveStandbyNames inUse) implements Reading {}
 
-    /** PostgreSQL never had a value from here: what the operator has set is in force. */
+    /** The agent has never set the parameter, so the operator's value applies. */
     record Nothing() implements Reading {}
 
-    /** It cannot be read, or not be understood: any value may be in use. */
+    /** The file is unreadable or damaged, so any value may be in use. */
     record Unreadable(String reason) implements Reading {}
   }
 
@@ -52,8 +51,8 @@ public record SyncSettingFile(Path controlDir) {
   }
 
   /**
-   * What the configuration has to say whenever it is written; empty: what the operator has set. If
-   * it cannot be told commits are held: whoever takes care of the setting will say better.
+   * The value to write to the configuration; empty to keep the operator's. If the file is
+   * unreadable, this is a value that blocks commits until the agent sets the correct one.
    */
   public Optional<StandbyNames> forConfiguration() {
     return switch (read()) {

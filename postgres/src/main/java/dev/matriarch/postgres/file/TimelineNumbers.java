@@ -10,14 +10,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Makes PostgreSQL take the timeline number that the cluster record says, and not just its own
- * newest plus one: files {@code <number>.history} stand for the numbers between.
+ * Makes a promotion use the timeline ID from the cluster record. PostgreSQL takes the first ID
+ * without a history file, so the IDs to be skipped get empty {@code <number>.history} files.
  *
- * <p>They belong to a node that promoted, since standbys fetch them. On one that did not they keep
- * PostgreSQL from ever becoming consistent; {@link #clear} removes them, and is called before each
- * start. The control directory has the list of those made here, so that nobody else's is removed.
+ * <p>After a promotion these files stay, because standbys fetch them. Without a promotion they
+ * would keep PostgreSQL from becoming consistent, so {@link #clear} removes them before a standby
+ * starts. A list in the control directory ensures that only the agent's own files are removed.
  *
- * @param dataDir of the local PostgreSQL
  * @param controlDir the agent's own directory
  */
 public record TimelineNumbers(Path dataDir, Path controlDir) {
@@ -56,7 +55,10 @@ public record TimelineNumbers(Path dataDir, Path controlDir) {
     }
   }
 
-  /** Removes what {@link #reserve} left, unless it was promoted; PostgreSQL may be running. */
+  /**
+   * Removes the files of {@link #reserve}, unless the promotion happened. PostgreSQL may be
+   * running.
+   */
   public Outcome clear() {
     try {
       return new Outcome.Done("removed the reserved timeline IDs: " + clearOwn());
@@ -65,7 +67,7 @@ public record TimelineNumbers(Path dataDir, Path controlDir) {
     }
   }
 
-  /** After the promotion: the files stay for good. */
+  /** Keeps the files permanently, after the promotion. */
   public void keep() throws IOException {
     DurableFiles.delete(list());
   }
@@ -76,7 +78,7 @@ public record TimelineNumbers(Path dataDir, Path controlDir) {
     DurableFiles.replace(list(), text.toString());
     var owner = FileOwner.like(wal());
     for (var number : numbers) {
-      // PostgreSQL looks for newer timelines all the time, and ends if it may not read one.
+      // A standby keeps looking for newer timelines, and exits if it lacks permission to read one.
       DurableFiles.createFor(owner, history(number), "");
     }
     DurableFiles.syncDirectory(wal());
@@ -102,7 +104,7 @@ public record TimelineNumbers(Path dataDir, Path controlDir) {
     if (!promoted) {
       for (var number : listed.subList(1, listed.size())) {
         var file = history(number);
-        // One with content has come from elsewhere since.
+        // A file with content is a real history file that has arrived since.
         if (Files.exists(file) && Files.size(file) == 0) {
           Files.delete(file);
           removed.add(number);

@@ -3,9 +3,9 @@ package dev.matriarch.postgres.os;
 import java.util.Set;
 
 /**
- * Variables of the environment that are for the agent alone. The programs that it starts do not get
- * them: commands that those run in turn, as {@code archive_command}, would see its secrets, and
- * with {@code PGPASSWORD} no program looks into the file of passwords that it is given.
+ * The environment variables that child processes must not inherit. Commands such as {@code
+ * archive_command} would see the agent's secrets, and {@code PGPASSWORD} would override the
+ * password file.
  */
 public final class AgentVariables {
   private static final Set<String> NAMES =

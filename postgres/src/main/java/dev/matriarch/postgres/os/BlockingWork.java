@@ -3,17 +3,17 @@ package dev.matriarch.postgres.os;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 
-/** Work that an actor must not wait for. Whoever began it always hears how it ended. */
+/** Runs blocking work outside an actor, and always reports its result. */
 public final class BlockingWork {
   private BlockingWork() {}
 
   /**
-   * Begins the work on a virtual thread, which then calls exactly one of the two.
+   * Starts the work on a virtual thread, which then calls exactly one of the two callbacks.
    *
-   * @param name of the thread
-   * @param done gets the result
-   * @param failed gets whatever the work has thrown, errors too
-   * @return the thread: an interrupt asks the work to end early
+   * @param name the thread's name
+   * @param done receives the result
+   * @param failed receives any exception or error
+   * @return the thread; interrupt it to cancel the work
    */
   public static <T> Thread start(
       String name, Callable<T> work, Consumer<? super T> done, Consumer<Throwable> failed) {

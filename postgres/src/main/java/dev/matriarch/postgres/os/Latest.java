@@ -1,6 +1,6 @@
 package dev.matriarch.postgres.os;
 
-/** The newest of a value that one thread sets and any thread reads; never null. */
+/** A value that one thread sets and any thread reads; never null. */
 public final class Latest<T> {
   private volatile T value;
 

@@ -13,8 +13,8 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * The operating-system user that PostgreSQL runs as. It is never root: PostgreSQL refuses that.
  *
- * @param switchTo the name again when the agent is root and has to become that user; else empty
- * @param home where that user's files are, if the host knows
+ * @param switchTo the same name if the agent is root and must switch to this user; otherwise empty
+ * @param home the user's home directory, if known
  */
 public record OsUser(String name, Optional<String> switchTo, Optional<Path> home) {
   private static final String FALLBACK = "postgres";
@@ -49,7 +49,7 @@ public record OsUser(String name, Optional<String> switchTo, Optional<Path> home
     return new OsUser(name, Optional.of(name), Optional.of(homeOf(passwd)));
   }
 
-  /** What its programs expect in their environment, where the agent runs as another one. */
+  /** The environment variables to set when switching to this user. */
   public Map<String, String> environment() {
     return switchTo
         .map(it -> Map.of("USER", it, "LOGNAME", it, "HOME", home.orElse(Path.of("/")).toString()))
@@ -71,8 +71,8 @@ public record OsUser(String name, Optional<String> switchTo, Optional<Path> home
   }
 
   /**
-   * A user's primary group, by its number: its name may be another one than the user's. A user that
-   * is not known is taken to have a group of the same name.
+   * The numeric ID of a user's primary group. For an unknown user, a group of the same name is
+   * assumed.
    */
   public static String groupOf(String user) {
     var known = Optional.ofNullable(GROUPS.get(user));
@@ -81,7 +81,7 @@ public record OsUser(String name, Optional<String> switchTo, Optional<Path> home
     return group.orElse(user);
   }
 
-  /** The line of the password database, whichever service of the host answers. */
+  /** The user's passwd entry, from any configured name service. */
   private static Optional<String> passwd(String name) {
     var command = PgCommand.of(Optional.empty(), List.of("getent", "passwd", name));
     return command.runToSuccess(LOOKUP_TIMEOUT) instanceof Outcome.Done(var line)

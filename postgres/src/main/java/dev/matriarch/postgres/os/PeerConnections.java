@@ -8,20 +8,19 @@ import java.time.Duration;
 import java.util.Set;
 
 /**
- * This process's connections to other agents.
+ * Sets TCP timeouts on the connections between agents.
  *
- * <p>What TCP sends in vain it sends again after a time that doubles, up to two minutes (RFC 6298):
- * after a cut of ten seconds a connection may be silent for ten more. So one over which nothing
- * gets through is ended ({@code TCP_USER_TIMEOUT}, RFC 5482), and a new one is tried again and
- * again. Who only reads would never notice that the other side is gone, and keep each connection
- * that a cut has ended; so the kernel asks for a sign of life there. Java does not know the first
- * option, nor Pekko its descriptors; so all of the process are looked through.
+ * <p>TCP retransmits with exponential backoff, up to two minutes (RFC 6298), so after a partition
+ * of ten seconds a connection may stall for ten more. {@code TCP_USER_TIMEOUT} (RFC 5482) closes an
+ * outgoing connection instead, and the agent reconnects. Incoming connections are only read, and
+ * would never notice a lost peer, so they get keepalives. Java lacks the first option and Pekko
+ * hides its sockets, so all file descriptors of the process are scanned.
  */
 public final class PeerConnections {
-  /** Longer than any machine takes to acknowledge; its programs have no part in that. */
+  /** Ample even for a busy peer, because its kernel sends the acknowledgments. */
   private static final Duration UNACKNOWLEDGED_MAX = Duration.ofSeconds(1);
 
-  /** Nine times this one in vain, and the connection ends. */
+  /** The keepalive interval. The connection is closed after nine unanswered probes. */
   private static final Duration SILENT_MAX = Duration.ofSeconds(10);
 
   private static final Path DESCRIPTORS = Path.of("/proc/self/fd");
@@ -29,10 +28,10 @@ public final class PeerConnections {
   private PeerConnections() {}
 
   /**
-   * Sets the limits where they are not set yet.
+   * Sets the timeouts on all current connections.
    *
-   * @param ports on which agents listen, this one too
-   * @return how many connections to them there are
+   * @param ports the ports of all agents, including this one
+   * @return the number of outgoing connections to them
    * @throws IOException if the descriptors of this process cannot be listed
    */
   public static int limit(Set<Integer> ports) throws IOException {

@@ -17,17 +17,16 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Runs one program of PostgreSQL to its end, never as root.
+ * Runs a program to completion, optionally as PostgreSQL's user.
  *
- * <p>An interrupt of the calling thread cancels the operation: the program is ended, its children
- * with it.
+ * <p>An interrupt of the calling thread kills the program and its descendants.
  *
- * @param osUser the user to become when the agent runs as root; empty: the agent's own user
- * @param environment added to the agent's, less {@link AgentVariables}
+ * @param osUser the user to switch to when the agent runs as root; empty for the agent's own user
+ * @param environment added to the agent's environment, without the {@link AgentVariables}
  */
 public record PgCommand(
     Optional<String> osUser, List<String> argv, Map<String, String> environment) {
-  /** In place of the last words of a program that had none. */
+  /** The message for a program that failed without any output. */
   public static final String SILENT = "no output";
 
   private static final int TAIL_LINES_MAX = 20;
@@ -38,34 +37,36 @@ public record PgCommand(
   /** pgBackRest, which any script may run, quotes a malformed line even if it has a passphrase. */
   private static final Pattern QUOTED_LINE = Pattern.compile("(\\[029]: .*? at line \\d+): .*");
 
-  /** What a program left behind. */
+  /** The result of running a program. */
   public sealed interface Result {
     /**
-     * It ended by itself.
+     * The program has exited.
      *
-     * @param said the last lines of its errors; of one that failed without any those of its output,
-     *     or that there are none
+     * @param said the last lines of stderr. For a failure without any, those of stdout, or {@link
+     *     PgCommand#SILENT}
      */
     record Exited(int code, String stdout, String said) implements Result {}
 
-    /** It was still running after the time-out and has been ended; {@code said} as above. */
+    /** The program was killed after the timeout; its output is reported as in {@link Exited}. */
     record TimedOut(Duration after, String said) implements Result {}
 
     /** It could not be started, or the operation was cancelled. */
     record NotRun(String reason) implements Result {}
   }
 
-  /** Hears what a program says on standard error while it runs, on a thread of its own. */
+  /** Receives a program's output while it runs, on a reader thread. */
   public interface Listener {
     Listener NONE = _ -> false;
 
-    /** Whether the line only tells how far the program is: then the result is without it. */
+    /**
+     * Receives a line of stderr. Returns true for a progress line, which is left out of the result.
+     */
     boolean isNews(String line);
 
     /** A line of its standard output. */
     default void printed(String line) {}
 
-    /** The program has ended, and there was no more. */
+    /** Called when stderr has been read to its end. */
     default void heardAll() {}
   }
 
@@ -100,7 +101,7 @@ public record PgCommand(
     return run(timeout, Listener.NONE);
   }
 
-  /** As {@link #run(Duration)}, with somebody who listens. */
+  /** As {@link #run(Duration)}, with a listener for the output. */
   public Result run(Duration timeout, Listener listener) {
     return run(timeout, listener, _ -> false);
   }
@@ -143,11 +144,11 @@ public record PgCommand(
       out.join(Duration.ofSeconds(5));
       err.join(Duration.ofSeconds(5));
       if (!ended) {
-        return new Result.TimedOut(timeout, lastWords(stderr, stdout));
+        return new Result.TimedOut(timeout, lastOutput(stderr, stdout));
       }
       var code = process.exitValue();
       return new Result.Exited(
-          code, stdout.joined(), code == 0 ? stderr.joined() : lastWords(stderr, stdout));
+          code, stdout.joined(), code == 0 ? stderr.joined() : lastOutput(stderr, stdout));
     } catch (InterruptedException e) {
       end(process);
       awaitAll(err);
@@ -156,12 +157,12 @@ public record PgCommand(
     }
   }
 
-  /** What it has said last may tell what it has done. */
+  /** Waits for the remaining output, which may show what a canceled program has changed. */
   private static void awaitAll(Thread reader) {
     try {
       reader.join(END_WAIT);
     } catch (InterruptedException e) {
-      // Then not all was heard.
+      // The listener then sees the output as incomplete.
     }
   }
 
@@ -177,7 +178,7 @@ public record PgCommand(
     return runToSuccess(timeout, Listener.NONE);
   }
 
-  /** As {@link #runToSuccess(Duration)}, with somebody who listens. */
+  /** As {@link #runToSuccess(Duration)}, with a listener for the output. */
   public Outcome runToSuccess(Duration timeout, Listener listener) {
     return outcome(run(timeout, listener));
   }
@@ -196,7 +197,7 @@ public record PgCommand(
     };
   }
 
-  private static String lastWords(Lines stderr, Lines stdout) {
+  private static String lastOutput(Lines stderr, Lines stdout) {
     return Stream.of(stderr, stdout)
         .map(it -> it.tail(TAIL_LINES_MAX))
         .filter(it -> !it.isBlank())
@@ -206,8 +207,8 @@ public record PgCommand(
   }
 
   /**
-   * Returns once they are gone: what they wrote may be removed next. Parents go first: a script
-   * whose child has ended would begin with its next line.
+   * Kills the process tree and waits for it, because the caller may delete its files next. Parents
+   * go first, or a script would continue with its next command.
    */
   private static void end(Process process) {
     var all = Stream.concat(Stream.of(process.toHandle()), process.descendants()).toList();
@@ -217,7 +218,7 @@ public record PgCommand(
     }
   }
 
-  /** Returns whether it has come to the end. */
+  /** Returns whether the stream was read to its end. */
   private static boolean readLines(BufferedReader reader, Predicate<String> wanted, Lines lines) {
     try (reader) {
       for (var line = reader.readLine(); line != null; line = reader.readLine()) {

@@ -24,7 +24,7 @@ public final class PosixCalls {
   public static final int EBUSY = 16;
   public static final int EPIPE = 32;
 
-  /** Only asks whether one could be sent (kill(2)). */
+  /** Only checks whether a signal could be sent (kill(2)). */
   public static final int NO_SIGNAL = 0;
 
   public static final int SIGHUP = 1;
@@ -119,7 +119,7 @@ public final class PosixCalls {
     return (int) call(state -> (long) SYSCALL.invokeExact(state, SYS_PIDFD_OPEN, pid, 0));
   }
 
-  /** Opens a pipe for writing; never waits: ENXIO when nobody has it open for reading. */
+  /** Opens a pipe for writing without blocking; fails with ENXIO if it has no reader. */
   public static int openForWriting(String path) {
     return open(path, O_WRONLY);
   }
@@ -137,15 +137,15 @@ public final class PosixCalls {
     }
   }
 
-  /** How many bytes of a pipe nobody has read yet. */
+  /** The number of unread bytes in a pipe. */
   public static int unread(int fd) {
     return ioctl(fd, FIONREAD, 0);
   }
 
   /**
-   * A request to a driver that takes a number and leaves one in its place.
+   * An ioctl whose argument is a pointer to an int.
    *
-   * @return the number that it left
+   * @return the value of that int after the call
    */
   public static int ioctl(int fd, long request, int number) {
     try (var arena = Arena.ofConfined()) {
@@ -196,13 +196,13 @@ public final class PosixCalls {
     }
   }
 
-  /** To which port a connection over TCP goes; negative for any other descriptor. */
+  /** The remote port of a TCP socket; negative for any other descriptor. */
   static int peerPort(int fd) {
     return port(
         (address, size) -> call(state -> (int) GETPEERNAME.invokeExact(state, fd, address, size)));
   }
 
-  /** The own port of a connection over TCP, or that which is listened on; negative for others. */
+  /** The local port of a TCP socket; negative for any other descriptor. */
   static int localPort(int fd) {
     return port(
         (address, size) -> call(state -> (int) GETSOCKNAME.invokeExact(state, fd, address, size)));
@@ -222,14 +222,14 @@ public final class PosixCalls {
     }
   }
 
-  /** How long what was sent may be without an acknowledgement before the connection ends. */
+  /** Sets {@code TCP_USER_TIMEOUT}: how long sent data may remain unacknowledged. */
   static int limitUnacknowledged(int fd, int millis) {
     return setOption(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, millis);
   }
 
   /**
-   * Has the kernel ask the other side for a sign of life after so many seconds of silence, and then
-   * as often; after nine in vain the connection ends.
+   * Enables TCP keepalives with this idle time and interval. By default nine unanswered probes
+   * close the connection.
    */
   static int keepAlive(int fd, int seconds) {
     var idle = setOption(fd, IPPROTO_TCP, TCP_KEEPIDLE, seconds);

@@ -21,7 +21,7 @@ public final class ProcessExit {
   public static CompletableFuture<ProcessId> watch(ProcessId process) {
     var ended = new CompletableFuture<ProcessId>();
     var fd = PosixCalls.pidfdOpen(process.pid());
-    // Looked at only after the descriptor is open: from then on it is that process or none.
+    // Checked after the descriptor is open, which proves that the PID had not been reused.
     if (!process.alive()) {
       closeIfOpen(fd);
       ended.complete(process);
@@ -42,10 +42,10 @@ public final class ProcessExit {
   }
 
   /**
-   * Waits for the end.
+   * Waits for the process to exit.
    *
-   * @return whether it came within the time
-   * @throws InterruptedException if the operation is cancelled
+   * @return whether it exited in time
+   * @throws InterruptedException if the operation is canceled
    */
   public static boolean await(ProcessId process, Duration timeout) throws InterruptedException {
     return await(watch(process), timeout);

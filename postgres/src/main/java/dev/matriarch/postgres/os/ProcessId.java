@@ -9,8 +9,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * One life of a process. A pid alone does not name it: when the process has ended, another may get
- * the number.
+ * Identifies a process by its PID and start time, because PIDs are reused.
  *
  * @param startTicks field 22 of {@code /proc/PID/stat} (proc(5)): clock ticks from boot to start
  */
@@ -30,7 +29,7 @@ public record ProcessId(int pid, long startTicks) {
   private static final String SWITCHES = "voluntary_ctxt_switches:";
 
   private record Stat(char state, int parent, long flags, long startTicks) {
-    /** A zombie holds a number and nothing else. */
+    /** A zombie only occupies its PID. */
     boolean runs() {
       return state != 'Z' && state != 'X';
     }
@@ -80,18 +79,18 @@ public record ProcessId(int pid, long startTicks) {
   /**
    * Sends a signal.
    *
-   * @return whether it could be sent; false when the process has ended or belongs to somebody else
+   * @return false if the process has exited or belongs to another user
    */
   public boolean signal(int signal) {
     return alive() && PosixCalls.kill(pid, signal) >= 0;
   }
 
   /**
-   * Which sleep it is in: the number of times that it gave up its CPU (proc(5), {@code
-   * voluntary_ctxt_switches}). Empty: it does not sleep.
+   * Identifies the process's current sleep by its count of {@code voluntary_ctxt_switches}
+   * (proc(5)); empty if it is not sleeping.
    *
-   * <p>A signal that it has not blocked ends a sleep before kill(2) returns to the sender; so a
-   * sleep seen after that is a new one.
+   * <p>An unblocked signal wakes the process before kill(2) returns, so any sleep seen afterward is
+   * a new one.
    */
   public Optional<Long> sleep() {
     return stat(pid)
@@ -102,17 +101,17 @@ public record ProcessId(int pid, long startTicks) {
   }
 
   /**
-   * Whether it was killed and is held by the kernel, as while a disk that it waits for hangs: it is
-   * in an uninterruptible sleep, with SIGKILL pending or taken. It never comes back to its program,
-   * since a signal is taken before that, and this one cannot be blocked. The order of the two looks
-   * counts: who sleeps after it was killed was in the kernel then.
+   * Whether the process was killed but is stuck in the kernel, as on a hung disk: it is in
+   * uninterruptible sleep, with SIGKILL pending or delivered. It never runs user code again,
+   * because SIGKILL cannot be blocked and is handled first. The order of the two checks matters:
+   * the sleep must be seen after the kill.
    */
   public boolean isHeld() {
     return isKilled()
         && stat(pid).filter(stat -> stat.startTicks == startTicks && stat.state == 'D').isPresent();
   }
 
-  /** The first thread stands for all: a server's processes have no others. */
+  /** Checks only the main thread, because PostgreSQL's processes have no others. */
   private boolean isKilled() {
     return stat(pid).filter(stat -> (stat.flags & EXITING) != 0).isPresent()
         || read("status")

@@ -8,11 +8,11 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * The System V segment to which all processes of a server are attached, and by which the next
- * postmaster tells whether some are left (sysv_shmem.c, PGSharedMemoryAttach).
+ * The System V segment to which all processes of a server are attached. A new postmaster uses it to
+ * detect orphans (sysv_shmem.c, PGSharedMemoryAttach).
  *
- * @param key the inode of the data directory, or the next number that was free; after a boot of the
- *     host another server may have the {@code id}
+ * @param key the inode of the data directory, or the next free number. The {@code id} alone may
+ *     belong to another server after a reboot
  */
 public record SharedMemory(int key, int id) {
   private static final Path SEGMENTS = Path.of("/proc/sysvipc/shm");
@@ -21,7 +21,7 @@ public record SharedMemory(int key, int id) {
   private static final int ATTACHED = 6;
   private static final int TAKEN_KEYS_MAX = 1000;
 
-  /** As the lock file has it; empty if the line is not whole. */
+  /** Parses the line of {@code postmaster.pid}; empty if it is incomplete. */
   public static Optional<SharedMemory> parse(String line) {
     var words = line.strip().split(" +", -1);
     try {
@@ -44,7 +44,7 @@ public record SharedMemory(int key, int id) {
     }
   }
 
-  /** How many processes are attached; empty: the kernel does not tell, or not of this segment. */
+  /** The number of attached processes; empty if the kernel does not list this segment. */
   public OptionalLong attached() {
     try (var lines = Files.lines(SEGMENTS, StandardCharsets.ISO_8859_1)) {
       return lines

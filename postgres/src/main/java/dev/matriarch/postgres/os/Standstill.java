@@ -4,9 +4,9 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Tells work that takes long from work that does not get on, by something that changes with it.
+ * Distinguishes slow work from stalled work, by watching a progress value.
  *
- * @param <T> has {@code equals}
+ * @param <T> the progress value, compared with {@code equals}
  */
 public final class Standstill<T> {
   private final Duration limit;
@@ -14,7 +14,7 @@ public final class Standstill<T> {
   private long since;
   private int steps;
 
-  /** It begins now. */
+  /** Starts the timer now. */
   public Standstill(Duration limit) {
     this(limit, System.nanoTime());
   }
@@ -24,7 +24,7 @@ public final class Standstill<T> {
     since = nanoTime;
   }
 
-  /** How far the work is. */
+  /** Records the current progress. */
   public void saw(T state, long nanoTime) {
     if (!last.equals(Optional.of(state))) {
       steps += last.isPresent() ? 1 : 0;
@@ -33,7 +33,7 @@ public final class Standstill<T> {
     }
   }
 
-  /** Whether it has got on at least twice, the last time within the limit. */
+  /** Whether the work has advanced at least twice, most recently within the limit. */
   public boolean moves(long nanoTime) {
     return steps >= 2 && !isOver(nanoTime);
   }

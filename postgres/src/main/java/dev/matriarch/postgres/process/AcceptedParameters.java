@@ -14,9 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Leaves out what PostgreSQL refuses. Its program is asked once about the same parameters, as
- * clients may wait for the server; what is left out comes back when the settings or the program
- * change.
+ * Filters out the parameters that PostgreSQL rejects. The result is cached, because clients may be
+ * waiting for a start. The check is repeated when the parameters or the binary change.
  */
 public final class AcceptedParameters {
   private static final Logger LOG = LoggerFactory.getLogger(AcceptedParameters.class);

@@ -78,9 +78,9 @@ public record ControlData(
   }
 
   /**
-   * The newest place that it names, on the timeline that it was last on. A promotion notes the new
-   * timeline as the end of recovery at once, and as the checkpoint's only with the next checkpoint
-   * ({@code CreateEndOfRecoveryRecord}, xlog.c).
+   * The latest position in the control file, on the latest timeline. A promotion records its
+   * timeline in the minimum recovery point at once, but in the checkpoint only later ({@code
+   * CreateEndOfRecoveryRecord}, xlog.c).
    */
   public Position newest() {
     return minimumRecoveryEnd
@@ -93,7 +93,7 @@ public record ControlData(
     return LIMITS.containsValue(parameter);
   }
 
-  /** What reading brought. */
+  /** The result of reading the control file. */
   public sealed interface Reading {
     record Read(ControlData data) implements Reading {}
 
@@ -101,14 +101,14 @@ public record ControlData(
     record Unreadable(String reason) implements Reading {}
   }
 
-  /** Asks pg_controldata where this program cannot read the file itself. */
+  /** Parses the file directly, and falls back to pg_controldata. */
   public static Reading read(PgBinaries binaries, OsUser user, Path dataDir) {
     return ControlFile.read(dataDir)
         .<Reading>map(Reading.Read::new)
         .orElseGet(() -> printed(binaries, user, dataDir));
   }
 
-  /** What pg_controldata says. */
+  /** Runs pg_controldata, and parses its output. */
   static Reading printed(PgBinaries binaries, OsUser user, Path dataDir) {
     var command =
         PgCommand.of(

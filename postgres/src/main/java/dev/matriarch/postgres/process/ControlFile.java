@@ -15,24 +15,24 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
- * {@code global/pg_control} as PostgreSQL 13 to 19 write it on a 64-bit machine ({@code
- * src/include/catalog/pg_control.h}). Starting pg_controldata takes 20 ms on a busy host, several
- * times in each fail-over, while nobody can write.
+ * Parses {@code global/pg_control} as PostgreSQL 13 to 19 write it on a 64-bit machine ({@code
+ * src/include/catalog/pg_control.h}). Running pg_controldata would add 20 ms on a busy host,
+ * several times in each failover.
  *
- * <p>The checksum stands behind the last field, so one that fits proves the layout as well.
+ * <p>The checksum follows the last field, so a valid checksum also confirms the layout.
  */
 public final class ControlFile {
   /**
-   * Where a version has what has moved since 13.
+   * The byte offsets that differ between versions.
    *
-   * @param shift of the fields behind the copy of the checkpoint
-   * @param walSegmentAt the size of a file of WAL
-   * @param dataChecksumsAt the version of the data pages' checksums
-   * @param checksumAt that of the file itself, behind all other fields
+   * @param shift added to the version 13 offsets of the fields after the checkpoint copy
+   * @param walSegmentAt the WAL segment size
+   * @param dataChecksumsAt the data page checksum version
+   * @param checksumAt the CRC of the file itself
    */
   private record Layout(int shift, int walSegmentAt, int dataChecksumsAt, int checksumAt) {}
 
-  /** By the number that the file itself has for its version. */
+  /** By {@code pg_control_version}. */
   private static final Map<Integer, Layout> LAYOUTS =
       Map.of(
           1300, new Layout(0, 228, 252, 288), // 13 to 16
@@ -42,7 +42,7 @@ public final class ControlFile {
 
   private static final int VERSION_AT = 8;
 
-  /** PostgreSQL has it fit into one sector. */
+  /** PostgreSQL guarantees that the content fits into one sector. */
   private static final int SIZE_MAX = 512;
 
   private static final List<State> STATES = List.of(State.values());
@@ -58,7 +58,7 @@ public final class ControlFile {
     this.layout = layout;
   }
 
-  /** Empty: not there, of another version or machine, or being written; pg_controldata knows. */
+  /** Empty if the file is missing, is being written, or has an unknown layout. */
   public static Optional<ControlData> read(Path dataDir) {
     byte[] content;
     try (var file = Files.newInputStream(dataDir.resolve("global/pg_control"))) {

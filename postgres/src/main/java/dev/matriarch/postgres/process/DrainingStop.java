@@ -16,22 +16,21 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * A fast stop with a limit on how long it waits for the clients of WAL senders: one that has gone
- * silent, or a logical subscriber that is slow, can keep the shutdown checkpoint from beginning
- * ({@link ShutdownBlockers}), and the server from ending after it. What is ended then is a server
- * whose data are complete and marked as shut down.
+ * A fast shutdown that limits how long it waits for WAL senders. An unresponsive standby or a slow
+ * logical subscriber can delay the shutdown checkpoint ({@link ShutdownBlockers}), and the server's
+ * exit after it. Ending the server after that checkpoint still leaves cleanly shut down data.
  *
- * @param drain how long the WAL senders may take: before the checkpoint, first those that are
- *     behind another and then the others; and after it all of them
- * @param timeout after it PostgreSQL is stopped at once, whatever it is doing
- * @param state what the control file says; empty: it cannot be read
- * @param slots as they were before the stop
- * @param dispensable the process IDs of WAL senders that are ended at once
- * @param sent whether {@code written} waits until all that stream from here have all WAL; if not,
- *     what is left of the server keeps still for a moment from then on ({@link Attempt#keepStill}).
- *     It also waits if the shutdown has switched to a new WAL segment
- * @param written is told once that it has written its last WAL, mostly while its last processes
- *     still end; not at all where that cannot be seen
+ * @param drain the time limit for WAL senders. It applies before the checkpoint to those that lag,
+ *     then to the others, and once more to all after the checkpoint
+ * @param timeout after this the shutdown becomes immediate
+ * @param state reads the state in the control file; empty if it is unreadable
+ * @param slots the slots before the shutdown
+ * @param dispensable the PIDs of WAL senders that are terminated at once
+ * @param sent whether {@code written} waits until all standbys have all WAL. If not, the postmaster
+ *     is briefly suspended ({@link Attempt#suspendPostmaster}). It also waits if the shutdown has
+ *     switched to a new WAL segment
+ * @param written called once when the last WAL is written, usually before all processes have
+ *     exited; never if the control file cannot be parsed
  */
 public record DrainingStop(
     Path dataDir,
@@ -47,18 +46,18 @@ public record DrainingStop(
   private static final Duration KILL_TIMEOUT = Duration.ofSeconds(30);
 
   /** Most stops have ended by then, and the control file need not be read. */
-  private static final Duration LOOK_EVERY = Duration.ofMillis(250);
+  private static final Duration POLL_EVERY = Duration.ofMillis(250);
 
   private static final Duration SLICE = Duration.ofMillis(5);
 
-  /** As {@link #SLICE}, for what the successor waits for. */
+  /** The polling interval while the successor is waiting for the shutdown checkpoint. */
   private static final Duration SHORT_SLICE = Duration.ofMillis(1);
 
   /**
-   * A shutdown checkpoint after another one takes less, and mostly the successor takes writes so
-   * long after that. Clients that knock here wait for both.
+   * How long the postmaster is suspended for the shutdown checkpoint, and again for the successor's
+   * promotion. Each usually takes less. New connections to this server wait meanwhile.
    */
-  private static final Duration STILL = Duration.ofMillis(200);
+  private static final Duration SUSPEND_FOR = Duration.ofMillis(200);
 
   /** How long the successor may take to receive the rest of a segment and to create the next. */
   private static final Duration SEGMENT_TIMEOUT = Duration.ofSeconds(5);
@@ -86,18 +85,18 @@ public record DrainingStop(
     private final CompletableFuture<ProcessId> exit;
     private final long began = System.nanoTime();
     private long ends = began + timeout.toNanos();
-    private long nextLook = began + LOOK_EVERY.toNanos();
+    private long nextPoll = began + POLL_EVERY.toNanos();
     private final SenderDrain blockers = new SenderDrain(drain, slots);
     private boolean checkpointed;
-    private boolean told;
+    private boolean reported;
 
     /** The successor was close behind, but must now receive the padding of a segment. */
     private boolean switchedSegment;
 
-    /** One that takes long is not waited for like this again. */
+    /** The postmaster is suspended for an unfinished checkpoint only once. */
     private boolean heldForCheckpoint;
 
-    /** It is of another version, and does not tell how far the server is. */
+    /** The control file cannot be parsed, so the progress of the shutdown is unknown. */
     private boolean unreadable;
 
     Attempt(ProcessId postmaster) {
@@ -115,7 +114,7 @@ public record DrainingStop(
       while (System.nanoTime() < ends) {
         var slice = Math.min(SLICE.toNanos(), ends - System.nanoTime());
         if (ProcessExit.await(exit, Duration.ofNanos(slice))) {
-          tellOnceWritten(); // it may have ended within one slice
+          reportOnceWritten(); // it may have ended within one slice
           return ended(
               PgStop.Mode.FAST,
               "stopped (fast) in %d ms%s"
@@ -123,13 +122,13 @@ public record DrainingStop(
                       (System.nanoTime() - began) / 1_000_000,
                       blockers.hasTerminated() ? "; " + LACKING : ""));
         }
-        tellOnceWritten();
-        if (told || checkpointed || unreadable) {
-          ServerProcesses.turnAway(postmaster); // nobody waits for their end before
+        reportOnceWritten();
+        if (reported || checkpointed || unreadable) {
+          ServerProcesses.turnAway(postmaster); // they delay nothing before this point
         }
-        if (System.nanoTime() >= nextLook) {
-          look();
-          nextLook = System.nanoTime() + LOOK_EVERY.toNanos();
+        if (System.nanoTime() >= nextPoll) {
+          poll();
+          nextPoll = System.nanoTime() + POLL_EVERY.toNanos();
         }
       }
       if (!checkpointed) {
@@ -144,11 +143,12 @@ public record DrainingStop(
     }
 
     /**
-     * A server says so in its control file when only WAL senders and the archiver are left (xlog.c,
-     * CreateCheckPoint). To end them and to give its memory back takes it as long again.
+     * Reports the shutdown checkpoint as soon as the control file shows it (xlog.c,
+     * CreateCheckPoint). Waiting for the WAL senders and the archiver to exit, and for memory to be
+     * freed, would double the time.
      */
-    private void tellOnceWritten() throws InterruptedException {
-      if (told) {
+    private void reportOnceWritten() throws InterruptedException {
+      if (reported) {
         return;
       }
       var control = ControlFile.read(dataDir);
@@ -156,16 +156,16 @@ public record DrainingStop(
       var isWritten = isIn(ControlData.State.SHUT_DOWN, control);
       if (sent || switchedSegment) {
         if (isWritten && !ServerProcesses.isSending(postmaster)) {
-          tell(control.get());
+          report(control.get());
         }
       } else if (isWritten
           || (!heldForCheckpoint && isIn(ControlData.State.SHUTTING_DOWN, control))) {
-        keepStill(control);
+        suspendPostmaster(control);
       }
     }
 
-    private void tell(ControlData control) {
-      told = true;
+    private void report(ControlData control) {
+      reported = true;
       written.accept(control);
     }
 
@@ -179,14 +179,14 @@ public record DrainingStop(
     }
 
     /**
-     * From the begin of the shutdown checkpoint on nothing needs the postmaster, which would end
-     * the streams: the successor's server would connect anew, in vain, and be promoted only after
-     * that. And for each client that knocks it would make a process that turns it away. WAL senders
-     * need no postmaster to send what is left.
+     * Suspends the postmaster, which is not needed once the shutdown checkpoint has begun; WAL
+     * senders finish without it. Otherwise it would close the streams, and the successor would try
+     * to reconnect before its promotion. It would also fork a process to reject each new
+     * connection.
      */
-    private void keepStill(Optional<ControlData> seen) throws InterruptedException {
+    private void suspendPostmaster(Optional<ControlData> seen) throws InterruptedException {
       var control = seen;
-      var until = System.nanoTime() + STILL.toNanos();
+      var until = System.nanoTime() + SUSPEND_FOR.toNanos();
       heldForCheckpoint = true;
       postmaster.signal(PosixCalls.SIGSTOP);
       try {
@@ -197,8 +197,8 @@ public record DrainingStop(
         if (isIn(ControlData.State.SHUT_DOWN, control)) {
           switchedSegment = beginsSegment(control.get());
           if (!switchedSegment) {
-            tell(control.get());
-            ProcessExit.await(exit, STILL);
+            report(control.get());
+            ProcessExit.await(exit, SUSPEND_FOR);
           }
         }
       } finally {
@@ -206,13 +206,13 @@ public record DrainingStop(
       }
     }
 
-    private void look() throws InterruptedException {
+    private void poll() throws InterruptedException {
       ArchiveCommands.cancelAtShutdown(dataDir, postmaster);
       var seen = checkpointed ? Optional.<ControlData.State>empty() : state.get();
       if (seen.equals(Optional.of(ControlData.State.SHUT_DOWN))) {
         checkpointed = true;
-        tellOnceWritten(); // it may have been written since the last slice
-        var limit = switchedSegment && !told ? SEGMENT_TIMEOUT : drain;
+        reportOnceWritten(); // it may have been written since the last slice
+        var limit = switchedSegment && !reported ? SEGMENT_TIMEOUT : drain;
         ends = Math.min(ends, System.nanoTime() + limit.toNanos());
       } else if (seen.equals(Optional.of(ControlData.State.IN_PRODUCTION))
           && ShutdownBlockers.areAllThatIsLeft(postmaster)) {
@@ -221,7 +221,7 @@ public record DrainingStop(
     }
   }
 
-  /** Ends what is left of it, which is nothing after a fast stop. */
+  /** Stops any remaining processes; a completed fast shutdown leaves none. */
   private Outcome ended(PgStop.Mode mode, String detail) {
     if (PidFile.isGone(dataDir)) {
       return new Outcome.Done(detail);

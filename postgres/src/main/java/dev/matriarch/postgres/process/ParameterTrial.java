@@ -16,14 +16,14 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * Has the server's own program read parameters, beside any data. A name that it does not know or a
- * value that it cannot read would keep a server from starting, and one that runs from taking any
- * change of its configuration.
+ * Validates parameters with {@code postgres -C} in a temporary directory. An unknown name or an
+ * invalid value would keep a server from starting, and a running one from reloading its
+ * configuration.
  */
 public record ParameterTrial(PgBinaries binaries) {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-  /** Whatever the parameters on trial say: on its standard error, in English, without a prefix. */
+  /** Overrides the tested parameters, so that messages go to stderr in English without a prefix. */
   static final Map<String, String> PLAIN_MESSAGES =
       Map.of(
           "lc_messages", "C",
@@ -35,7 +35,7 @@ public record ParameterTrial(PgBinaries binaries) {
   private static final Pattern COMPLAINT =
       Pattern.compile("(?m)^LOG:  (.*parameter \"([^\"]+)\".*)$(?:\n(?:HINT|DETAIL):  (.*)$)?");
 
-  /** A parameter with which a server would not start, and what its program says. */
+  /** A parameter that PostgreSQL rejects, with its error message. */
   public record Refusal(String name, String value, String reason) {
     /** For the operator. */
     public String sentence(PgVersion version) {
@@ -44,7 +44,7 @@ public record ParameterTrial(PgBinaries binaries) {
     }
   }
 
-  /** What is refused, in the order of names; absent if the program does not run, or not in time. */
+  /** The rejected parameters, ordered by name; empty if the check fails to run or times out. */
   public Optional<List<Refusal>> refused(SortedMap<String, String> parameters) {
     var refused = new TreeMap<String, Refusal>();
     var rest = new TreeMap<String, String>(String.CASE_INSENSITIVE_ORDER);
@@ -59,7 +59,8 @@ public record ParameterTrial(PgBinaries binaries) {
       var directory = Files.createTempDirectory("matriarch-parameters");
       var file = directory.resolve("postgresql.conf");
       try {
-        // It names unknown parameters first, and reads values only once there are none.
+        // PostgreSQL checks values only when all names are known, so repeat without the rejected
+        // ones.
         var more = true;
         while (more) {
           more = false;
@@ -83,7 +84,7 @@ public record ParameterTrial(PgBinaries binaries) {
     return Optional.of(List.copyOf(refused.values()));
   }
 
-  /** Those of these words that are names of parameters; none if the program does not run. */
+  /** Returns the words that are parameter names; none if the check fails to run. */
   public List<String> known(List<String> words) {
     var tried = new TreeMap<String, String>();
     words.stream().filter(it -> it.matches("(?!include)[a-z_]+")).forEach(it -> tried.put(it, ""));
@@ -98,20 +99,20 @@ public record ParameterTrial(PgBinaries binaries) {
   }
 
   private Optional<List<Refusal>> complaints(Path directory, SortedMap<String, String> parameters) {
-    // First, so that root may do it, too.
+    // postgres runs as root only if -C is its first argument.
     var argv =
         new ArrayList<>(
             List.of(binaries.program("postgres"), "-C", "port", "-D", directory.toString()));
     PLAIN_MESSAGES.forEach((name, value) -> argv.addAll(List.of("-c", name + "=" + value)));
     return PgCommand.of(Optional.empty(), argv).run(TIMEOUT)
-            instanceof PgCommand.Result.Exited(var code, _, var said)
-        ? Optional.of(code == 0 ? List.of() : complaints(said, parameters))
+            instanceof PgCommand.Result.Exited(var code, _, var output)
+        ? Optional.of(code == 0 ? List.of() : complaints(output, parameters))
         : Optional.empty();
   }
 
-  private static List<Refusal> complaints(String said, SortedMap<String, String> parameters) {
+  private static List<Refusal> complaints(String output, SortedMap<String, String> parameters) {
     var found = new ArrayList<Refusal>();
-    var complaints = COMPLAINT.matcher(said);
+    var complaints = COMPLAINT.matcher(output);
     while (complaints.find()) {
       var name = complaints.group(2).toLowerCase(Locale.ROOT);
       var value = parameters.get(name);

@@ -20,11 +20,11 @@ public record PgBinaries(Path directory, PgVersion version) {
   private static final List<String> NEEDED =
       List.of("postgres", "initdb", "pg_controldata", "pg_basebackup", "pg_rewind");
 
-  /** What a search brought. */
+  /** The result of a search. */
   public sealed interface Search {
     record Found(PgBinaries binaries) implements Search {}
 
-    /** {@code reason} says where was searched and what to do. */
+    /** {@code reason} names the searched directories and the remedy. */
     record Missing(String reason) implements Search {}
   }
 

@@ -5,8 +5,8 @@ import dev.matriarch.protocol.postgres.Outcome;
 import java.nio.file.Path;
 
 /**
- * Makes the server read its configuration files again. It only sends the signal: who needs to know
- * that a value is in force asks the server.
+ * Sends SIGHUP to the postmaster. It does not wait, so callers that depend on a new value must
+ * query the server.
  */
 public record PgReload(Path dataDir) {
   public Outcome run() {

@@ -18,10 +18,10 @@ import java.util.Optional;
 import java.util.SortedMap;
 
 /**
- * Starts the server below a guardian. The configuration files are in place already.
+ * Starts the server under a guardian process. The configuration files must already be written.
  *
- * <p>Starting and waiting are two steps, because a server may recover for longer than a lease
- * lasts: the caller holds the guardian in between and goes on telling it the deadline.
+ * <p>Starting and waiting are separate steps, because recovery may take longer than a lease. In
+ * between, the caller receives the guardian and keeps extending its deadline.
  *
  * @param commandLine parameters that ALTER SYSTEM must not override
  */
@@ -33,24 +33,26 @@ public record PgStart(
 
   private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
 
-  /** More make it no quicker. */
+  /** More repetitions bring no further speedup. */
   private static final int REHEARSALS = 10;
 
-  /** How far a start has come. */
+  /** The result of waiting for a start. */
   public sealed interface Readiness {
-    /** It accepts connections, or as a standby with {@code hot_standby} off would by its rules. */
+    /** The server accepts connections, or is a running standby with {@code hot_standby} off. */
     record Accepting() implements Readiness {}
 
-    /** It still recovers; or the wait was cancelled by an interrupt, which stays set. */
+    /**
+     * The server is still recovering, or the wait was interrupted; the interrupt flag stays set.
+     */
     record NotYet(String reason) implements Readiness {}
 
-    /** It has ended; {@code reason} has what it printed last. */
+    /** The server has exited; {@code reason} includes its last output. */
     record Ended(String reason) implements Readiness {}
   }
 
   /**
-   * Does of a start what changes nothing, while the server runs. Code that has never run takes many
-   * times as long, and the clients of a crashed primary wait for it.
+   * Warms up the JVM by running the read-only steps of a start while the server is up. Cold code is
+   * many times slower, which would delay the restart of a crashed primary.
    */
   public void rehearse() {
     for (var n = 0; n < REHEARSALS; n++) {
@@ -78,7 +80,7 @@ public record PgStart(
    * Starts a primary, or a server that recovers to a target and then becomes one.
    *
    * @param deadlineBootMillis the end of the lease by {@link dev.matriarch.postgres.os.HostClock};
-   *     too near: nothing is started
+   *     nothing is started if it is too close
    */
   public Guardian.Start asPrimary(long deadlineBootMillis) {
     return exists(STANDBY_SIGNAL)
@@ -137,8 +139,8 @@ public record PgStart(
   }
 
   /**
-   * Waits until the server accepts connections or has ended; an interrupt ends only the wait, and a
-   * server that has not even found its data yet.
+   * Waits until the server accepts connections or exits. An interrupt ends the wait, and kills the
+   * server only if it has not written its lock file yet.
    */
   public Readiness awaitReady(Guardian guardian, Duration timeout) {
     var until = System.nanoTime() + timeout.toNanos();
@@ -157,7 +159,7 @@ public record PgStart(
         }
       } catch (InterruptedException e) {
         if (ownLockFile(pid).isEmpty()) {
-          // Whoever is to stop it would not find it; it has not touched the data yet.
+          // Without a lock file a later stop would not find it. It has not touched the data yet.
           guardian.postmaster().signal(PosixCalls.SIGKILL);
         }
         Thread.currentThread().interrupt();

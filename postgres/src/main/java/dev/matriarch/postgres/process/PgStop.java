@@ -12,17 +12,17 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Stops the server. What was killed and does not go away because its disk hangs counts as stopped:
- * it runs no instruction any more ({@link ProcessId#isHeld}). An interrupt ends the wait, not the
- * shutdown, which cannot be called back.
+ * Stops the server. Killed processes that are stuck on a hung disk count as stopped, because they
+ * execute no more code ({@link ProcessId#isHeld}). An interrupt ends the wait, but the shutdown
+ * continues.
  *
- * @param timeout after it an immediate stop kills what is left, and a fast stop fails while the
- *     server goes on shutting down
+ * @param timeout after this an immediate stop kills the remaining processes, and a fast stop fails
+ *     while the server keeps shutting down
  */
 public record PgStop(Path dataDir, Mode mode, Duration timeout) {
   private static final Duration KILL_TIMEOUT = Duration.ofSeconds(5);
 
-  /** Sessions have ended by then, unless nobody has told them to. */
+  /** Sessions exit within this time, unless the postmaster has failed to signal them. */
   private static final Duration PROMPT = Duration.ofSeconds(1);
 
   private static final Duration LOOK_EVERY = Duration.ofMillis(250);
@@ -32,9 +32,9 @@ public record PgStop(Path dataDir, Mode mode, Duration timeout) {
 
   /** How PostgreSQL shuts down (PostgreSQL documentation, "Shutting Down the Server"). */
   public enum Mode {
-    /** Ends the sessions, writes a checkpoint, lets the standbys have all. */
+    /** Terminates the sessions, writes a checkpoint, and sends all WAL to the standbys. */
     FAST(PosixCalls.SIGINT),
-    /** Ends at once; the next start recovers. */
+    /** Exits at once; the next start runs crash recovery. */
     IMMEDIATE(PosixCalls.SIGQUIT);
 
     private final int signal;
@@ -59,7 +59,7 @@ public record PgStop(Path dataDir, Mode mode, Duration timeout) {
     var began = System.nanoTime();
     var blockers = new SenderDrain(drain, slots);
     postmaster.signal(mode.signal);
-    postmaster.signal(PosixCalls.SIGCONT); // one that was frozen would never see the other
+    postmaster.signal(PosixCalls.SIGCONT); // a suspended postmaster would not handle the signal
     try {
       if (!hasEnded(postmaster, blockers)) {
         if (mode == Mode.FAST) {
@@ -88,10 +88,10 @@ public record PgStop(Path dataDir, Mode mode, Duration timeout) {
   }
 
   /**
-   * Does what a postmaster leaves undone that has lost its startup process since it was told to
-   * shut down (postmaster.c, pmdie: nothing in PM_WAIT_BACKENDS): it tells none of its children any
-   * more, and waits for them for ever. That happens to standbys where everything on a host is told
-   * to end at the same time.
+   * Waits for the exit, and signals the children if a fast shutdown is slow. A postmaster that
+   * loses its startup process around the shutdown request does not signal them, and waits forever
+   * (postmaster.c, pmdie: nothing in PM_WAIT_BACKENDS). That happens to standbys when all processes
+   * of a host are terminated at once.
    */
   private boolean hasEnded(ProcessId postmaster, SenderDrain blockers) throws InterruptedException {
     if (mode == Mode.IMMEDIATE || timeout.compareTo(PROMPT) <= 0) {
@@ -127,7 +127,7 @@ public record PgStop(Path dataDir, Mode mode, Duration timeout) {
     }
   }
 
-  /** Where something is left that was killed. */
+  /** The result if killed processes remain: success only if all of them are stuck in the kernel. */
   private Outcome held(String otherwise) {
     var held = ServerProcesses.held(dataDir);
     return held.isEmpty()

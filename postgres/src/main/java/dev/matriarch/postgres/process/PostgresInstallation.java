@@ -8,15 +8,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
- * The programs and the user that fit the data directory. Finding them runs programs, which would be
- * a good part of the time that a crashed primary needs to come back, so what was found is kept for
- * each major version.
+ * Finds the binaries and the OS user for the data directory. The result is cached for each major
+ * version, because the search runs programs and would delay the restart of a crashed primary.
  */
 public final class PostgresInstallation {
-  /** What fits the data directory. */
+  /** The binaries, the OS user and the parameter check for one data directory. */
   public record Tools(PgBinaries binaries, OsUser user, AcceptedParameters accepted) {}
 
-  /** What a search brought. */
+  /** The result of a search. */
   public sealed interface Search {
     record Found(Tools tools) implements Search {}
 
@@ -52,7 +51,7 @@ public final class PostgresInstallation {
     return find(clusterMajor.get().or(() -> PgVersion.majorOf(settings.dataDir())));
   }
 
-  /** For data of this major version; empty: of any. */
+  /** Finds the tools for this major version, or for any version if it is empty. */
   public Search find(Optional<Integer> major) {
     var known = found.get(major);
     if (known != null) {

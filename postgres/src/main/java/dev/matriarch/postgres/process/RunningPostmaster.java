@@ -9,12 +9,12 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A postmaster that runs in a data directory.
+ * A postmaster that is running in a data directory.
  *
- * <p>Its lock file may be a left-over whose number another process has by now. So the process must
- * be called as servers are, must not be one of a server's children, and must work in this very
- * directory. The start time in the file is not compared: it is by the wall clock, and would make a
- * running server unknown after the clock was set.
+ * <p>The lock file may be stale, and its PID reused. So the process must have a PostgreSQL name,
+ * must not be a child of a postmaster, and must have this directory as its working directory. The
+ * start time in the file is not compared: it is wall-clock time, so a clock change would hide a
+ * running server.
  */
 public record RunningPostmaster(ProcessId process, PidFile file) {
   /** The kernel names a process after the file that was run; some packages run a link to it. */
@@ -32,17 +32,16 @@ public record RunningPostmaster(ProcessId process, PidFile file) {
   }
 
   /**
-   * Whether all that is left of the server of a directory was killed, and does not go away because
-   * the kernel holds it, as while its disk hangs: it runs no instruction any more.
+   * Whether all remaining server processes were killed but are stuck in the kernel, as on a hung
+   * disk.
    */
   public static boolean isHeld(Path dataDir) {
     return !ServerProcesses.held(dataDir).isEmpty();
   }
 
   /**
-   * Why a directory must be left alone by whoever changes its files: a server works in it, be it a
-   * postmaster, one in single-user mode or what is left of a killed one, or that cannot be
-   * excluded.
+   * Why the directory's files must not be changed: a postmaster, a single-user server or an
+   * orphaned backend is using it, or may be.
    */
   public static Optional<String> in(Path dataDir) {
     return byLockFile(dataDir)
@@ -52,15 +51,15 @@ public record RunningPostmaster(ProcessId process, PidFile file) {
   }
 
   /**
-   * Why the files with which a server starts must not be written: another one runs. What is left of
-   * one that was killed is ended first.
+   * Why a start must not write its files: another server is running. Orphans of a killed server are
+   * killed first.
    */
   public static Optional<String> beforeStart(Path dataDir) {
     return byLockFile(dataDir)
         .or(() -> attached(dataDir).flatMap(_ -> ServerProcesses.end(dataDir)));
   }
 
-  /** Says so of a server that is not called as servers are, too. */
+  /** Detects a server by its shared memory, whatever its processes are named. */
   static Optional<String> attached(Path dataDir) {
     return PidFile.read(dataDir)
         .flatMap(PidFile::sharedMemory)
@@ -72,7 +71,10 @@ public record RunningPostmaster(ProcessId process, PidFile file) {
                 .formatted(count, dataDir));
   }
 
-  /** As {@link #in}, for whoever has just ended what may be left of a killed server. */
+  /**
+   * As {@link #in}, but checks only the lock file; for callers that have already killed any
+   * orphans.
+   */
   public static Optional<String> byLockFile(Path dataDir) {
     var lockFile = PidFile.read(dataDir);
     if (lockFile.isEmpty() && Files.exists(dataDir.resolve(PidFile.NAME))) {
@@ -91,9 +93,9 @@ public record RunningPostmaster(ProcessId process, PidFile file) {
   }
 
   /**
-   * The environment in which a server starts although the number in a left-over lock file now
-   * belongs to another program. Removing the file would race with a server that starts; instead the
-   * server is told that the number is of its own family, and it still checks the shared memory.
+   * The environment that lets a server start although the PID in a stale lock file now belongs to
+   * another program. Removing the file would race with a starting server. {@code
+   * PG_GRANDPARENT_PID} makes PostgreSQL ignore that PID, and it still checks the shared memory.
    */
   public static Map<String, String> ignoringStaleFile(Path dataDir) {
     return PidFile.read(dataDir)
@@ -107,7 +109,7 @@ public record RunningPostmaster(ProcessId process, PidFile file) {
     return hasItsName(process.pid()) && process.worksIn(dataDir);
   }
 
-  /** Whether it is called as servers and their children are. */
+  /** Whether the process has the name of a PostgreSQL server process. */
   static boolean hasItsName(int pid) {
     return ProcessId.nameOf(pid).filter(PROGRAMS::contains).isPresent();
   }

@@ -24,7 +24,9 @@ import java.util.stream.Stream;
 public final class ServerProcesses {
   private static final Pattern LOGGER = Pattern.compile("postgres: (.*: )?logger[ \\x00]*");
 
-  /** The activity that may follow is from walreceiver.c; what follows a role's name differs. */
+  /**
+   * The optional activity is from walreceiver.c. It excludes the sessions of a role with this name.
+   */
   private static final Pattern WAL_RECEIVER =
       Pattern.compile(
           "postgres: (.*: )?walreceiver *(idle|(streaming|restarting at) [0-9A-F]+/[0-9A-F]+)?["
@@ -41,7 +43,7 @@ public final class ServerProcesses {
   private static final Pattern SLOT_SYNC =
       Pattern.compile("postgres: (.*: )?slotsync worker[ \\x00]*");
 
-  /** Those that a shutdown ends when nobody writes any more. */
+  /** The processes that a shutdown ends last, after all sessions have exited. */
   private static final Pattern LAST =
       Pattern.compile(
           "postgres: (.*: )?(checkpointer|archiver|walsender|stats collector|logger)\\b.*",
@@ -51,14 +53,17 @@ public final class ServerProcesses {
   private static final Duration DETACH_TIMEOUT = Duration.ofSeconds(2);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-  /** One that ends passes through the kernel too, and a slow disk is no hanging one. */
-  private static final Duration HELD_FOR = Duration.ofMillis(300);
+  /**
+   * The time before a killed process counts as stuck. A normal exit or a slow disk also keeps it in
+   * the kernel briefly.
+   */
+  private static final Duration STUCK_AFTER = Duration.ofMillis(300);
 
   private ServerProcesses() {}
 
   /**
-   * Kills a postmaster, or another program, and its children. It is stopped first: then it forks no
-   * more, and the numbers of its children stay theirs because it does not reap them.
+   * Kills a postmaster, or another program, and its children. It is suspended first, so that it
+   * neither forks new children nor reaps old ones, whose PIDs could then be reused.
    */
   public static void killAll(ProcessId postmaster) {
     if (!postmaster.signal(PosixCalls.SIGSTOP)) {
@@ -90,10 +95,10 @@ public final class ServerProcesses {
   }
 
   /**
-   * Ends a pause of the process that replays: any signal does (xlogrecovery.c,
+   * Wakes the startup process from its wait for WAL; any signal does that (xlogrecovery.c,
    * WaitForWALToBecomeAvailable).
    *
-   * @return whether there is such a process
+   * @return whether there is a startup process
    */
   public static boolean wakeReplay(ProcessId postmaster) {
     return startup(postmaster).filter(it -> it.signal(PosixCalls.SIGHUP)).isPresent();
@@ -118,13 +123,13 @@ public final class ServerProcesses {
   }
 
   /**
-   * Ends those that only tell new clients that the server shuts down, once nothing else is left:
-   * the postmaster waits for each of them, and clients that knock again and again would keep it for
-   * as long as they do. Whoever has no title yet has no session (postmaster.c, BackendInitialize),
-   * and ends by SIGTERM without further ado.
+   * Terminates the processes that only reject new connections, once no others are left. The
+   * postmaster waits for each of them, so clients that keep reconnecting could delay its exit
+   * indefinitely. A process without a title has no session yet (postmaster.c, BackendInitialize),
+   * and exits at once on SIGTERM.
    */
   static void turnAway(ProcessId postmaster) {
-    // Of a thousand backends that are ending only the first one is looked at.
+    // The stream is lazy, so only the first of many exiting backends is inspected.
     if (eachChild(postmaster).noneMatch(ServerProcesses::hasTitle)) {
       eachChild(postmaster)
           .filter(it -> !hasTitle(it) && hasClients(it))
@@ -157,27 +162,28 @@ public final class ServerProcesses {
   }
 
   /**
-   * Those that work in this directory without a postmaster. The logger is not one of them: it has
-   * no client, writes down what the others said last, and then ends by itself.
+   * The server processes in this directory whose postmaster is gone. The logger is excluded: it has
+   * no client, and exits by itself after writing the last messages.
    */
   public static List<ProcessId> orphans(Path dataDir) {
-    return RunningPostmaster.find(dataDir).isPresent() || isDeserted(dataDir)
+    return RunningPostmaster.find(dataDir).isPresent() || hasNoAttachedProcess(dataDir)
         ? List.of()
         : workingIn(dataDir);
   }
 
   /**
-   * Whether a server that has left its lock file has left no process. To search all processes of a
-   * busy host takes up to 60 ms, several times, and the clients of a crashed primary wait.
+   * Whether no process is attached to the shared memory named in the lock file. This avoids
+   * scanning all processes, which takes up to 60 ms on a busy host, several times in the restart of
+   * a crashed primary.
    */
-  private static boolean isDeserted(Path dataDir) {
+  private static boolean hasNoAttachedProcess(Path dataDir) {
     return PidFile.read(dataDir)
         .flatMap(PidFile::sharedMemory)
         .filter(it -> it.attached().equals(OptionalLong.of(0)))
         .isPresent();
   }
 
-  /** All but the postmaster and the logger. */
+  /** The server processes in this directory, except the postmaster and the logger. */
   public static List<ProcessId> workingIn(Path dataDir) {
     return servers().stream()
         .filter(ServerProcesses::hasTitle)
@@ -186,19 +192,18 @@ public final class ServerProcesses {
   }
 
   /**
-   * All that is left of the server of a directory, the postmaster included, where all of it was
-   * killed and is held by the kernel ({@link ProcessId#isHeld}). Empty: nothing is left, or some of
-   * it may run.
+   * The remaining server processes, including the postmaster, if all were killed and are stuck in
+   * the kernel ({@link ProcessId#isHeld}). Empty if none remain, or if any could still run.
    */
   static List<ProcessId> held(Path dataDir) {
     var postmaster = RunningPostmaster.find(dataDir).map(RunningPostmaster::process);
     // Only a server that was killed leaves its lock file; without one there is no need to search.
     if (postmaster.filter(it -> !it.isHeld()).isPresent()
         || PidFile.read(dataDir).isEmpty()
-        || (postmaster.isEmpty() && isDeserted(dataDir))) {
+        || (postmaster.isEmpty() && hasNoAttachedProcess(dataDir))) {
       return List.of();
     }
-    // A postmaster that was killed makes no more of them, so none can be missing here.
+    // A killed postmaster forks no more children, so this list is complete.
     var left =
         Stream.concat(
                 postmaster.stream(),
@@ -229,10 +234,10 @@ public final class ServerProcesses {
   }
 
   /**
-   * Waits for the end of processes that were killed; no longer than it takes to see that those that
-   * are left are held by the kernel.
+   * Waits for killed processes to exit. Returns early if all remaining ones are stuck in the
+   * kernel.
    *
-   * @return who is left
+   * @return the processes that remain
    */
   public static List<ProcessId> awaitEnd(List<ProcessId> killed, Duration timeout) {
     var began = System.nanoTime();
@@ -242,14 +247,14 @@ public final class ServerProcesses {
       var waited = System.nanoTime() - began;
       if (left.isEmpty()
           || waited >= timeout.toNanos()
-          || (waited >= HELD_FOR.toNanos() && left.stream().allMatch(ProcessId::isHeld))) {
+          || (waited >= STUCK_AFTER.toNanos() && left.stream().allMatch(ProcessId::isHeld))) {
         return left;
       }
       LockSupport.parkNanos(POLL_NANOS);
     }
   }
 
-  /** As {@link #killOrphans}; empty if none is left, else why not. */
+  /** As {@link #killOrphans}, but returns the failure, or empty if no process is left. */
   public static Optional<String> end(Path dataDir) {
     try {
       killOrphans(dataDir);
@@ -277,7 +282,7 @@ public final class ServerProcesses {
     return process.commandLine().filter(title.asMatchPredicate()).isPresent();
   }
 
-  /** Not so before its client, or its work, is known; and the logger is none of them. */
+  /** Whether this is a child process that has set its title, other than the logger. */
   static boolean hasTitle(ProcessId process) {
     return process.commandLine().filter(ServerProcesses::isChildTitle).isPresent();
   }
@@ -290,7 +295,10 @@ public final class ServerProcesses {
     return pids(_ -> true);
   }
 
-  /** There may be thousands of processes, and no primary meanwhile: of others one file is read. */
+  /**
+   * Filters by name first, which reads one file per process. A host may have thousands, and clients
+   * may be waiting.
+   */
   private static List<ProcessId> servers() {
     return pids(RunningPostmaster::hasItsName);
   }

@@ -10,12 +10,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * WAL senders that keep a server from writing its shutdown checkpoint.
+ * Finds the WAL senders that keep a server from writing its shutdown checkpoint.
  *
- * <p>Before it the checkpointer waits until every WAL sender has noticed that the server shuts down
- * ({@code WalSndWaitStopping}). One whose client takes nothing any more notices nothing before
- * {@code wal_sender_timeout}, and a logical one not before its client has confirmed everything.
- * Nobody can connect by then, so they are found by their titles.
+ * <p>The checkpointer first waits until every WAL sender has noticed the shutdown ({@code
+ * WalSndWaitStopping}). A sender whose client has stopped reading notices it only after {@code
+ * wal_sender_timeout}, and a logical one only after its client has confirmed everything. No query
+ * is possible by then, so they are found by their process titles.
  */
 final class ShutdownBlockers {
   private static final Pattern SENDER = Pattern.compile("postgres: (.*: )?walsender .*");
@@ -25,7 +25,7 @@ final class ShutdownBlockers {
   private static final Pattern WITHOUT_ACTIVITY =
       Pattern.compile(".*(?:\\((\\d+)\\)|\\[local])[ \\x00]*");
 
-  /** What is left when all others have been waited for; one or the other of some versions only. */
+  /** The processes that remain until the shutdown checkpoint; some exist only in some versions. */
   private static final Pattern LASTS =
       Pattern.compile(
           "postgres: (.*: )?(walsender|checkpointer|archiver|logger|stats collector|io worker).*");
@@ -47,8 +47,8 @@ final class ShutdownBlockers {
   private ShutdownBlockers() {}
 
   /**
-   * Whether nobody but WAL senders can be what the server waits for. There may always be somebody
-   * without a title: clients that knock are turned away one after the other.
+   * Whether only WAL senders can be delaying the shutdown. Processes without a title are ignored:
+   * they only reject new connections.
    */
   static boolean areAllThatIsLeft(ProcessId postmaster) {
     var left =
@@ -59,8 +59,8 @@ final class ShutdownBlockers {
   }
 
   /**
-   * Those that are logical, or have sent less than another. With {@code update_process_title = off}
-   * no title shows that; then it is those whose client has not taken what was sent.
+   * The senders that are logical, or have sent less than another. With {@code update_process_title
+   * = off} the titles do not show that, so those with unsent data in their socket are returned.
    */
   static List<ProcessId> behind(ProcessId postmaster) {
     var senders = senders(postmaster);

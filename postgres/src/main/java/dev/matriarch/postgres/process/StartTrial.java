@@ -57,7 +57,7 @@ public record StartTrial(PgBinaries binaries, OsUser user, Path dataDir, Path co
     try {
       var directory = Files.createTempDirectory("matriarch-start");
       try {
-        furnish(directory, parameters);
+        populate(directory, parameters);
         return run(directory, commandLine).map(it -> it.replace("" + directory, "" + dataDir));
       } finally {
         for (var entry : entries(directory)) {
@@ -70,7 +70,7 @@ public record StartTrial(PgBinaries binaries, OsUser user, Path dataDir, Path co
     }
   }
 
-  private void furnish(Path directory, SortedMap<String, String> parameters) throws IOException {
+  private void populate(Path directory, SortedMap<String, String> parameters) throws IOException {
     for (var entry : entries(dataDir)) {
       var name = String.valueOf(entry.getFileName());
       if (!NOT_LINKED.matcher(name).matches()) {
@@ -102,13 +102,14 @@ public record StartTrial(PgBinaries binaries, OsUser user, Path dataDir, Path co
     options.forEach((name, value) -> argv.addAll(List.of("-c", name + "=" + value)));
     var debug = new DebugLines();
     if (!(PgCommand.of(user.switchTo(), argv).run(TIMEOUT, debug)
-        instanceof PgCommand.Result.Exited(_, _, var said))) {
+        instanceof PgCommand.Result.Exited(_, _, var output))) {
       return Optional.empty();
     }
-    return debug.memory.isPresent() || said.contains(HALTED)
+    return debug.memory.isPresent() || output.contains(HALTED)
         ? debug.memory.flatMap(StartTrial::tooLarge)
         : Optional.of(
-            said.lines()
+            output
+                .lines()
                 .filter(it -> !it.endsWith("database system is shut down"))
                 .collect(Collectors.joining(" | ")));
   }
@@ -132,7 +133,7 @@ public record StartTrial(PgBinaries binaries, OsUser user, Path dataDir, Path co
     }
   }
 
-  /** Keeps them out of the message: they include the server's environment. */
+  /** Keeps debug lines out of the error message, because they include the server's environment. */
   private static final class DebugLines implements PgCommand.Listener {
     private static final Pattern MESSAGE =
         Pattern.compile("(FATAL|PANIC|ERROR|WARNING|LOG|DETAIL|HINT|postgres): ");

@@ -6,17 +6,17 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Has a running standby without a WAL receiver start one now. By itself it tries again after {@code
- * wal_retrieve_retry_interval}; a signal ends that wait (xlogrecovery.c,
- * WaitForWALToBecomeAvailable). For one thread at a time.
+ * Makes a running standby start its missing WAL receiver now, instead of after {@code
+ * wal_retrieve_retry_interval}. A signal ends that wait (xlogrecovery.c,
+ * WaitForWALToBecomeAvailable). Not thread-safe.
  */
 public final class WalReceiverWakeUp {
   private Optional<CompletableFuture<ProcessId>> exit = Optional.empty();
 
   /**
-   * Looks whether there is a receiver, and calls for one if not.
+   * Wakes the startup process if there is no WAL receiver.
    *
-   * @return completed when the receiver that is there ends; empty: there is none yet
+   * @return a future for the exit of the current receiver; empty if there is none yet
    */
   public Optional<CompletableFuture<ProcessId>> ifMissing(ProcessId postmaster) {
     exit =

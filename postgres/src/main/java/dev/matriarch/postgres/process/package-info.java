@@ -1,4 +1,4 @@
-/** Starts, stops and reloads the server, and reads what it says of itself in files. */
+/** Starts, stops and reloads the server, and inspects its processes and its control file. */
 @NullMarked
 package dev.matriarch.postgres.process;
 

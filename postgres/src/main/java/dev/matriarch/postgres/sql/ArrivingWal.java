@@ -15,12 +15,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sees the last WAL of a leader arrive that is about to hand over to this node. It may lead once it
- * has all of that, and a whole look at PostgreSQL would only begin when clients wait already.
+ * Polls the received WAL position of the successor during a switchover. It can be elected once it
+ * has all of the leader's WAL, and the regular status query would notice that too late for waiting
+ * clients.
  */
 public final class ArrivingWal {
   private static final Logger LOG = LoggerFactory.getLogger(ArrivingWal.class);
-  private static final Duration LOOK_EVERY = Duration.ofMillis(5);
+  private static final Duration POLL_EVERY = Duration.ofMillis(5);
   private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(2);
 
   private static final String SQL =
@@ -33,10 +34,10 @@ public final class ArrivingWal {
   private volatile boolean urgent;
 
   /**
-   * Looks at nothing yet.
+   * Creates an idle poller.
    *
-   * @param watcher is told where the WAL on this node's disk ends whenever it has come to rest, or
-   *     at once where that is urgent; called by another thread
+   * @param watcher receives the end of the flushed WAL whenever it stops advancing, or at every
+   *     change when urgent; called on another thread
    */
   public ArrivingWal(Supplier<PgConnection> server, Consumer<Position> watcher) {
     this.server = server;
@@ -44,10 +45,10 @@ public final class ArrivingWal {
   }
 
   /**
-   * Begins or ends to look.
+   * Starts or stops polling.
    *
    * @param successor whether this node is about to take over
-   * @param urgent whether it waits for nothing else any more
+   * @param urgent whether the takeover waits only for this WAL
    */
   public void await(boolean successor, boolean urgent) {
     wanted = successor;
@@ -77,21 +78,23 @@ public final class ArrivingWal {
 
   private void watch(Connection connection) throws SQLException, InterruptedException {
     Optional<Position> before = Optional.empty();
-    Optional<Position> told = Optional.empty();
+    Optional<Position> reported = Optional.empty();
     try (var statement = connection.prepareStatement(SQL)) {
       while (wanted) {
         var now = ask(statement, before);
-        if (now.isPresent() && (urgent || now.equals(before)) && !now.equals(told)) {
-          told = now;
+        if (now.isPresent() && (urgent || now.equals(before)) && !now.equals(reported)) {
+          reported = now;
           watcher.accept(now.get());
         }
         before = now;
-        Thread.sleep(LOOK_EVERY);
+        Thread.sleep(POLL_EVERY);
       }
     }
   }
 
-  /** A receiver that has ended leaves what it had received, and does not tell the timeline. */
+  /**
+   * After the WAL receiver has exited only the position is available, so the last timeline is kept.
+   */
   private static Optional<Position> ask(PreparedStatement statement, Optional<Position> before)
       throws SQLException {
     try (var row = statement.executeQuery()) {

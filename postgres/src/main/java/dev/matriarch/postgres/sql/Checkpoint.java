@@ -6,11 +6,11 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 
-/** Writes everything that is dirty to the data files, at full speed. */
+/** Runs immediate checkpoints, and reads the timeline of the latest one. */
 public final class Checkpoint {
   private Checkpoint() {}
 
-  /** Whether the last one of this primary was on a timeline already. */
+  /** Whether the latest checkpoint is on {@code timeline}. */
   public static boolean isOn(Connection connection, int timeline) throws SQLException {
     return timeline(connection) == timeline;
   }

@@ -11,9 +11,7 @@ import java.util.SortedSet;
 
 /** Carries out a {@link SlotPlan}. */
 public final class MemberSlots {
-  /**
-   * Looks again in the same statement: since the plan was made somebody may have begun to use it.
-   */
+  /** Checks the slot again, because a consumer may have connected since the plan was made. */
   private static final String DROP =
       """
       SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots
@@ -40,7 +38,7 @@ public final class MemberSlots {
        WHERE slot_name = ? AND slot_type = 'physical' AND NOT active AND pg_is_in_recovery() = ?\
       """;
 
-  /** All in one round trip; what cannot be made keeps those after it from being made. */
+  /** Creates all slots in one round trip; the first failure stops the rest. */
   private static final String CREATE_ALL =
       """
       SELECT pg_create_physical_replication_slot(wanted, true)
@@ -51,7 +49,7 @@ public final class MemberSlots {
 
   private MemberSlots() {}
 
-  /** Does as much as can be done; the reason of a failure names each slot that could not be. */
+  /** Attempts every step, even after a failure. The result names each slot that failed. */
   public static Outcome apply(Connection connection, SlotPlan plan) {
     var done = new ArrayList<String>();
     var failed = new ArrayList<String>();
@@ -88,7 +86,7 @@ public final class MemberSlots {
         : new Outcome.Failed(String.join("; ", failed));
   }
 
-  /** Makes those that a standby lacks. */
+  /** Creates the missing slots, if the server is a standby. */
   public static Outcome createOnStandby(Connection connection, SortedSet<String> names) {
     try {
       Sql.execute(connection, CREATE_ALL, String.join(" ", names));

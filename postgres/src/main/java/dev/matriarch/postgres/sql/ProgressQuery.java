@@ -16,15 +16,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the local standby how far it is right now: at the last look of {@link StatusQuery}, up to a
- * second ago, one that keeps up may have been behind for a moment.
+ * Queries the current replication progress of the local standby. The last {@link StatusQuery} can
+ * be a second old, and may have caught a healthy standby in a moment of lag.
  *
- * <p>Any number may ask, also of a server that hangs: one question is under way at a time, all who
- * come meanwhile get its answer, and nobody waits for longer than {@link #PATIENCE}.
+ * <p>This is safe for many callers and a hung server: one query runs at a time, concurrent callers
+ * share its result, and none waits longer than {@link #WAIT_MAX}.
  */
 public final class ProgressQuery {
   private static final Logger LOG = LoggerFactory.getLogger(ProgressQuery.class);
-  private static final Duration PATIENCE = Duration.ofMillis(500);
+  private static final Duration WAIT_MAX = Duration.ofMillis(500);
   private static final Duration STATEMENT_TIMEOUT = Duration.ofSeconds(1);
 
   private static final String SQL =
@@ -38,21 +38,21 @@ public final class ProgressQuery {
       CompletableFuture.completedFuture(Optional.empty());
   private boolean underWay;
 
-  /** Used by the thread that asks, of which there is one at a time. */
+  /** Used only by the query thread, of which there is one at a time. */
   private @Nullable Connection connection;
 
-  /** Opens nothing yet; {@code server} is asked whenever a connection is opened. */
+  /** Connects lazily; {@code server} is read for each new connection. */
   public ProgressQuery(Supplier<PgConnection> server) {
     this.server = server;
   }
 
-  /** What a standby says; empty: the server did not answer in time. */
+  /** The standby's progress; empty if the query fails or times out. */
   public synchronized CompletionStage<Optional<Progress>> ask() {
     if (!underWay) {
       underWay = true;
       var asked = new CompletableFuture<Optional<Progress>>();
       answer =
-          asked.completeOnTimeout(Optional.empty(), PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+          asked.completeOnTimeout(Optional.empty(), WAIT_MAX.toMillis(), TimeUnit.MILLISECONDS);
       Thread.ofVirtual().name("progress").start(() -> ask(asked));
     }
     return answer;
@@ -61,7 +61,7 @@ public final class ProgressQuery {
   private void ask(CompletableFuture<Optional<Progress>> asked) {
     Optional<Progress> progress = Optional.empty();
     try {
-      progress = Optional.of(look());
+      progress = Optional.of(query());
     } catch (SQLException | RuntimeException e) {
       LOG.debug("could not query the replication progress: {}", e.toString());
     } finally {
@@ -74,12 +74,12 @@ public final class ProgressQuery {
     underWay = false;
   }
 
-  /** The server may have been started anew since it was asked last. */
-  private Progress look() throws SQLException {
+  /** Reconnects once, because the server may have restarted since the last query. */
+  private Progress query() throws SQLException {
     var open = connection;
     if (open != null) {
       try {
-        return look(open);
+        return query(open);
       } catch (SQLException e) {
         connection = null;
         Sql.discard(open);
@@ -87,10 +87,10 @@ public final class ProgressQuery {
     }
     open = server.get().open(PgConnection.HEARTBEAT, STATEMENT_TIMEOUT);
     connection = open;
-    return look(open);
+    return query(open);
   }
 
-  private static Progress look(Connection connection) throws SQLException {
+  private static Progress query(Connection connection) throws SQLException {
     try (var statement = connection.prepareStatement(SQL);
         var row = statement.executeQuery()) {
       row.next();

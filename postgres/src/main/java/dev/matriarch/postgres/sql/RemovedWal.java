@@ -10,19 +10,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether a standby waits for WAL that its leader has removed: PostgreSQL would ask for it for
- * ever.
+ * Detects a standby that needs WAL which the leader has removed. PostgreSQL would retry forever.
  *
- * @param leader by a role that may list its files, as pg_rewind's may (PostgreSQL documentation,
- *     pg_rewind, "Notes")
+ * @param leader a connection whose role may list files, as the rewind role may (PostgreSQL
+ *     documentation, pg_rewind, "Notes")
  */
 public record RemovedWal(PgConnection standby, PgConnection leader) {
   private static final Logger LOG = LoggerFactory.getLogger(RemovedWal.class);
 
   /**
-   * Where all ends that a standby holds which has replayed it. The events are those of a startup
-   * process that waits for WAL from anywhere (PostgreSQL documentation, "Wait Events"); while they
-   * are looked at no more is replayed, so they are looked at first.
+   * The end of a standby's WAL, once all of it is replayed. The wait events are those of a startup
+   * process that waits for more WAL (PostgreSQL documentation, "Wait Events"). They are checked
+   * before the position is read, so that the position is final.
    */
   private static final String END =
       """
@@ -35,7 +34,7 @@ public record RemovedWal(PgConnection standby, PgConnection leader) {
               ('RecoveryRetrieveRetryInterval', 'RecoveryWalAll', 'RecoveryWalStream', 'RestoreCommand'))
       """;
 
-  /** The name of a file of WAL ends with the upper half of its position, and its number in that. */
+  /** A segment's name ends with the upper 32 bits of its LSN, and its number within that range. */
   private static final String OLDEST =
       """
       SELECT min(right(name, 16)), pg_size_bytes(current_setting('wal_segment_size'))
@@ -43,10 +42,10 @@ public record RemovedWal(PgConnection standby, PgConnection leader) {
       WHERE name ~ '^[0-9A-F]{24}$'
       """;
 
-  /** Empty: nothing is missing, or one of them cannot be asked, or has not come to that yet. */
+  /** Empty if no WAL is missing, a query fails, or the standby is still replaying. */
   public Optional<WalGap> gap() {
     try {
-      // The leader first: it may remove more meanwhile, and the standby may only get further.
+      // Query the leader first. Both positions only advance, so this order never shows a false gap.
       var to = oldest();
       return end().flatMap(from -> WalGap.between(from, to));
     } catch (SQLException e) {

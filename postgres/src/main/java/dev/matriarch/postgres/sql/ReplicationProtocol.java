@@ -45,9 +45,9 @@ public record ReplicationProtocol(PgConnection server) {
   }
 
   /**
-   * The history of a timeline that the server has.
+   * Fetches the history of a timeline.
    *
-   * @return empty: it has none for this number; so it is with timeline 1, too
+   * @return empty if the server has no such history file, as for timeline 1
    * @throws SQLException also if the history is damaged
    */
   public Optional<TimelineHistory> timelineHistory(int timeline) throws SQLException {

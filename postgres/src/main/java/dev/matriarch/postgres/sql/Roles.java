@@ -40,7 +40,7 @@ public final class Roles {
   private Roles() {}
 
   /**
-   * Makes what is missing and corrects passwords; changes nothing where all is well.
+   * Creates missing roles and grants, and corrects passwords that differ.
    *
    * @param connection to the primary as superuser, to the database {@code postgres}: grants on
    *     functions belong to one database
@@ -183,7 +183,7 @@ public final class Roles {
         connection, "SELECT EXISTS (SELECT FROM pg_roles WHERE rolname = ?)", role.username());
   }
 
-  /** Compares with the stored verifier, by making one of the same salt. */
+  /** Compares the stored verifier with one computed from the same salt. */
   private static boolean hasPassword(Connection connection, Credentials role, String password)
       throws SQLException {
     return Sql.value(

@@ -27,8 +27,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks the local PostgreSQL how it is: one round trip on one connection, which is kept open and
- * opened again after an error. For one thread at a time.
+ * Reads the status of the local PostgreSQL in one round trip. The connection stays open, and is
+ * reopened after an error. Not thread-safe.
  */
 public final class StatusQuery implements AutoCloseable {
   private static final String CANNOT_CONNECT_NOW = "57P03";
@@ -36,17 +36,17 @@ public final class StatusQuery implements AutoCloseable {
   private static final String NOT_IN_THIS_STATE = "55000";
 
   /**
-   * Whether it is in recovery is asked once: a promotion may come in between. Functions that fail
-   * in one of the two states stand behind CASE. The inserting timeline of a primary is in the name
-   * of its current log file; the control file shows it only after the next checkpoint.
+   * The recovery state is read only once, because a promotion may happen during the query. CASE
+   * guards the functions that fail in one of the two states. A primary's timeline comes from the
+   * name of its current WAL segment; the control file shows it only after the next checkpoint.
    *
    * <p>A slot is read as a whole row, because its columns depend on the version.
    *
-   * <p>Agents keep sessions open that speak the replication protocol and stream nothing.
+   * <p>The agents' own replication connections stream nothing, and are left out.
    *
-   * <p>A receiver calls itself streaming from its first moment on, also where the sender turns it
-   * away at once. Until a message has come, both times are those of its start. Where there is
-   * nothing to send none may come for long, so that one who is still there after a second counts.
+   * <p>A WAL receiver reports "streaming" from its start, even if the sender rejects it at once.
+   * Until the first message its two message times are equal, so it then counts as starting. An idle
+   * upstream may send nothing for long, so a receiver that survives a second counts as streaming.
    */
   private static final String SQL =
       """
@@ -92,9 +92,9 @@ public final class StatusQuery implements AutoCloseable {
           .formatted(PgConnection.SHORT_JOB);
 
   /**
-   * What the command line of the server says wins over its files: their new value is for the next
-   * start, of which nobody else tells. What an operator has changed behind the agent's back does
-   * not count there.
+   * The command line overrides the files, so PostgreSQL does not flag those parameters as {@code
+   * pending_restart}; they are compared here. ALTER SYSTEM is ignored for them, because the next
+   * command line overrides it too.
    */
   private static final String PENDING_RESTART =
       """
@@ -108,11 +108,11 @@ public final class StatusQuery implements AutoCloseable {
        ORDER BY 1\
       """;
 
-  /** What came of asking. */
+  /** The result of the query. */
   public sealed interface Answer {
     record Answered(InstanceStatus status) implements Answer {}
 
-    /** The server is there but lets nobody in yet, or no more: it starts up or shuts down. */
+    /** The server rejects connections, because it is starting up or shutting down. */
     record NotAccepting(String why) implements Answer {}
 
     record Unreachable(String why) implements Answer {}
@@ -122,15 +122,15 @@ public final class StatusQuery implements AutoCloseable {
   }
 
   /**
-   * What a server has told of the timeline that it streamed.
+   * The newest timeline that a standby has streamed.
    *
-   * @param server when it was started
+   * @param server the start time of its postmaster
    */
   private record Streamed(Instant server, int timeline) {}
 
   /**
-   * What changes only when the server reads its configuration. To go through all its settings takes
-   * it longer than all the rest.
+   * A cache that is valid until the next reload. Scanning all settings takes longer than the rest
+   * of the status query.
    */
   private record Configuration(String readAt, List<PendingParameter> pendingRestart) {}
 
@@ -141,10 +141,10 @@ public final class StatusQuery implements AutoCloseable {
   private Optional<Configuration> configuration = Optional.empty();
 
   /**
-   * Opens nothing yet.
+   * Connects lazily.
    *
-   * @param target asked whenever a connection is opened
-   * @param timeout after which the server gives the statement up
+   * @param target read for each new connection
+   * @param timeout the statement timeout
    */
   public StatusQuery(Supplier<PgConnection> target, Duration timeout) {
     this.target = target;
@@ -202,8 +202,9 @@ public final class StatusQuery implements AutoCloseable {
   }
 
   /**
-   * Once its receiver has ended, a standby knows its timeline from its control file only, which has
-   * it some time after a promotion elsewhere. Whoever was told more would take the data for others.
+   * Keeps a standby's timeline from going back. Once its WAL receiver has exited, only the control
+   * file shows the timeline, and it lags after a failover. A position that went back would count as
+   * different data.
    */
   private InstanceStatus remembering(InstanceStatus status) {
     if (!(status.role() instanceof Standby standby) || standby.received().isEmpty()) {
@@ -294,7 +295,7 @@ public final class StatusQuery implements AutoCloseable {
             silence(row)));
   }
 
-  /** By a clock that may have been set meanwhile. */
+  /** The time since the upstream's last message; empty if unknown, or if the clock was set back. */
   private static Optional<Duration> silence(ResultSet row) throws SQLException {
     var ms = row.getDouble(22);
     return row.wasNull() || ms < 0 ? Optional.empty() : Optional.of(Duration.ofMillis((long) ms));

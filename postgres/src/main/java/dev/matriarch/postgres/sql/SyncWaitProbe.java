@@ -12,15 +12,14 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A commit of its own that changes nothing, to see whether commits wait for standbys. It runs on a
- * virtual thread, and whoever closes the probe ends it on the server as well: the time-out of a
- * statement does not reach a commit that waits.
+ * A test commit that changes no data, and shows whether commits wait for standbys. It runs on a
+ * virtual thread. Closing the probe terminates its backend, because {@code statement_timeout} does
+ * not apply to a waiting commit.
  *
- * <p>That it returned says nothing about replication, since it may have been cancelled; only that
- * it is seen waiting is proof.
+ * <p>Only a commit that is seen waiting proves anything. One that returns may have been canceled.
  */
 public final class SyncWaitProbe implements AutoCloseable {
-  /** By which left-over probes of a dead agent are found. */
+  /** The application name, which identifies the leftover probes of a dead agent. */
   public static final String NAME = "Matriarch probe";
 
   private static final Duration END_TIMEOUT = Duration.ofSeconds(3);
@@ -40,10 +39,10 @@ public final class SyncWaitProbe implements AutoCloseable {
   private record Session(Connection connection, int pid) {}
 
   /**
-   * Opens nothing yet.
+   * Connects lazily.
    *
-   * @param control a connection by which it is watched and ended; it stays the caller's
-   * @param patience after which the probe's own thread gives up, whatever happens
+   * @param control the connection that observes and terminates the probe; the caller closes it
+   * @param patience the timeout of the probe's own connection
    */
   public SyncWaitProbe(PgConnection server, Connection control, Duration patience) {
     this.server = server;
@@ -120,7 +119,7 @@ public final class SyncWaitProbe implements AutoCloseable {
     return Sql.value(control, sql, session().pid()).isPresent();
   }
 
-  /** Ends it on the server, too, if it still waits. */
+  /** Also terminates the backend, if its commit is still waiting. */
   @Override
   public void close() throws SQLException {
     var open = session;
@@ -129,7 +128,7 @@ public final class SyncWaitProbe implements AutoCloseable {
     }
     var last = commit;
     try {
-      // One that gave up here may still wait there.
+      // A commit that timed out on the client may still be waiting on the server.
       if (last != null && !(last.isDone() && !last.isCompletedExceptionally())) {
         end(open, last);
       }
@@ -148,7 +147,7 @@ public final class SyncWaitProbe implements AutoCloseable {
           NAME);
       last.get(END_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException e) {
-      // Its connection was ended: that was the purpose.
+      // Expected: its backend was terminated.
     } catch (TimeoutException e) {
       throw new SQLException("could not terminate the probe commit, process " + open.pid(), e);
     } catch (InterruptedException e) {

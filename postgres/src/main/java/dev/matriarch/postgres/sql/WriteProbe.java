@@ -19,15 +19,15 @@ import java.util.stream.Stream;
 import org.postgresql.PGConnection;
 
 /**
- * Whether a client could come and commit: a connection is opened, since a postmaster that hangs
- * shows to newcomers only, and the local disk is seen to take WAL.
+ * Tests whether a new client could commit. It opens a new connection, because existing ones do not
+ * reveal a hung postmaster, and checks that WAL reaches the local disk.
  *
- * <p>That others' WAL has reached the disk since the last time is proof enough. Else a commit that
- * changes nothing is made, which never waits for standbys; but not on an idle server that archives
- * by {@code archive_timeout}, where each would cost a whole segment.
+ * <p>WAL flushed by other sessions since the last attempt is sufficient. Otherwise the probe makes
+ * a commit that changes no data and does not wait for standbys. It skips that on an idle server
+ * with {@code archive_timeout}, where each commit would cost a whole segment.
  *
- * @param patience how long one attempt may take. What is still under way may be counted as failing
- *     long before that; to give it up early would only leave hanging sessions on the server
+ * @param patience the timeout of one attempt. A running attempt may count as failing much earlier;
+ *     aborting it early would only accumulate hung sessions on the server
  */
 public record WriteProbe(PgConnection server, Duration patience) {
   static final String NAME = "Matriarch write probe";
@@ -48,9 +48,9 @@ public record WriteProbe(PgConnection server, Duration patience) {
   /**
    * Makes an attempt.
    *
-   * @param last where the WAL on disk ended after the last attempt; empty: not known
-   * @param due whether an idle server is to commit
-   * @param connected is given the pid of the backend once the connection is open
+   * @param last the end of the flushed WAL after the last attempt, if known
+   * @param due whether to commit even on an idle server
+   * @param connected receives the PID of the backend once the connection is open
    */
   public CommitAnswer attempt(Optional<Lsn> last, boolean due, IntConsumer connected) {
     try (var connection = server.open(NAME, patience)) {
@@ -126,8 +126,8 @@ public record WriteProbe(PgConnection server, Duration patience) {
   }
 
   /**
-   * What an error says of commits (PostgreSQL documentation, "PostgreSQL Error Codes"). One that
-   * ends the connection is the server's end, which others see.
+   * Classifies an error by its SQLSTATE (PostgreSQL documentation, "PostgreSQL Error Codes"). A
+   * lost connection means that the server has stopped, which other rules handle.
    */
   static CommitAnswer classify(SQLException e) {
     var why = Objects.requireNonNullElse(e.getMessage(), e.toString()).lines().findFirst();

@@ -17,14 +17,15 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Runs the cluster of one seed. */
+/** Runs one simulation: the history of a cluster, determined by a seed. */
 public final class Walk {
   private Walk() {}
 
   /**
-   * With the built-in election.
+   * Runs a seed with the built-in election.
    *
-   * @param story gets a line for each event that matters
+   * @param off the rule to disable, or {@code NONE}
+   * @param story receives a line for each significant event
    */
   public static WalkReport report(long seed, Mutation off, Optional<Consumer<String>> story) {
     var world = new ElectionWorld(Stage.drawn(seed, off), off, Optional.empty());

@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** All chance of a world; the same seed throws the same. */
+/** The random numbers of a run; the same seed gives the same sequence. */
 public class Dice {
   private final SplittableRandom random;
 
@@ -17,7 +17,7 @@ public class Dice {
     return random.nextDouble() < probability;
   }
 
-  /** From {@code min} to {@code max}, both possible. */
+  /** A number from {@code min} to {@code max}, inclusive. */
   public long between(long min, long max) {
     return random.nextLong(min, max + 1);
   }
@@ -26,12 +26,12 @@ public class Dice {
     return Duration.ofNanos(random.nextLong(max.toNanos()));
   }
 
-  /** By how much {@code node} lets others go first. */
+  /** The random delay that {@code node} adds to its election timers. */
   public Duration jitter(NodeId node, Duration max) {
     return upTo(max);
   }
 
-  /** A number that nobody else has. */
+  /** A random ID that is unique in practice. */
   public long id() {
     return between(1, 1L << 40);
   }
@@ -44,7 +44,7 @@ public class Dice {
     return choices.get(random.nextInt(choices.size()));
   }
 
-  /** A waiting time with this mean, memoryless. */
+  /** An exponentially distributed delay with this mean. */
   public long exponential(long mean) {
     return (long) (-mean * Math.log(1 - random.nextDouble()));
   }

@@ -4,16 +4,16 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The parent process of PostgreSQL: from its deadline minus the margin on it stops whatever runs,
- * also a standby that has been armed for promotion. It does not pause with the agent.
+ * Models the guardian, the parent process of PostgreSQL. A margin before its deadline it stops the
+ * server, even a standby that is about to be promoted. It keeps running while the agent hangs.
  */
 public final class Guardian {
-  /** How often it looks at the clock at the least, microseconds. */
+  /** The longest interval between two checks of the clock, in microseconds. */
   public static final long LOOKS_EVERY_US = 10_000;
 
   /** The PostgreSQL that it watches over. */
   public interface Ward {
-    /** Of its host. */
+    /** The clock of the server's host. */
     HostClock clock();
 
     /** Whether it runs, and is not being stopped yet. */
@@ -44,7 +44,7 @@ public final class Guardian {
     return deadline.isPresent();
   }
 
-  /** How long it lets PostgreSQL run yet; empty: for ever. */
+  /** The time until it stops PostgreSQL; empty without a deadline. */
   public Optional<Duration> left() {
     return deadline.map(it -> it.minus(margin).minus(ward.clock().at(time.nowUs())));
   }
@@ -54,7 +54,7 @@ public final class Guardian {
     return left().filter(Duration::isPositive).isPresent();
   }
 
-  /** A line from the agent: {@code until} on the host's clock. */
+  /** The agent sets or extends the deadline, on the host's clock. */
   public void told(Duration until) {
     var latest = deadline.filter(it -> it.compareTo(until) > 0).orElse(until);
     deadline = Optional.of(latest);
@@ -64,7 +64,7 @@ public final class Guardian {
     }
   }
 
-  /** A line from the agent, after PostgreSQL has stopped: what starts next has no deadline. */
+  /** Removes the deadline. */
   public void disarmed() {
     deadline = Optional.empty();
     looking = false;

@@ -3,10 +3,10 @@ package dev.matriarch.simulator.basis;
 import java.time.Duration;
 
 /**
- * The monotonic clock of a host: its own rate, its own zero.
+ * The monotonic clock of a host, with its own rate and offset.
  *
- * @param rate its seconds in a true second
- * @param offsetUs what it shows at the true time 0
+ * @param rate its seconds per true second
+ * @param offsetUs its reading at true time 0
  */
 public record HostClock(double rate, long offsetUs) {
   public Duration at(long trueUs) {
@@ -18,7 +18,7 @@ public record HostClock(double rate, long offsetUs) {
     return (long) Math.ceil((time.toNanos() / 1000.0 - offsetUs) / rate) - trueUs;
   }
 
-  /** A host that starts again begins its clock anew. */
+  /** The clock after a reboot, which resets it to {@code showsUs}. */
   public HostClock rebooted(long trueUs, long showsUs) {
     return new HostClock(rate, showsUs - (long) (trueUs * rate));
   }

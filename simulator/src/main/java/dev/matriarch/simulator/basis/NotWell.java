@@ -1,6 +1,6 @@
 package dev.matriarch.simulator.basis;
 
-/** Nothing fails any more, and yet something that must happen does not. */
+/** A liveness failure: the faults have ended, but the cluster does not reach the required state. */
 public final class NotWell extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -4,14 +4,16 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.BooleanSupplier;
 
-/** A program on a host. It may hang, and then does late what it was to do; it may die. */
+/**
+ * A simulated process. It can hang, which defers its scheduled actions, or crash, which drops them.
+ */
 public abstract class Program {
   private static final int DEFERRED_MAX = 5_000;
 
   private final VirtualTime time;
   private final Deque<Runnable> deferred = new ArrayDeque<>();
   private boolean up;
-  private long life;
+  private long epoch;
   private long wakeUs;
 
   protected Program(VirtualTime time) {
@@ -24,23 +26,23 @@ public abstract class Program {
     return up;
   }
 
-  /** Whether it is alive, and has not begun another life since this was asked for. */
+  /** Returns a test that is true until the process crashes or restarts. */
   public final BooleanSupplier stillLives() {
-    var thisLife = life;
-    return () -> up && life == thisLife;
+    var thisEpoch = epoch;
+    return () -> up && epoch == thisEpoch;
   }
 
   protected final void begins() {
     up = true;
-    life++;
+    epoch++;
     wakeUs = 0;
     deferred.clear();
   }
 
-  /** Nothing is left of what it was to do. */
+  /** Kills the process, and drops its scheduled actions. */
   public final void crash() {
     up = false;
-    life++;
+    epoch++;
     deferred.clear();
   }
 
@@ -50,11 +52,11 @@ public abstract class Program {
 
   public final void pause(long forUs) {
     wakeUs = Math.max(wakeUs, time.nowUs() + forUs);
-    var thisLife = life;
+    var thisEpoch = epoch;
     time.after(
         forUs + 1,
         () -> {
-          while (life == thisLife && !paused() && !deferred.isEmpty()) {
+          while (epoch == thisEpoch && !paused() && !deferred.isEmpty()) {
             deferred.removeFirst().run();
           }
         });
@@ -67,13 +69,13 @@ public abstract class Program {
     }
   }
 
-  /** Something that it does later, unless it is dead by then; when it hangs, still later. */
+  /** Schedules an action of the process. A hang defers it, and a crash drops it. */
   public final void later(long delayUs, Runnable action) {
-    var thisLife = life;
+    var thisEpoch = epoch;
     time.after(
         delayUs,
         () -> {
-          if (!up || life != thisLife) {
+          if (!up || epoch != thisEpoch) {
             return;
           }
           if (!paused() && deferred.isEmpty()) {
@@ -84,13 +86,13 @@ public abstract class Program {
         });
   }
 
-  /** Something that happens later, unless it has begun or ended another life by then. */
+  /** Schedules an external event, which is dropped if the process starts or crashes before it. */
   public final void inThisLife(long delayUs, Runnable action) {
-    var thisLife = life;
+    var thisEpoch = epoch;
     time.after(
         delayUs,
         () -> {
-          if (life == thisLife) {
+          if (epoch == thisEpoch) {
             action.run();
           }
         });

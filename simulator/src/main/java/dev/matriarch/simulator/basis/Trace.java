@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** One line per event; the last ones are kept, and made readable only when somebody asks. */
+/** The event log of a run. It keeps the last lines, and formats them lazily. */
 public final class Trace {
   private static final int KEPT = 60;
 
@@ -31,13 +31,16 @@ public final class Trace {
     this.listener = listener;
   }
 
-  /** {@code told} hears every note from now on. */
+  /** Sets the listener for significant events. */
   public void onNote(BiConsumer<NodeId, String> told) {
     onNote = told;
     notes = true;
   }
 
-  /** Something worth telling. {@code text} must read nothing that changes later. */
+  /**
+   * Records a significant event. {@code text} is evaluated lazily, so it must not read mutable
+   * state.
+   */
   public void note(NodeId node, Supplier<String> text) {
     if (notes) {
       onNote.accept(node, text.get());
@@ -45,7 +48,7 @@ public final class Trace {
     step(node, text);
   }
 
-  /** A step of the machine, told only to whoever wants all. */
+  /** Records a step of a state machine, which only the full trace shows. */
   public void step(NodeId node, Supplier<String> text) {
     var line = new Line(time.nowUs(), node, text);
     listener.ifPresent(it -> it.accept(line.format()));

@@ -2,7 +2,7 @@ package dev.matriarch.simulator.basis;
 
 import java.util.function.Supplier;
 
-/** Something happened that never may. */
+/** A violation of a safety invariant. */
 public final class Violation extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -2,7 +2,7 @@ package dev.matriarch.simulator.basis;
 
 import java.util.PriorityQueue;
 
-/** The true time, microseconds, and what will happen in it. */
+/** The simulation's true time in microseconds, and its queue of future events. */
 public final class VirtualTime {
   private record Event(long atUs, long number, Runnable action) implements Comparable<Event> {
     @Override
@@ -14,7 +14,7 @@ public final class VirtualTime {
   }
 
   private final PriorityQueue<Event> events = new PriorityQueue<>();
-  private Runnable onlooker = () -> {};
+  private Runnable observer = () -> {};
   private long nowUs;
   private long scheduled;
 
@@ -26,18 +26,18 @@ public final class VirtualTime {
     events.add(new Event(nowUs + Math.max(1, delayUs), scheduled++, action));
   }
 
-  /** {@code onlooker} sees the world after every event, also after one that must not be. */
-  public void afterEach(Runnable onlooker) {
-    this.onlooker = onlooker;
+  /** Sets an observer that runs after every event, before the invariants are checked. */
+  public void afterEach(Runnable observer) {
+    this.observer = observer;
   }
 
-  /** Runs what happens until {@code endUs}; {@code afterEach} sees the world after every event. */
+  /** Runs all events until {@code endUs}, and calls {@code afterEach} after each one. */
   public void runUntil(long endUs, Runnable afterEach) {
     for (var next = events.peek(); next != null && next.atUs() <= endUs; next = events.peek()) {
       events.remove();
       nowUs = next.atUs();
       next.action().run();
-      onlooker.run();
+      observer.run();
       afterEach.run();
     }
     nowUs = endUs;

@@ -16,7 +16,8 @@ public record Wal(String systemIdentifier, List<Branch> branches, long end) {
   /**
    * A timeline.
    *
-   * @param beginning unlike that of any other; PostgreSQL does not know it
+   * @param beginning a unique ID of the promotion, which distinguishes timelines with the same
+   *     number; PostgreSQL has no such ID
    */
   public record Branch(int timeline, long from, long beginning) {}
 
@@ -40,7 +41,7 @@ public record Wal(String systemIdentifier, List<Branch> branches, long end) {
     return new Wal(systemIdentifier, branches, end + bytes);
   }
 
-  /** What it had when it ended at {@code earlier}, or before all if it never did. */
+  /** The WAL truncated at {@code earlier}; unchanged if that precedes its start. */
   public Wal upTo(long earlier) {
     var known = branches.stream().filter(it -> it.from() <= earlier).toList();
     return known.isEmpty() ? this : new Wal(systemIdentifier, known, Math.min(end, earlier));
@@ -51,7 +52,7 @@ public record Wal(String systemIdentifier, List<Branch> branches, long end) {
     return timeline() == timeline && branches.getLast().from() <= earlier;
   }
 
-  /** As it was when it ended at {@code earlier}, which is on its newest timeline. */
+  /** The WAL truncated at {@code earlier}, which must be on its newest timeline. */
   public Wal until(long earlier) {
     return new Wal(systemIdentifier, branches, earlier);
   }
@@ -62,7 +63,7 @@ public record Wal(String systemIdentifier, List<Branch> branches, long end) {
     return new Wal(systemIdentifier, more, end);
   }
 
-  /** Some of what {@code longer} has more. */
+  /** This WAL, extended by a random part of the rest of {@code longer}. */
   public Wal partOf(Wal longer, Dice dice) {
     if (!branches.equals(longer.branches())) {
       return longer;
@@ -70,7 +71,7 @@ public record Wal(String systemIdentifier, List<Branch> branches, long end) {
     return new Wal(systemIdentifier, branches, dice.between(end, longer.end()));
   }
 
-  /** The end of what it holds of a timeline; -1: nothing. */
+  /** The end of its WAL on {@code timeline}; -1 if that is not in its history. */
   public long reaches(int timeline) {
     for (var i = 0; i < branches.size(); i++) {
       if (branches.get(i).timeline() == timeline) {
@@ -80,7 +81,7 @@ public record Wal(String systemIdentifier, List<Branch> branches, long end) {
     return -1;
   }
 
-  /** As PostgreSQL tells it, which is asked where it left each timeline. */
+  /** The content of its timeline history file. */
   public TimelineHistory history() {
     var ancestors = new ArrayList<TimelineHistory.Ancestor>();
     for (var i = 1; i < branches.size(); i++) {
@@ -90,13 +91,13 @@ public record Wal(String systemIdentifier, List<Branch> branches, long end) {
     return new TimelineHistory(ancestors);
   }
 
-  /** Without what PostgreSQL does not know. */
+  /** The WAL as PostgreSQL sees it, with timelines identified only by their numbers. */
   public Wal asNumbered() {
     var numbered = branches.stream().map(it -> new Branch(it.timeline(), it.from(), 0)).toList();
     return new Wal(systemIdentifier, numbered, end);
   }
 
-  /** What both have, from the beginning. */
+  /** The longest common prefix. */
   public Wal commonWith(Wal other) {
     var common = new ArrayList<Branch>();
     while (common.size() < Math.min(branches.size(), other.branches.size())
@@ -108,8 +109,8 @@ public record Wal(String systemIdentifier, List<Branch> branches, long end) {
   }
 
   /**
-   * Whether PostgreSQL lets a standby with this log connect to one with {@code other}. It goes by
-   * the numbers of timelines, so one that has diverged is served as well, up to the fork.
+   * Whether PostgreSQL lets a standby with this WAL connect to a server with {@code other}. It
+   * compares only timeline numbers, so it also serves a diverged standby, up to the fork.
    */
   public boolean isServedBy(Wal other) {
     return systemIdentifier.equals(other.systemIdentifier) && other.reaches(timeline()) >= 0;

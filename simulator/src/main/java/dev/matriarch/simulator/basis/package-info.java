@@ -1,4 +1,4 @@
-/** What every simulated world is made of: time, clocks, chance, logs and guardians. */
+/** The building blocks of a simulation: time, clocks, randomness, WAL, processes and guardians. */
 @NullMarked
 package dev.matriarch.simulator.basis;
 

@@ -1,6 +1,6 @@
 package dev.matriarch.simulator.mark;
 
-/** What runs with PgBouncer and a virtual IP must reach. */
+/** Coverage points for runs with PgBouncer and a virtual IP. */
 public enum ClientMark implements Situation {
   ADDRESS_TAKEN,
   NO_CLIENT_FAILED,

@@ -1,6 +1,10 @@
 package dev.matriarch.simulator.mark;
 
-/** What clusters that elect by themselves must come to in walks. */
+/**
+ * Coverage points for runs with the built-in election. In these names, which appear in reports,
+ * "found" is bootstrap, "canvass" the pre-vote, "goes on" a re-election, and "store" the voter
+ * state file.
+ */
 public enum Mark implements Situation {
   FOUNDED_EMPTY,
   FOUNDED_WITH_DATA,

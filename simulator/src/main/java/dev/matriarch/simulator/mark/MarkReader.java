@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Recognizes marks in the steps of the machine. */
+/** Detects coverage points in the steps of the election machine. */
 public final class MarkReader {
   private final Marks marks;
   private final Map<NodeId, ElectionRole.Preparing> rounds = new HashMap<>();

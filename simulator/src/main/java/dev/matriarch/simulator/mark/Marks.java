@@ -20,14 +20,14 @@ public final class Marks {
     counts.merge(mark, 1L, Long::sum);
   }
 
-  /** A node has got from one standing to another. */
+  /** Records a transition between two election roles. */
   public void moved(ElectionRole from, ElectionRole to) {
     if (from.getClass() != to.getClass()) {
       moves.add(from.getClass().getSimpleName() + " --> " + to.getClass().getSimpleName());
     }
   }
 
-  /** Every way from one standing to another that was gone. */
+  /** All role transitions that have occurred. */
   public SortedSet<String> moves() {
     return Collections.unmodifiableSortedSet(moves);
   }

@@ -1,6 +1,6 @@
 package dev.matriarch.simulator.mark;
 
-/** What runs must reach that lose more than the cluster can tolerate. */
+/** Coverage points for runs that lose more than the cluster can tolerate. */
 public enum RemedyMark implements Situation {
   LOST_TOO_MUCH,
   REPAIRED_BY_FAILOVER,

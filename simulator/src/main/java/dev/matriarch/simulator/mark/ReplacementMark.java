@@ -1,6 +1,6 @@
 package dev.matriarch.simulator.mark;
 
-/** What runs must reach in which an operator replaces the cluster's data. */
+/** Coverage points for runs in which an operator replaces the cluster's data. */
 public enum ReplacementMark implements Situation {
   UPGRADED,
   UPGRADED_KEEPING_A_MEMBER,

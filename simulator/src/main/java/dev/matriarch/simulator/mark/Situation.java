@@ -1,6 +1,9 @@
 package dev.matriarch.simulator.mark;
 
-/** A situation that walks must reach: one that never does proves nothing. */
+/**
+ * A coverage point: a situation that some runs must reach, or the simulation proves nothing about
+ * it.
+ */
 public interface Situation {
   String name();
 

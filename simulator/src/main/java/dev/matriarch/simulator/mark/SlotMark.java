@@ -1,6 +1,6 @@
 package dev.matriarch.simulator.mark;
 
-/** What runs with replication slots must reach. */
+/** Coverage points for runs with replication slots. */
 public enum SlotMark implements Situation {
   CONSUMER_SERVED,
   FAILED_OVER_WITH_ONE_COPY

@@ -1,6 +1,6 @@
 package dev.matriarch.simulator.mark;
 
-/** What clusters whose lease a store keeps must come to in walks. */
+/** Coverage points for runs with etcd, which these names call the store. */
 public enum StoreMark implements Situation {
   ELECTED,
   GOES_ON_AFTER_AGENT_RESTART,

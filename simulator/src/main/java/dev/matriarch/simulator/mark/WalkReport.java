@@ -3,29 +3,29 @@ package dev.matriarch.simulator.mark;
 import java.util.Optional;
 
 /**
- * What one walk came to.
+ * The result of one simulation run.
  *
- * @param virtualMs how long it was for the cluster, milliseconds
- * @param marks the dangerous situations that were reached
- * @param failure empty if all was as it must be
+ * @param virtualMs its simulated duration in milliseconds
+ * @param marks the coverage points that it reached
+ * @param failure empty if it passed
  */
 public record WalkReport(
     long seed, int nodes, long virtualMs, Marks marks, Optional<Failure> failure) {
 
-  /** What kind of thing went wrong. */
+  /** The kind of failure. */
   public enum Kind {
-    /** Something happened that never may. */
+    /** A safety invariant was violated. */
     VIOLATION,
-    /** The faults had ended, and the cluster did not become well. */
+    /** A liveness failure: the cluster did not recover after the faults had ended. */
     NOT_WELL,
-    /** The machine itself or the simulator failed. */
+    /** A state machine or the simulator threw an unexpected exception. */
     ERROR
   }
 
   /**
-   * The end of a walk.
+   * Why a run failed.
    *
-   * @param lastEvents the newest steps of all nodes, a line each
+   * @param lastEvents the last steps of all nodes, one per line
    */
   public record Failure(Kind kind, String what, String lastEvents) {}
 }

@@ -1,4 +1,4 @@
-/** Which dangerous situations a walk has reached, and how it went. */
+/** The coverage and the results of simulation runs. */
 @NullMarked
 package dev.matriarch.simulator.mark;
 

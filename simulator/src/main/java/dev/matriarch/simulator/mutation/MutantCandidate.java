@@ -34,7 +34,7 @@ final class MutantCandidate {
         it.ballot(), it.purpose(), it.startedAt(), it.promises(), it.askAgainAt(), true, it.held());
   }
 
-  /** It has promised another ballot, and waits for the outcome of its own all the same. */
+  /** Keeps a candidate campaigning although it has promised another ballot. */
   static ElectionStep standsOn(ElectionState before, ElectionStep step) {
     return before.standing() instanceof ElectionRole.Accepting accepting
             && accepting.purpose() instanceof ElectionRole.Purpose.Lead
@@ -46,7 +46,10 @@ final class MutantCandidate {
         : step;
   }
 
-  /** The record of the winner names the members of the adopted one. */
+  /**
+   * Keeps the adopted synchronous set in the winner's first record, so that the winner does not
+   * join it.
+   */
   static ElectionStep staysOutside(ElectionState before, ElectionInput input, ElectionStep step) {
     if (!(before.standing() instanceof ElectionRole.Preparing preparing)
         || !(step.state().standing() instanceof ElectionRole.Accepting accepting)) {
@@ -75,7 +78,7 @@ final class MutantCandidate {
         .max(Comparator.comparing(VersionedRecord::version));
   }
 
-  /** A promise as the incumbent likes to hear it: nobody was elected since. */
+  /** Alters a promise so that the incumbent sees no other election since its own. */
   static ElectionMessage.Promise withoutOtherElections(
       ElectionMessage.Promise it, ElectionState state) {
     var runsOn = state.local().primaryOn();

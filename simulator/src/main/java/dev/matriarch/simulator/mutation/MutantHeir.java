@@ -10,13 +10,13 @@ import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.ClusterRecord;
 import java.util.Optional;
 
-/** A successor that takes another's word for more, or for less, than it says. */
+/** Mutations in which a successor misreads the outgoing leader's release message. */
 final class MutantHeir {
   private MutantHeir() {}
 
   /**
-   * As if the leader that goes had been promoted. One that was not names no end of its WAL, so a
-   * node that is still the primary before it assumes its own.
+   * Pretends that the outgoing leader had been promoted. An unpromoted leader reports no WAL end,
+   * so a node that is still the previous primary substitutes its own.
    */
   static ElectionMessage.Release asIfItHadWritten(ElectionMessage.Release it, ElectionState state) {
     var local = state.local();
@@ -29,23 +29,23 @@ final class MutantHeir {
         it.ballot(), it.successor(), end, it.because(), it.occasion(), it.stopMs(), it.last());
   }
 
-  /** As if the successor had followed it there. */
+  /** Pretends that the successor had reached the outgoing leader's timeline. */
   static ElectionState asIfItHadFollowed(ElectionState state, ElectionInput input) {
-    return word(state, input).isPresent()
+    return releasedWalEnd(state, input).isPresent()
         ? with(state, state.local().position().map(it -> onNewestTimeline(it, state)))
         : state;
   }
 
-  /** As if the successor had all WAL of the leader that goes. */
+  /** Pretends that the successor has all WAL of the outgoing leader. */
   static ElectionState asIfItHadAll(ElectionState state, ElectionInput input) {
-    return word(state, input)
+    return releasedWalEnd(state, input)
         .filter(_ -> state.local().position().isPresent())
         .map(end -> with(state, Optional.of(end)))
         .orElse(state);
   }
 
-  /** Where the WAL of a leader ends that has named this node, as long as it has not stood. */
-  private static Optional<Position> word(ElectionState state, ElectionInput input) {
+  /** The WAL end of a leader that has named this node as successor, until the node campaigns. */
+  private static Optional<Position> releasedWalEnd(ElectionState state, ElectionInput input) {
     var self = Optional.of(state.voter().node());
     return input instanceof ElectionInput.Received(_, ElectionMessage.Release release, _)
         ? release.upTo().filter(_ -> release.successor().equals(self))

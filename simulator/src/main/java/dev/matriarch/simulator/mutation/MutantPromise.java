@@ -9,7 +9,7 @@ import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.VersionedRecord;
 import java.util.Optional;
 
-/** A promise as a candidate sees it that does not look at all that it has to. */
+/** Alters promises so that the candidate in effect skips one of its checks. */
 final class MutantPromise {
   private static final Position LITTLE = new Position(1, Lsn.ZERO);
 

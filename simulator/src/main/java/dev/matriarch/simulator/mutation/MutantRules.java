@@ -121,7 +121,10 @@ public final class MutantRules {
         : step;
   }
 
-  /** Makes up the promise that a caretaker waits for. It has no vote. */
+  /**
+   * Forges the last leader's promise, which a replacement of the data waits for. It counts as no
+   * vote.
+   */
   private ElectionStep alsoFromTheLastLeader(
       ElectionStep step, ElectionInput.Received input, ElectionMessage.Promise promise) {
     var last = step.state().voter().record().flatMap(ClusterRecord::elected);
@@ -150,7 +153,7 @@ public final class MutantRules {
         Stream.concat(step.effects().stream(), next.effects().stream()).toList());
   }
 
-  /** What the machine is told in place of {@code message}. */
+  /** The message that the machine receives in place of {@code message}. */
   private ElectionMessage heard(ElectionState state, ElectionMessage message) {
     return switch (message) {
       case ElectionMessage.Promise it
@@ -328,7 +331,7 @@ public final class MutantRules {
         beat.primary());
   }
 
-  /** PostgreSQL's own rule: the newest timeline of the own data, plus one. */
+  /** Applies PostgreSQL's own rule: the newest local timeline, plus one. */
   private static ElectionStep ownTimeline(ElectionState before, ElectionStep step) {
     if (!(step.state().standing() instanceof ElectionRole.Accepting accepting)
         || before.standing() instanceof ElectionRole.Accepting

@@ -15,7 +15,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
-/** States and steps with one thing changed. */
+/** Copies election states and steps with one part replaced. */
 public final class MutantState {
   private MutantState() {}
 
@@ -115,7 +115,7 @@ public final class MutantState {
         was.queue());
   }
 
-  /** Every appearance of a record in the outcome of a step. */
+  /** Applies {@code change} to every record in the result of a step. */
   static ElectionStep mapped(ElectionStep step, UnaryOperator<VersionedRecord> change) {
     var state = step.state();
     var standing =

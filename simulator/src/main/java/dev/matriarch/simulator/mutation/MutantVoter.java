@@ -9,7 +9,7 @@ import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.VoterState;
 import java.util.Optional;
 
-/** What a voter with one rule switched off takes for its own state. */
+/** Alters a voter's state so that it in effect skips one of its checks. */
 final class MutantVoter {
   private MutantVoter() {}
 
@@ -62,7 +62,7 @@ final class MutantVoter {
     return state.voter().promised().isAbove(ballot) ? MutantState.promised(state, ballot) : state;
   }
 
-  /** The promise itself does not go back. */
+  /** Restores the promised ballot that {@link #lowered} has hidden. */
   static ElectionStep promiseKept(ElectionState before, ElectionStep step) {
     var promised = before.voter().promised();
     return promised.isAbove(step.state().voter().promised())
@@ -70,7 +70,7 @@ final class MutantVoter {
         : step;
   }
 
-  /** Some fence is taken for that of {@code ballot}. */
+  /** Pretends that any existing fence was made for {@code ballot}. */
   static LocalPostgres fencedFor(LocalPostgres local, Ballot ballot) {
     var it = local.replication();
     return new LocalPostgres(

@@ -3,11 +3,11 @@ package dev.matriarch.simulator.mutation;
 import dev.matriarch.simulator.mark.WalkReport;
 import java.util.Optional;
 
-/** One rule switched off: the simulator must notice. */
+/** A mutation test: one rule is disabled, and the simulator must detect the resulting failure. */
 public enum Mutation {
   NONE,
 
-  // Around the machine.
+  // Outside the election machine.
   GUARDIAN_WITHOUT_MARGIN(
       Needs.ASYNCHRONOUS,
       Shows.VIOLATION,
@@ -272,7 +272,7 @@ public enum Mutation {
       "restore-limit",
       "a standby restores no archived WAL from beyond its leader's fork point"),
 
-  // Which data are a member.
+  // The identity of data directories.
   INCARNATION_IGNORED(
       Needs.SYNCHRONOUS,
       Shows.RARELY,
@@ -457,8 +457,8 @@ public enum Mutation {
   }
 
   /**
-   * What comes of it: something that never may happen, perhaps only with more bad luck than walks
-   * have, or a cluster that does not recover.
+   * How the mutation shows: as a safety violation, as one that is too rare for random runs, or as a
+   * cluster that does not recover.
    */
   private enum Shows {
     VIOLATION,
@@ -482,14 +482,16 @@ public enum Mutation {
     this.sentence = sentence;
   }
 
-  /** The rule, and what holds as long as it is on; empty: there is no mutation. */
+  /** The rule that this mutation disables; empty for {@link #NONE}. */
   Optional<Rulebook.Rule> rule() {
     return this == NONE
         ? Optional.empty()
         : Optional.of(new Rulebook.Rule(this, rule, sentence, shows == Shows.RARELY));
   }
 
-  /** Which mode shows that the rule is off; empty: there is no mutation. */
+  /**
+   * Whether the mutation needs synchronous or asynchronous mode to show; empty if either will do.
+   */
   public Optional<Boolean> needsSynchronousMode() {
     return needs == Needs.EITHER || needsReplacements()
         ? Optional.empty()
@@ -526,7 +528,10 @@ public enum Mutation {
     return needs == Needs.DISTURBANCES;
   }
 
-  /** Whether a walk that ended so has noticed that the rule is off; with all rules on, any has. */
+  /**
+   * Whether this kind of failure counts as detecting the mutation. Without a mutation, every kind
+   * counts.
+   */
   public boolean isNoticedBy(WalkReport.Kind kind) {
     return switch (kind) {
       case VIOLATION -> true;

@@ -23,7 +23,9 @@ public final class NodeMutant {
         : local;
   }
 
-  /** What the node says once its primary is down, although the stop has only begun. */
+  /**
+   * The effects that should follow the primary's exit, for sending when its stop has only begun.
+   */
   public static List<NodeEffect.OnElection> releaseAtOnce(NodeState node) {
     var local = node.reported().local().orElseThrow();
     return List.of(

@@ -7,11 +7,11 @@ import java.util.Optional;
 /** The rules that can be switched off one at a time, each with a name and a sentence. */
 public final class Rulebook {
   /**
-   * A rule.
+   * A rule that can be disabled.
    *
-   * @param off the mutation that is this rule's absence
-   * @param sentence what holds as long as it is on
-   * @param isRare whether walks do not notice that it is off: it takes more bad luck than they have
+   * @param off the mutation that disables it
+   * @param sentence what the rule guarantees
+   * @param isRare whether the resulting failure is too rare for random runs to find
    */
   public record Rule(Mutation off, String name, String sentence, boolean isRare) {}
 

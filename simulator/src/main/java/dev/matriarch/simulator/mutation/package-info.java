@@ -1,4 +1,4 @@
-/** Rules of the election that can be switched off, to see that walks notice. */
+/** Mutation tests: rules are disabled one at a time, to verify that the simulator detects it. */
 @NullMarked
 package dev.matriarch.simulator.mutation;
 

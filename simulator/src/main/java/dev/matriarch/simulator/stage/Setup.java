@@ -7,20 +7,20 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * What kind of world a seed draws. Larger than life, so that a walk meets what is rare: clocks a
- * fifth apart, a lease of a second.
+ * The parameters of a run, drawn from its seed. They are exaggerated to make rare races common:
+ * clock rates differ by up to 20%, and a lease lasts a second.
  *
- * @param ttlMs the usual length of the lease; {@code longTtlMs} the other one
- * @param stopMaxUs how long PostgreSQL needs at most to be gone
- * @param lost probability that a message is lost
- * @param late probability that it comes seconds later
- * @param doubled probability that it comes twice
- * @param faultEveryUs mean time between two faults; 0: there are none
- * @param synchronous whether leaders make and change a synchronous set
- * @param modeChanges whether they also switch it off
- * @param stubborn the probability that nothing stops a primary that was superseded
- * @param ownLinks whether PostgreSQL streams where agents do not hear each other
- * @param lateLines probability that the agent hangs before it writes to its guardian
+ * @param ttlMs the usual length of the lease; {@code longTtlMs} is the alternative
+ * @param stopMaxUs the longest shutdown of PostgreSQL
+ * @param lost the probability that a message is lost
+ * @param late the probability that it is delayed by seconds
+ * @param doubled the probability that it is duplicated
+ * @param faultEveryUs the mean time between faults; 0 for none
+ * @param synchronous whether leaders maintain a synchronous set
+ * @param modeChanges whether they also turn synchronous mode off
+ * @param stubborn the probability that nothing stops a deposed primary
+ * @param ownLinks whether PostgreSQL keeps streaming across a partition between the agents
+ * @param lateLines the probability that the agent hangs before it writes to its guardian
  */
 public record Setup(
     int size,
@@ -63,7 +63,10 @@ public record Setup(
         false);
   }
 
-  /** With a lease of a second, shortened to less than the longest disk fault. */
+  /**
+   * When a write of the voter state counts as stalled. With a short lease, this is shorter than the
+   * longest disk fault.
+   */
   public Duration saveStallsAfter() {
     return ttlMs <= 1000 ? Duration.ofSeconds(3) : SaveQueue.STALLS_AFTER;
   }

@@ -8,9 +8,9 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * What a world begins with.
+ * The initial conditions of a run.
  *
- * @param witness who has no PostgreSQL
+ * @param witness the member without PostgreSQL, if any
  */
 public record Stage(
     Dice dice,

@@ -6,13 +6,13 @@ import dev.matriarch.simulator.basis.Dice;
 import java.time.Duration;
 
 /**
- * What kind of world a seed draws.
+ * The parameters of a run with etcd, drawn from its seed.
  *
- * @param patroni how many members are Patroni's
- * @param lost probability that a request, or its answer, is lost
- * @param late probability that a request comes seconds later
- * @param lateLines probability that an agent hangs before it writes to its guardian
- * @param forgets whether the store takes renewed leases away, as etcd did
+ * @param patroni how many members run Patroni
+ * @param lost the probability that a request or its response is lost
+ * @param late the probability that a request is delayed by seconds
+ * @param lateLines the probability that an agent hangs before it writes to its guardian
+ * @param forgets whether etcd may revoke a lease that was just renewed, as some versions did
  */
 public record StoreSetup(
     int size,
@@ -27,10 +27,10 @@ public record StoreSetup(
   public static final Duration LONG_TTL = Duration.ofSeconds(12);
 
   /**
-   * Draws one.
+   * Draws random parameters.
    *
-   * @param harsh without Patroni, and with the worst clocks and delays: for a disabled rule
-   * @param mode where no member is Patroni's
+   * @param harsh for mutation tests: no Patroni members, and the worst clocks and delays
+   * @param mode applies only if no member runs Patroni
    */
   public static StoreSetup drawn(Dice dice, boolean harsh, SyncMode mode, Duration raceBackoff) {
     var patroni = !harsh && dice.hits(0.2) ? (int) dice.between(1, 2) : 0;

@@ -10,18 +10,18 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * What some worlds have in addition. It has its own random numbers, so that the rest of a run does
- * not depend on it.
+ * The optional features of a run. They use separate random numbers, so that the rest of the run
+ * does not depend on them.
  *
- * @param policy by which the shipped planner makes the synchronous set; absent: leaders go to
- *     targets that chance picks, which makes harder cases
- * @param replayMaxUs how long PostgreSQL replays at most when it starts; before that nobody knows
- *     where its WAL ends
+ * @param policy the policy for the real planner of the synchronous set; if empty, leaders pick
+ *     random sets, which makes harder cases
+ * @param replayMaxUs the longest replay at a start, during which the end of the WAL is unknown
  * @param archive whether standbys restore WAL from an archive
- * @param handPromotions whether standbys are promoted behind the agents' backs
- * @param lastResorts whether leaders resign, and operators force somebody to lead
- * @param pauses whether operators pause the cluster now and then
- * @param majorityLost whether all hosts but one go for long, and an operator goes on with that one
+ * @param handPromotions whether operators promote standbys without the agents
+ * @param lastResorts whether leaders resign, and operators force failovers
+ * @param pauses whether operators occasionally pause the cluster
+ * @param majorityLost whether all hosts but one fail for long, and an operator recovers the cluster
+ *     from that one
  */
 public record Surroundings(
     Optional<SyncPolicy> policy,
@@ -37,7 +37,9 @@ public record Surroundings(
 
   private static final long REPLAY_MAX_US = 800_000;
 
-  /** A rule that is off shows soonest where little else goes on. */
+  /**
+   * Draws the features. A mutation gets only those that it needs, because it then shows soonest.
+   */
   public static Surroundings drawn(Dice dice, Setup setup, Mutation mutation) {
     if (setup.isOnlyDisturbed()) {
       var mode = dice.of(List.of(SyncMode.PRIORITY, SyncMode.QUORUM));

@@ -1,4 +1,4 @@
-/** What a simulated world begins with, drawn from its seed. */
+/** The initial conditions of a simulation run, drawn from its seed. */
 @NullMarked
 package dev.matriarch.simulator.stage;
 

@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** A cluster record in words: all of it, or what is new in it. */
+/** Formats a cluster record, or its changes, for traces. */
 public final class RecordText {
   private static final ClusterRecord NOTHING =
       new ClusterRecord(
@@ -31,7 +31,7 @@ public final class RecordText {
 
   private RecordText() {}
 
-  /** What is other in {@code value} than in the record before it. */
+  /** Describes how {@code value} differs from the previous record. */
   public static String of(VersionedRecord value, Optional<ClusterRecord> before) {
     var news = news(before.orElse(NOTHING), value.record());
     return value.version() + (news.isEmpty() ? "" : ": " + String.join(", ", news));
@@ -78,7 +78,7 @@ public final class RecordText {
         .collect(Collectors.joining(" "));
   }
 
-  /** As PostgreSQL counts: how many of whom. Nodes, since the numbers of their lives say little. */
+  /** Lists only member names; the IDs of their data directories would not help a reader. */
   private static String sync(SyncSet set) {
     var nodes = new TreeSet<NodeId>();
     set.members().forEach(it -> nodes.add(it.node()));

@@ -1,4 +1,4 @@
-/** States and records in words. */
+/** Formats states and records for traces. */
 @NullMarked
 package dev.matriarch.simulator.text;
 

@@ -6,7 +6,10 @@ import dev.matriarch.simulator.basis.Violation;
 import dev.matriarch.simulator.mark.ClientMark;
 import dev.matriarch.simulator.mutation.Mutation;
 
-/** The keeper of the virtual IP on one host. It outlives the agent, and acts a little late. */
+/**
+ * Models the process that holds the virtual IP on one host. It outlives the agent, and acts with a
+ * small delay.
+ */
 final class AddressKeeper {
   private static final long LATE_US = 50_000;
 

@@ -12,16 +12,16 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Where primaries put WAL, a segment at a time and some time after it was written, and where
- * standbys that receive none get it from. It is reached whatever links are cut. A primary that was
- * superseded archives as long as it runs.
+ * Models the WAL archive. Primaries archive whole segments with a delay, and standbys restore from
+ * it when they are not streaming. Network partitions do not affect it, so a deposed primary keeps
+ * archiving as long as it runs.
  */
 final class Archive {
   private static final long SEGMENT_BYTES = 64;
 
   private final World<?> world;
 
-  /** By timeline, its beginning included. */
+  /** The archived WAL of each timeline, including that of its ancestors. */
   private final SortedMap<Integer, Wal> kept = new TreeMap<>();
 
   private final ArchivedSegments segments = new ArchivedSegments(SEGMENT_BYTES);
@@ -73,7 +73,7 @@ final class Archive {
         });
   }
 
-  /** A segment that is there is not replaced. */
+  /** An archived segment is never overwritten. */
   private void put(Wal wal) {
     var there = Optional.ofNullable(kept.get(wal.timeline()));
     if (there.filter(it -> !it.isPrefixOf(wal)).isEmpty()) {
@@ -113,7 +113,9 @@ final class Archive {
         });
   }
 
-  /** What goes on from {@code own}, on the newest timeline, as {@code latest} asks for. */
+  /**
+   * The archived WAL that continues {@code own}, as with {@code recovery_target_timeline = latest}.
+   */
   private Optional<Wal> next(Wal own, RestoreLimit limit) {
     return kept.values().stream()
         .filter(own::isPrefixOf)
@@ -122,7 +124,7 @@ final class Archive {
         .max(Comparator.comparingInt(Wal::timeline));
   }
 
-  /** Without the first file that goes beyond an end, and all after it. */
+  /** Truncates the WAL before the first segment that exceeds a restore limit. */
   private Wal within(SortedMap<Integer, Lsn> ends, Wal wal) {
     for (var timeline : ends.keySet()) {
       var end = ends.get(timeline).bytes();

@@ -15,12 +15,15 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Operators who tag members with their source of WAL, and what has to come of it in the end. */
+/**
+ * Changes the {@code replicatefrom}, {@code nostream} and delay tags at random, and checks the
+ * resulting topology after the faults.
+ */
 public final class Cascades {
   private static final long CHANGED_EVERY_US = 6_000_000;
   private static final long LOOK_EVERY_US = 100_000;
 
-  /** The agent's wait before it returns to a parent, which runs shorten, and some changes. */
+  /** The agent's wait before it returns to a parent, before the run's time scale is applied. */
   private static final long RETURNS_AFTER_US = 30_000_000;
 
   private static final long SETTLES_WITHIN_US = 15_000_000;
@@ -91,11 +94,11 @@ public final class Cascades {
   }
 
   /**
-   * In a healthy cluster the tags are followed and no source changes, and a child outlasts its
-   * parent.
+   * Requires that a healthy cluster settles on the tagged upstreams, and that a child survives the
+   * loss of its parent.
    *
    * @param isSynchronous whether commits wait for a host
-   * @param check the invariants of the world
+   * @param check checks the invariants
    */
   public void awaited(Host leader, Predicate<Host> isSynchronous, Runnable check) {
     if (!layout.cascades()) {

@@ -43,7 +43,7 @@ final class GuardianLink {
     return hadCome;
   }
 
-  /** The line for an order. The agent may hang before it writes the line. */
+  /** Returns the action that sends an order to the guardian. The agent may hang before it runs. */
   Runnable line(GuardianRules.Order order, NodeState node) {
     var run = host.postgres.life();
     var madeAt = host.now();

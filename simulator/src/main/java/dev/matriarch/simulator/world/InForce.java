@@ -17,12 +17,12 @@ import java.util.Optional;
  */
 public final class InForce {
   /**
-   * What commits wait for while values are mixed. A WAL sender uses its own number, and counts
-   * every connection that finds itself named.
+   * What commits wait for while processes use different values. A WAL sender applies the count of
+   * its own value to all standbys that their own senders consider synchronous.
    *
-   * @param awaited the smallest number of any value
-   * @param inOrder only if there is a single value
-   * @param named by any value
+   * @param awaited the smallest count of any value
+   * @param inOrder whether priorities apply, which requires a single value
+   * @param named the standbys that any value names
    */
   public record Waiting(int awaited, boolean inOrder, List<Incarnation> named) {}
 
@@ -40,7 +40,7 @@ public final class InForce {
     this.host = host;
   }
 
-  /** On a server that is not a primary yet. */
+  /** Sets the value at once, on a server that is not a primary yet. */
   public void configured(StandbyNames next) {
     ask(next);
     use(ActiveStandbyNames.only(next, next));
@@ -51,7 +51,7 @@ public final class InForce {
     sinceEnd = Optional.of(end);
   }
 
-  /** On a running primary. */
+  /** Changes the value gradually, on a running primary. */
   public void set(StandbyNames next) {
     if (!names.equals(next)) {
       ask(next);

@@ -102,7 +102,7 @@ public final class Postgres {
     };
   }
 
-  /** Whether a voter has ever known this data. */
+  /** Whether the data directory has an ID. */
   public boolean isNumbered() {
     return wal.isPresent() && replication.incarnation != 0;
   }
@@ -150,13 +150,13 @@ public final class Postgres {
     return shutDown ? Instance.Shutdown.PRIMARY_CLEAN : Instance.Shutdown.PRIMARY_UNCLEAN;
   }
 
-  /** A new data directory of a standby. */
+  /** Installs a new data directory of a standby. */
   public void has(Wal data) {
     wiped();
     copied(data);
   }
 
-  /** Other WAL in the same data directory. */
+  /** Replaces the WAL, and keeps the ID of the data directory. */
   void copied(Wal data) {
     wal = Optional.of(data);
     primaryOnDisk = Optional.empty();
@@ -260,7 +260,7 @@ public final class Postgres {
         });
   }
 
-  /** Onto the next timeline of its own data. */
+  /** An operator promotes the standby, which takes the next local timeline ID. */
   public void promoteByHand() {
     replication.cutOff();
     run++;
@@ -309,7 +309,10 @@ public final class Postgres {
     }
   }
 
-  /** A primary that stops {@code inOrder} writes a checkpoint and sends it to its standbys. */
+  /**
+   * Stops the server. In a clean shutdown, a primary writes a checkpoint and sends it to its
+   * standbys.
+   */
   public void stop(boolean inOrder) {
     if (!runs() || stopping) {
       return;
@@ -331,7 +334,7 @@ public final class Postgres {
         });
   }
 
-  /** It is gone at once, by a crash of its own or with the host. */
+  /** The server exits at once, as in a crash of PostgreSQL or of the host. */
   public void died() {
     stopping = false;
     if (runs()) {

@@ -59,7 +59,7 @@ final class ServerSlots {
   /** Whether PostgreSQL synchronizes the logical slot while this server is a standby. */
   boolean synchronizes = true;
 
-  /** As its agent knows it. */
+  /** The leader known to this server's agent. */
   Optional<NodeId> leader = Optional.empty();
 
   private final Host host;

@@ -57,7 +57,7 @@ public final class Supervisor {
   private final Optional<PoolerLoop> pooler;
   private final Map<Long, Consumer<OperatorAnswer>> replies = new HashMap<>();
 
-  /** Inputs that arrived while this supervisor hung before a line to the guardian. */
+  /** Inputs that arrived while this supervisor hung before writing to the guardian. */
   private final Deque<Function<Duration, NodeInput>> backlog = new ArrayDeque<>();
 
   private boolean hangs;
@@ -137,7 +137,7 @@ public final class Supervisor {
     if (change == syncChange) {
       fromElection.send(() -> take(now -> new NodeInput.SyncSetDecided(now, verdict)));
     } else if (change == upgradeChange) {
-      // By another way than the leadership, as in the agent.
+      // As in the agent, this is not ordered with the updates of the leadership.
       later(world.delayUs(3_000, 0.03, 200_000), now -> new NodeInput.UpgradeDecided(now, verdict));
     } else if (replacements.containsKey(change)) {
       var decided = Objects.requireNonNull(replacements.remove(change));
@@ -171,9 +171,10 @@ public final class Supervisor {
   }
 
   /**
-   * Shuts this supervisor down in order.
+   * Shuts this supervisor down cleanly.
    *
-   * @param change alters a leader's release, to test the election with ones that no agent sends
+   * @param change alters a leader's release message, to test the election with ones that no agent
+   *     sends
    */
   public void stop(UnaryOperator<NodeEffect.ReleaseLease> change, Runnable then) {
     release = change;

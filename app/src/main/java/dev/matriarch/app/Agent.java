@@ -52,16 +52,21 @@ import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The agent as a process: starts it from its file and stays until it has stopped in order. */
+/**
+ * The agent process. It reads the configuration, and runs the actor system and the REST API until
+ * shutdown.
+ */
 final class Agent {
   private static final Logger LOG = LoggerFactory.getLogger(Agent.class);
   private static final String SYSTEM = "matriarch";
 
-  /** The cluster answers long before, if only that it does not know. */
+  /**
+   * A last resort: the actors reply much earlier, even if only to say that the outcome is unknown.
+   */
   private static final Duration ANSWER_TIMEOUT = Duration.ofMinutes(10);
 
   private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(5);
-  private static final Duration LOOK_AGAIN = Duration.ofMillis(10);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
 
   private final MemberFile file;
   private final Optional<AgentTls> tls;
@@ -79,19 +84,19 @@ final class Agent {
   private final Instant started = Instant.now();
 
   /** The exit status. */
-  private final CompletableFuture<Integer> over = new CompletableFuture<>();
+  private final CompletableFuture<Integer> exitStatus = new CompletableFuture<>();
 
   private final Supplier<CompletionStage<Optional<Progress>>> progress;
 
-  /** Until the settings of the cluster are known. */
-  private final DynamicSettings founding;
+  /** From {@code bootstrap.dcs}; used until the cluster's dynamic configuration is known. */
+  private final DynamicSettings bootstrapSettings;
 
   private Agent(MemberFile file, Optional<AgentTls> tls, Optional<Launcher> launcher) {
     this.file = file;
     var settings = file.get();
     this.tls = tls;
     callbacks = new Callbacks(file, view::get);
-    reloader = new Reloader(file, tls, this::awaitFirstLook, this::applyReloaded);
+    reloader = new Reloader(file, tls, this::awaitFirstObservation, this::applyReloaded);
     restart =
         new AgentRestart(
             launcher,
@@ -100,7 +105,7 @@ final class Agent {
             this::ask,
             this::isIdle,
             this::fileSwitchesTls);
-    founding = DynamicSettingsReader.read(settings.bootstrap().dcs()).settings();
+    bootstrapSettings = DynamicSettingsReader.read(settings.bootstrap().dcs()).settings();
     var query =
         settings
             .postgresql()
@@ -131,7 +136,8 @@ final class Agent {
       }
       case AgentFile.Usable(var settings, var tls, var rest, var warnings) -> {
         Logging.apply(settings.log());
-        // A lease may be running out. Otherwise the start is not urgent, and gets no priority.
+        // If PostgreSQL is running, its lease may be about to expire. Otherwise startup is not
+        // urgent, and runs at normal priority.
         if (settings.postgresql().flatMap(it -> RunningPostmaster.find(it.dataDir())).isPresent()) {
           raisePriority(settings.postgresql().map(it -> it.dataDir()));
         }
@@ -153,9 +159,9 @@ final class Agent {
         }
         yield switch (takeover(settings)) {
           case Takeover.Begin(var inForce, var notes) -> {
-            // With a store they count only if that has lost the cluster's settings.
+            // With etcd, these settings apply only if etcd has lost the dynamic configuration.
             notes.stream().filter(_ -> settings.store().isEmpty()).forEach(LOG::warn);
-            yield new Agent(new MemberFile(source, inForce, rest), tls, launcher).live();
+            yield new Agent(new MemberFile(source, inForce, rest), tls, launcher).runUntilStopped();
           }
           case Takeover.Unreadable(var reason) -> cannotStart(reason);
           case Takeover.Unusable(var reason) -> cannotStart(reason);
@@ -164,7 +170,10 @@ final class Agent {
     };
   }
 
-  /** What Patroni left counts until the node knows its cluster. */
+  /**
+   * Applies the dynamic configuration that Patroni left on disk, unless this member has joined a
+   * cluster.
+   */
   static Takeover takeover(AgentSettings settings) {
     return StateFile.knowsCluster(voterFile(settings), settings.scope(), settings.name())
         ? new Takeover.Begin(settings, List.of())
@@ -181,11 +190,11 @@ final class Agent {
   }
 
   /**
-   * One actor system after the other. A signal may come before the first is there, or between two;
-   * it ends the one that comes next.
+   * Runs the actor system, recreates it whenever it asks for that, and returns the exit status. A
+   * signal that arrives while no actor system is running stops the next one.
    */
-  private int live() {
-    Runtime.getRuntime().addShutdownHook(new Thread(this::stopInOrder, "stop"));
+  private int runUntilStopped() {
+    Runtime.getRuntime().addShutdownHook(new Thread(this::shutDown, "stop"));
     HangUp.handle(reloader::request);
     var settings = file.get();
     LOG.info(
@@ -202,20 +211,20 @@ final class Agent {
       callbacks.start();
       boolean hasRun;
       do {
-        hasRun = oneLife();
+        hasRun = runActorSystem();
       } while (hasRun && ending.get() == Node.Ending.RENEWED);
       callbacks.close();
       status = hasRun ? 0 : 1;
     } catch (RuntimeException | Error e) {
       LOG.error("the agent has failed", e);
     } finally {
-      over.complete(status);
+      exitStatus.complete(status);
     }
     return status;
   }
 
-  /** One actor system, from its start to its end; false if it could not run. */
-  private boolean oneLife() {
+  /** Runs one actor system until it terminates. Returns false if it failed. */
+  private boolean runActorSystem() {
     ending.set(Node.Ending.FAILED);
     file.beginLife();
     var store = file.get().store().<LeadershipSource>map(it -> new EtcdLease(it, failsafe, file));
@@ -235,7 +244,7 @@ final class Agent {
     var listening = true;
     try {
       RestServer.start(system, file::restPort, sources()).toCompletableFuture().join();
-      Thread.ofVirtual().name("ready").start(this::tellReady);
+      Thread.ofVirtual().name("ready").start(this::notifyReady);
     } catch (CompletionException e) {
       LOG.error("{}", Optional.ofNullable(e.getCause()).orElse(e).getMessage());
       listening = false;
@@ -250,9 +259,9 @@ final class Agent {
     Priority.raise(() -> dataDir.ifPresent(CpuReserve::maintain));
   }
 
-  /** The agent works once it has looked at its PostgreSQL, in whatever state it found that. */
-  private void tellReady() {
-    awaitFirstLook();
+  /** Reports readiness to systemd after the first observation of PostgreSQL, whatever its state. */
+  private void notifyReady() {
+    awaitFirstObservation();
     try {
       raisePriority(file.get().postgresql().map(it -> it.dataDir()));
     } finally {
@@ -262,9 +271,9 @@ final class Agent {
     }
   }
 
-  private void awaitFirstLook() {
+  private void awaitFirstObservation() {
     while (view.get().isEmpty()) {
-      LockSupport.parkNanos(LOOK_AGAIN.toNanos());
+      LockSupport.parkNanos(POLL_INTERVAL.toNanos());
     }
   }
 
@@ -320,20 +329,23 @@ final class Agent {
     return idle.toCompletableFuture().join() && !stopping.get();
   }
 
-  /** At SIGTERM or SIGINT: PostgreSQL first, then the agent; the exit status is that of success. */
-  private void stopInOrder() {
+  /**
+   * Handles SIGTERM and SIGINT: stops PostgreSQL, then exits with the agent's status instead of the
+   * signal's.
+   */
+  private void shutDown() {
     stopping.set(true);
     running.get().ifPresent(system -> system.tell(new Node.Shutdown()));
-    Runtime.getRuntime().halt(over.join());
+    Runtime.getRuntime().halt(exitStatus.join());
   }
 
   private DynamicSettings dynamic() {
-    return view.get().map(NodeView::settings).orElse(founding);
+    return view.get().map(NodeView::settings).orElse(bootstrapSettings);
   }
 
   /**
-   * In the distribution. The launcher says where that is: classes from an AOT cache that was made
-   * in another place do not know their jar.
+   * The path of the guardian script. The launcher passes the installation directory, because
+   * classes from an AOT cache that was built elsewhere do not know the location of their jar.
    */
   private static Path guardian() {
     var configured = Optional.ofNullable(System.getProperty("matriarch.home")).map(Path::of);

@@ -112,7 +112,7 @@ final class AgentDoctor {
     }
   }
 
-  /** The other checks read the files, which the agent may not have loaded. */
+  /** Reports changes on disk that the agent has not loaded. The other checks see only the files. */
   private List<Finding> notInEffect(AgentFile.Usable next) {
     var findings = new ArrayList<Finding>();
     var reloaded = ReloadedSettings.of(file.asLoaded(), next.settings());

@@ -17,13 +17,13 @@ import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
 
-/** What came of reading an agent's configuration, and the certificates that it names. */
+/** The result of reading an agent's configuration and the certificates that it names. */
 sealed interface AgentFile {
   /**
-   * An agent can run with it.
+   * A valid configuration.
    *
-   * @param tls between the agents
-   * @param rest of the REST API
+   * @param tls TLS between the agents
+   * @param rest TLS for the REST API
    * @param warnings sentences for the operator
    */
   record Usable(
@@ -33,7 +33,7 @@ sealed interface AgentFile {
       List<String> warnings)
       implements AgentFile {}
 
-  /** Something has to be put right before; {@code warnings} as above. */
+  /** A configuration with errors that prevent the agent from starting. */
   record Refused(List<Problem> problems, List<String> warnings) implements AgentFile {}
 
   static AgentFile read(ConfigurationSource source) {

@@ -33,14 +33,18 @@ import org.slf4j.LoggerFactory;
 final class AgentRestart {
   private static final Logger LOG = LoggerFactory.getLogger(AgentRestart.class);
 
-  /** Twice the time that the validation took is added, as a measure of the host's load. */
+  /**
+   * The expected restart time. Twice the validation time is added, to allow for the host's load.
+   */
   private static final Duration RESTART_TAKES = Duration.ofSeconds(6);
 
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final Duration POLL = Duration.ofMillis(100);
   private static final Duration RESPONSE_SENT = Duration.ofMillis(250);
 
-  /** After that the pause may be a later one, of an operator. */
+  /**
+   * The agent does not resume the cluster after this time: an operator may have paused it since.
+   */
   private static final Duration OWN_PAUSE_AT_MOST = Duration.ofMinutes(5);
 
   private final Optional<Launcher> launcher;
@@ -193,7 +197,7 @@ final class AgentRestart {
   }
 
   private static boolean await(BooleanSupplier condition) {
-    var until = now().plus(PATIENCE);
+    var until = now().plus(TIMEOUT);
     while (!condition.getAsBoolean()) {
       if (now().compareTo(until) > 0) {
         return false;

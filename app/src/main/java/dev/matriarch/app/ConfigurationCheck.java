@@ -33,7 +33,7 @@ final class ConfigurationCheck {
     return switch (AgentFile.read(source)) {
       case AgentFile.Usable(var settings, _, _, var warnings) -> {
         warn(warnings, command);
-        yield beside(settings, shows, command);
+        yield checkOnHost(settings, shows, command);
       }
       case AgentFile.Refused(var problems, var warnings) -> {
         warn(warnings, command);
@@ -43,17 +43,17 @@ final class ConfigurationCheck {
     };
   }
 
-  /** What is on this host decides, too, what becomes of the file. */
-  private static int beside(AgentSettings settings, boolean shows, CommandLine command) {
+  /** Runs the checks that depend on this host: its data directory and its PostgreSQL binaries. */
+  private static int checkOnHost(AgentSettings settings, boolean shows, CommandLine command) {
     settings.postgresql().ifPresent(it -> warn(it.withoutPassword(), command));
     switch (Agent.takeover(settings)) {
       case Takeover.Begin(var inForce, var notes) -> {
-        // As at the agent's start: a store has the settings of its cluster.
+        // As at startup: with etcd, the dynamic configuration comes from there.
         if (settings.store().isEmpty()) {
           warn(notes, command);
         }
         warn(invalidHba(inForce), command);
-        warn(unfit(inForce), command);
+        warn(unsupportedSettings(inForce), command);
       }
       case Takeover.Unreadable(var reason) -> warn(List.of(reason), command);
       case Takeover.Unusable(var reason) -> {
@@ -74,8 +74,11 @@ final class ConfigurationCheck {
         .toList();
   }
 
-  /** What the installed PostgreSQL cannot do, or would not take, if its programs are here. */
-  private static List<String> unfit(AgentSettings settings) {
+  /**
+   * The settings that the installed PostgreSQL does not support or rejects; empty if none is
+   * installed.
+   */
+  private static List<String> unsupportedSettings(AgentSettings settings) {
     if (settings.postgresql().isEmpty()) {
       return List.of();
     }

@@ -11,7 +11,7 @@ import java.util.Optional;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 
-/** Options of the program itself, which are about a configuration. They run no agent. */
+/** The top-level options that validate or generate a configuration without starting an agent. */
 final class ConfigurationOptions {
   @Option(
       names = "--validate-config",
@@ -90,7 +90,7 @@ final class ConfigurationOptions {
     return CommandLine.ExitCode.OK;
   }
 
-  /** An option without a file has an empty one. */
+  /** Maps the empty path, which an option has when FILE is omitted, to an empty Optional. */
   private static Optional<Path> named(Path file) {
     return Optional.of(file).filter(it -> !it.toString().isEmpty());
   }

@@ -116,7 +116,7 @@ final class DoctorCommand extends ClusterCommand {
       Optional<ConfigurationSource> source, Optional<MemberAgents> agents) {
     var reports = new TreeMap<String, MemberReport>();
     agents.ifPresent(it -> reports.putAll(it.reports()));
-    // A file without a name may be one for the commands only.
+    // A file without a member name may be meant only for the command line client.
     var local =
         source
             .flatMap(DoctorCommand::memberName)
@@ -130,7 +130,7 @@ final class DoctorCommand extends ClusterCommand {
     return findings;
   }
 
-  /** Also of a file that is invalid in other ways. */
+  /** Reads the member name, even from a configuration that is otherwise invalid. */
   private static Optional<String> memberName(ConfigurationSource source) {
     var ignored = new Findings();
     return source.read(ignored).flatMap(it -> new Section("", it, ignored).textAt("name"));

@@ -18,7 +18,7 @@ import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 
-/** Leadership of a cluster whose lease etcd keeps. */
+/** Leader election through a lease in etcd. */
 record EtcdLease(EtcdSettings etcd, FailsafeEndpoint failsafe, MemberFile file)
     implements LeadershipSource {
   @Override
@@ -39,8 +39,8 @@ record EtcdLease(EtcdSettings etcd, FailsafeEndpoint failsafe, MemberFile file)
   }
 
   /**
-   * Why an agent must not begin: two of one name would take each other's keys for their own. Etcd
-   * that does not answer keeps nobody from beginning.
+   * Returns an error if another agent with this name is running, because each would mistake the
+   * other's etcd keys for its own. An unreachable etcd does not prevent startup.
    */
   static Optional<String> obstacle(EtcdSettings etcd, AgentSettings settings) {
     var name = settings.name();

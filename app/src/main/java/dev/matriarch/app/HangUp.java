@@ -12,19 +12,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The signal by which operators have a file read again. The launcher has it ignored, for else it
- * would stop an agent that is just being started; and Java leaves ignored what it finds so.
+ * Handles SIGHUP, which requests a reload. The launcher ignores the signal so that it cannot kill a
+ * starting agent. Java installs no handler for an ignored signal, so that is undone first.
  */
 final class HangUp {
   private static final Logger LOG = LoggerFactory.getLogger(HangUp.class);
 
   private HangUp() {}
 
-  /** Does {@code then} at each of them from now on. */
+  /** Runs {@code then} on every SIGHUP from now on. */
   static void handle(Runnable then) {
-    heed();
+    stopIgnoring();
     try {
-      // By reflection, as the compiler warns of these two whatever one says.
+      // Uses reflection because the compiler's warning about these classes cannot be suppressed.
       var signal = Class.forName("sun.misc.Signal");
       var handler = Class.forName("sun.misc.SignalHandler");
       var handling =
@@ -46,9 +46,9 @@ final class HangUp {
     }
   }
 
-  /** Any function that changes nothing will do until Java puts its own there. */
+  /** Replaces SIG_IGN with a harmless function, abs(3), until Java installs its own handler. */
   @SuppressWarnings("restricted")
-  private static void heed() {
+  private static void stopIgnoring() {
     var linker = Linker.nativeLinker();
     var library = linker.defaultLookup();
     var signal =

@@ -4,15 +4,15 @@ import java.security.NoSuchAlgorithmException;
 import javax.crypto.Mac;
 
 /**
- * What the JVM reads from its own directory only when it is needed first. An update of Java takes
- * the directory away, or puts other files there, while the agent goes on.
+ * Preloads files that the JVM reads lazily from its installation directory. A Java update may
+ * remove or replace that directory while the agent is running.
  */
 final class JavaFiles {
   private JavaFiles() {}
 
   /**
-   * Reads it now. All else that an agent needs it has needed by the time that it runs; but its
-   * first login to PostgreSQL may come much later, and would fail from then on.
+   * Loads the cryptography for SCRAM. Everything else is loaded during startup, but the first login
+   * to PostgreSQL may come much later, and a failure to load would be permanent.
    */
   static void load() {
     try {

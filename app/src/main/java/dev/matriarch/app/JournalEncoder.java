@@ -17,7 +17,10 @@ final class JournalEncoder extends EncoderBase<ILoggingEvent> {
     this.plain = plain;
   }
 
-  /** The variable alone is not enough: it is also inherited with a redirected standard error. */
+  /**
+   * Whether standard error goes to the journal. The mere presence of JOURNAL_STREAM does not show
+   * that: it is also inherited when standard error is redirected.
+   */
   static boolean isStandardErrorTheJournal() {
     try {
       var file = Files.readAttributes(Path.of("/proc/self/fd/2"), "unix:dev,ino");

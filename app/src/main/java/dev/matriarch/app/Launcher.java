@@ -32,7 +32,10 @@ record Launcher(Path program, Optional<Path> file) {
   /** A start takes longer than the validation, and there is no failover until the agent is back. */
   private static final Duration VALIDATION_TIMEOUT = Duration.ofSeconds(45);
 
-  /** Java's sockets and its lock on the voter file would survive execv(2). */
+  /**
+   * Closes inherited file descriptors: Java's sockets and its lock on the voter state file would
+   * survive execv(2).
+   */
   private static final String CLOSE_AND_RUN =
       """
       trap '' HUP

@@ -5,7 +5,10 @@ import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.protocol.store.leaving.LeavingNote;
 import java.util.Optional;
 
-/** Whether the cluster has left the store that an agent's file names. */
+/**
+ * Whether the cluster has switched to the built-in election although the configuration still names
+ * etcd.
+ */
 record LeftStore(Optional<LeavingNote> note) {
 
   static LeftStore of(AgentSettings file) {
@@ -17,7 +20,7 @@ record LeftStore(Optional<LeavingNote> note) {
     return note.filter(LeavingNote::left).isPresent();
   }
 
-  /** What the operator has to write. */
+  /** Tells the operator how to update the configuration file; empty while etcd is still in use. */
   Optional<String> warning() {
     return note.filter(LeavingNote::left)
         .map(it ->

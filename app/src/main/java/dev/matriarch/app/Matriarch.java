@@ -52,9 +52,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
 /**
- * The program {@code matriarch}: the agent and the commands of its operator.
+ * The entry point of {@code matriarch}: the agent and the command line client.
  *
- * <p>Exit status: 0 done, 1 failed with {@code Error: …} on standard error, 2 used wrongly.
+ * <p>Exit status: 0 on success, 1 on failure with {@code Error: …} on standard error, 2 on a usage
+ * error.
  */
 @Command(
     name = "matriarch",
@@ -119,7 +120,7 @@ public final class Matriarch implements Callable<Integer> {
         });
   }
 
-  /** The parser with the exit status that operators' scripts know; also what tests run. */
+  /** The parser for all commands, with the documented exit statuses. Tests call it too. */
   public static CommandLine commandLine() {
     return commandLine(Dialect.MATRIARCH);
   }

@@ -22,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What an agent goes by: the settings that it started with, and those of its file that count at
- * once when it is read again. They are replaced as a whole.
+ * The member's configuration in effect: the settings read at startup, updated by each reload with
+ * those that need no restart. They are replaced atomically.
  */
 final class MemberFile implements Supplier<AgentSettings> {
   private static final Logger LOG = LoggerFactory.getLogger(MemberFile.class);
@@ -34,10 +34,11 @@ final class MemberFile implements Supplier<AgentSettings> {
   private final Latest<MemberTls> memberTls;
 
   /**
-   * What it goes by.
+   * A snapshot of the configuration.
    *
-   * @param file as it was read
-   * @param exit of the cluster from the store that the file names
+   * @param file the settings from the configuration file
+   * @param exit the progress of {@code leave-etcd}, which overrides the file's etcd section and
+   *     member list
    */
   private record InForce(
       AgentSettings file, Optional<LeavingNote> exit, Optional<SSLContext> rest) {
@@ -70,12 +71,15 @@ final class MemberFile implements Supplier<AgentSettings> {
     return restExpiries.get();
   }
 
-  /** A file that names the members says itself who leads. */
+  /** The stored progress of {@code leave-etcd}; empty if the file does not use etcd. */
   private static Optional<LeavingNote> exit(AgentSettings file) {
     return LeftStore.of(file).note();
   }
 
-  /** The cluster may be about to leave its store, and a new life of the agent begins with that. */
+  /**
+   * Rereads the progress of {@code leave-etcd}, and cleans up after an abandoned attempt. Call it
+   * before each start of the actor system.
+   */
   void beginLife() {
     var now = inForce.get();
     try {
@@ -93,7 +97,10 @@ final class MemberFile implements Supplier<AgentSettings> {
     return inForce.get().settings();
   }
 
-  /** To leave the store that has the say; empty: there is none. */
+  /**
+   * The current attempt to leave etcd, while etcd still holds the leader lease; empty if there is
+   * none.
+   */
   Optional<Attempt> attempt() {
     return inForce.get().exit().flatMap(LeavingNote::beside);
   }
@@ -109,9 +116,9 @@ final class MemberFile implements Supplier<AgentSettings> {
   }
 
   /**
-   * Reads the file, and says in the log what comes of it.
+   * Reloads the configuration and logs the result.
    *
-   * @return false if it is wrong, and changes nothing
+   * @return false if it is invalid; the previous configuration then stays in effect
    */
   boolean readAgain() {
     return switch (AgentFile.read(source)) {
@@ -150,7 +157,10 @@ final class MemberFile implements Supplier<AgentSettings> {
     };
   }
 
-  /** Open connections hide a wrong password until one of them breaks, maybe in a fail-over. */
+  /**
+   * Tests changed superuser credentials. Open connections would hide a wrong password until one
+   * breaks, possibly during a failover.
+   */
   private static void tryLogin(AgentSettings before, AgentSettings now) {
     var role = now.postgresql().map(PostgresSettings::superuser);
     if (role.equals(before.postgresql().map(PostgresSettings::superuser))) {

@@ -23,7 +23,7 @@ record MemberTls(Optional<SSLContext> context, List<String> warnings) {
   static MemberTls of(AgentSettings settings) {
     var configured = settings.restApi().client();
     var server = settings.restApi().tls();
-    // Members that require a client certificate accept their own ones.
+    // If client certificates are required, fall back to the REST API's own certificate.
     var fallback = server.filter(it -> it.verifyClient() != VerifyClient.NONE).map(MemberTls::own);
     var wanted = with(configured, configured.own().or(() -> fallback));
     if (settings.store().isEmpty() || wanted.equals(ClientTls.DEFAULT)) {

@@ -4,7 +4,7 @@ import dev.matriarch.app.cli.client.CliFailure;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 
-/** The launcher does this itself, before there is a Java that could; here it is only listed. */
+/** Lists {@code prepare} in the help. The launcher script implements it before Java starts. */
 @Command(
     name = "prepare",
     description = "Build a cache that halves the agent's startup time; see prepare --help.")

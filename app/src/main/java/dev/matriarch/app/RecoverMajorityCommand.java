@@ -24,7 +24,10 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code recover-majority}: one survivor goes on alone after most members were lost for good. */
+/**
+ * {@code recover-majority}: makes one survivor the only voter after a majority was lost
+ * permanently.
+ */
 @Command(
     name = "recover-majority",
     description = {

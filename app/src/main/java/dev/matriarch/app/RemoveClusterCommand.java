@@ -51,7 +51,7 @@ final class RemoveClusterCommand extends ClusterCommand {
     if (isAnyAgentRunning()) {
       throw new CliFailure("an agent of the cluster is running. Stop all agents first.");
     }
-    // A member that has left etcd goes by its voter file, whatever its configuration says.
+    // A member that has left etcd uses its voter state file, even if its configuration names etcd.
     var file = Agent.voterFile(settings);
     if (settings.store().isPresent() && !StateFile.knowsCluster(file, scope, settings.name())) {
       removeKeys(settings.store().get());
@@ -106,7 +106,7 @@ final class RemoveClusterCommand extends ClusterCommand {
     }
   }
 
-  /** Playbooks wait for these words. */
+  /** Prompts in Patroni's exact words, which Ansible playbooks match. */
   private void confirm(Optional<String> leader) {
     require("Please confirm the cluster name to remove", scope);
     require(

@@ -19,16 +19,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the agent tells systemd, which started it: sd_notify(3). Java has no datagrams to a path,
- * and systemd listens to the agent's own process alone, so that no other program can send them for
- * it.
+ * Implements sd_notify(3) with native calls. Java has no Unix datagram sockets, and a helper
+ * program cannot be used because systemd accepts notifications only from the main process.
  */
 final class ServiceNotice {
-  /** The agent works; {@code systemctl start} waits for that. */
+  /** Startup is complete; {@code systemctl start} waits for this. */
   static final String READY = "READY=1";
 
   /**
-   * Begins a reload, which ends with {@link #READY}; by the clock that systemd compares it with.
+   * Announces a reload, which ends with {@link #READY}. The timestamp is CLOCK_MONOTONIC, as
+   * systemd requires.
    */
   static String reloading() {
     return "RELOADING=1\nMONOTONIC_USEC=" + System.nanoTime() / 1000;
@@ -98,7 +98,7 @@ final class ServiceNotice {
     }
   }
 
-  /** struct sockaddr_un, as long as the name is. */
+  /** Builds a struct sockaddr_un that ends with the name, without padding. */
   static MemorySegment address(String socket, Arena arena) throws IOException {
     var name = socket.getBytes(StandardCharsets.UTF_8);
     if (name.length < 2 || name.length >= PATH_MAX || (name[0] != '/' && name[0] != '@')) {

@@ -18,24 +18,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Calls the operator's scripts with Patroni's arguments: hook, role, and the cluster's name. It
- * looks at the agent's picture of itself from outside, so that no script can hold up a decision.
+ * Runs the callback scripts with Patroni's arguments: action, role and cluster name. It polls the
+ * agent's {@code NodeView} on its own thread, so a script cannot delay a decision.
  */
 public final class Callbacks implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Callbacks.class);
-  private static final Duration LOOK_EVERY = Duration.ofMillis(50);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
-  /** Without callbacks nothing waits for a look, and each one wakes three threads. */
-  private static final Duration LOOK_UNUSED_EVERY = Duration.ofSeconds(1);
+  /** The polling interval when no callbacks are configured. Each poll wakes three threads. */
+  private static final Duration IDLE_POLL_INTERVAL = Duration.ofSeconds(1);
 
-  /** An address has to go before the host's next start, and systemd does not wait for ever. */
-  private static final Duration LAST_WORD = Duration.ofSeconds(10);
+  /**
+   * How long the last callback may run at shutdown. It may have to remove a virtual IP address, but
+   * systemd's stop timeout is limited.
+   */
+  private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(10);
 
   private final Supplier<AgentSettings> settings;
   private final Supplier<Optional<NodeView>> view;
   private final ScriptLane lane = new ScriptLane();
   private final ScriptLane reloads = new ScriptLane();
-  private ServerLife told = ServerLife.UNKNOWN;
+  private ServerLife reported = ServerLife.UNKNOWN;
   private Optional<DynamicSettings> dynamic = Optional.empty();
   private boolean closed;
 
@@ -44,13 +47,13 @@ public final class Callbacks implements AutoCloseable {
     this.view = view;
   }
 
-  /** Begins to look, until it is closed. */
+  /** Polls in the background until {@link #close} is called. */
   public void start() {
     Thread.ofVirtual()
         .name("callbacks")
         .start(() -> {
-          while (look(false)) {
-            LockSupport.parkNanos((isUnused() ? LOOK_UNUSED_EVERY : LOOK_EVERY).toNanos());
+          while (poll(false)) {
+            LockSupport.parkNanos((isUnused() ? IDLE_POLL_INTERVAL : POLL_INTERVAL).toNanos());
           }
         });
   }
@@ -61,17 +64,17 @@ public final class Callbacks implements AutoCloseable {
         && scripts(settings.get()).callbacks().isEmpty();
   }
 
-  /** Tells what has changed; false once it is closed. */
-  private synchronized boolean look(boolean ends) {
-    view.get().filter(_ -> !closed).ifPresent(it -> tell(it, ends));
+  /** Runs the callbacks for any change since the last poll. Returns false once closed. */
+  private synchronized boolean poll(boolean ends) {
+    view.get().filter(_ -> !closed).ifPresent(it -> runCallbacks(it, ends));
     closed |= ends;
     return !closed;
   }
 
-  private void tell(NodeView now, boolean ends) {
-    var life = told.after(now, ends);
-    var call = life.since(told);
-    told = life;
+  private void runCallbacks(NodeView now, boolean ends) {
+    var life = reported.after(now, ends);
+    var call = life.since(reported);
+    reported = life;
     call.ifPresent(it -> call(it.hook(), it.role(), lane));
     if (!dynamic.equals(Optional.of(now.settings()))) {
       if (dynamic.isPresent()) {
@@ -81,10 +84,10 @@ public final class Callbacks implements AutoCloseable {
     }
   }
 
-  /** The server got to read its configuration again. */
+  /** Runs {@code on_reload} if PostgreSQL is running. */
   public synchronized void reloaded() {
-    if (told.runs()) {
-      told.role().ifPresent(it -> call(Hook.ON_RELOAD, it, reloads));
+    if (reported.runs()) {
+      reported.role().ifPresent(it -> call(Hook.ON_RELOAD, it, reloads));
     }
   }
 
@@ -107,11 +110,11 @@ public final class Callbacks implements AutoCloseable {
     return view.get().map(it -> agent.scripts().over(it.settings())).orElse(agent.scripts());
   }
 
-  /** Tells the last of it, and leaves no script behind. */
+  /** Runs the final callback, and terminates scripts that do not finish in time. */
   @Override
   public void close() {
-    var _ = look(true);
+    var _ = poll(true);
     reloads.finish(Duration.ZERO);
-    lane.finish(LAST_WORD);
+    lane.finish(SHUTDOWN_TIMEOUT);
   }
 }

@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs scripts one at a time, on threads of their own. A newer one ends the one that still runs,
- * with all that it has started: an address must not be added after it was to be taken away.
+ * Runs scripts one at a time in the background. A new script first terminates the running one and
+ * its children, so that a slow script cannot add a virtual IP address after its removal.
  */
 final class ScriptLane {
   private static final Logger LOG = LoggerFactory.getLogger(ScriptLane.class);
@@ -18,7 +18,7 @@ final class ScriptLane {
 
   private Optional<Thread> latest = Optional.empty();
 
-  /** Returns at once; the script begins when the one before has gone. */
+  /** Returns at once; the script starts when the previous one has exited. */
   synchronized void run(Optional<String> osUser, List<String> argv) {
     var before = latest;
     latest =
@@ -32,7 +32,7 @@ final class ScriptLane {
         before.get().join();
       }
     } catch (InterruptedException e) {
-      return; // an even newer one waits for the same
+      return; // superseded by a newer script
     }
     var name = String.join(" ", argv.subList(argv.size() - 3, argv.size()));
     switch (new PgCommand(osUser, argv, Map.of()).run(NO_LIMIT)) {
@@ -51,7 +51,7 @@ final class ScriptLane {
     }
   }
 
-  /** Waits for the last one, and ends it if it takes longer. */
+  /** Waits for the latest script, and terminates it on timeout. */
   void finish(Duration patience) {
     Optional<Thread> last;
     synchronized (this) {

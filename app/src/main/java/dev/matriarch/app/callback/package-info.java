@@ -1,4 +1,4 @@
-/** The operator's scripts that hear what becomes of PostgreSQL. */
+/** Runs the callback scripts when PostgreSQL starts, stops, reloads or changes its role. */
 @NullMarked
 package dev.matriarch.app.callback;
 

@@ -11,7 +11,9 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import picocli.CommandLine;
 
-/** One order for several members, one after the other, in {@code patronictl}'s words. */
+/**
+ * Sends a request to several members in turn, and reports the results as {@code patronictl} does.
+ */
 final class EachMember {
   private EachMember() {}
 
@@ -68,9 +70,9 @@ final class EachMember {
   }
 
   /**
-   * For the exit status.
+   * Makes the command fail unless all members succeeded.
    *
-   * @throws CliFailure that names those that did not do it
+   * @throws CliFailure with the names of those that failed
    */
   static void requireAll(String participle, List<Member> members, List<Member> done) {
     var failed = members.stream().filter(it -> !done.contains(it)).toList();

@@ -15,7 +15,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code explain}: why each member is what it is. */
+/** {@code explain}: shows the reasons for each member's role. */
 @Command(
     name = "explain",
     description =
@@ -48,7 +48,7 @@ public final class ExplainCommand extends ClusterCommand {
   /**
    * The rows of each member, and one for each site.
    *
-   * @throws CliFailure when {@code node} is given and is no member
+   * @throws CliFailure if {@code node} is given and is not a member
    */
   static Table rows(JsonNode explanation, Optional<String> node) {
     var rows = new ArrayList<SequencedMap<String, JsonNode>>();

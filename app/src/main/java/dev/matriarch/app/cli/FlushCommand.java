@@ -18,7 +18,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 
-/** {@code flush}: what is scheduled does not happen. */
+/** {@code flush}: cancels a scheduled switchover or scheduled restarts. */
 @Command(name = "flush", description = "Cancel a scheduled switchover or scheduled restarts.")
 public final class FlushCommand extends ClusterCommand {
 

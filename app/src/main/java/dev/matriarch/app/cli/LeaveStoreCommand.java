@@ -17,7 +17,7 @@ import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code leave-etcd}: the members elect their leader, and etcd is not needed any more. */
+/** {@code leave-etcd}: switches a running cluster from etcd to the built-in election. */
 @Command(
     name = "leave-etcd",
     aliases = "leave-store",
@@ -28,13 +28,13 @@ import picocli.CommandLine.Mixin;
     })
 public final class LeaveStoreCommand extends ChangeCommand {
   private static final String PATH = "/leave-store";
-  private static final Duration LOOK_EVERY = Duration.ofMillis(500);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
   private static final Duration ANSWER = Duration.ofSeconds(3);
 
-  /** The leader calls it off before. */
-  private static final Duration PATIENCE = Duration.ofSeconds(90);
+  /** Longer than the timeout after which the leader abandons the attempt. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
-  /** Nobody may have heard of the invitation yet. */
+  /** A grace period in which members may not have learned of the attempt yet. */
   private static final Duration BEGINS_WITHIN = Duration.ofSeconds(5);
 
   private static final int DONE = 200;
@@ -76,7 +76,7 @@ public final class LeaveStoreCommand extends ChangeCommand {
     var awaited = new TreeSet<>(cluster.members().stream().map(Member::name).toList());
     var isBegun = false;
     while (!awaited.isEmpty()) {
-      LockSupport.parkNanos(LOOK_EVERY.toNanos());
+      LockSupport.parkNanos(POLL_INTERVAL.toNanos());
       var isUnderWay = false;
       for (var member : cluster.members()) {
         var said = progress(agents, member);
@@ -96,7 +96,7 @@ public final class LeaveStoreCommand extends ChangeCommand {
             "the switch was canceled, and the cluster still uses etcd. See the leader's log for the"
                 + " reason.");
       }
-      if (time.compareTo(PATIENCE) > 0) {
+      if (time.compareTo(TIMEOUT) > 0) {
         throw new CliFailure(
             "could not confirm that these members have left etcd: %s. Keep etcd running until they have."
                 .formatted(String.join(", ", awaited)));
@@ -108,7 +108,7 @@ public final class LeaveStoreCommand extends ChangeCommand {
             + " start.");
   }
 
-  /** Empty: no answer, as while an agent begins a new life. */
+  /** A member's progress; empty if it does not respond, as while its actor system restarts. */
   private static Optional<AgentClient.Reply> progress(AgentClient agents, Member member) {
     try {
       return Optional.of(agents.post(member.agent(), PATH, Map.of("progress", true), ANSWER));

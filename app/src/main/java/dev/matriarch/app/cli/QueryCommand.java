@@ -109,7 +109,7 @@ public final class QueryCommand implements Callable<Integer> {
     return 0;
   }
 
-  /** The question is no part of the rows. */
+  /** Prompts on standard error, to keep the prompt out of the query result. */
   private Optional<String> password() {
     return asksPassword
         ? Optional.of(new Prompt(spec.commandLine().getErr()).secret("Password: "))

@@ -142,7 +142,7 @@ public final class ReinitCommand extends ChangeCommand {
     return agents.post(Optional.of(member.agent()), "/reinitialize", body);
   }
 
-  /** A copy may take hours: there is no time limit. */
+  /** Waits without a timeout, because a clone may take hours. */
   private static void await(List<ServerStart> starts, Dialect dialect, PrintWriter out) {
     if (dialect.isPatroni()) {
       out.println(

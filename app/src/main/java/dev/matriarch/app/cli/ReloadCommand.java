@@ -13,7 +13,7 @@ import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code reload}: agents read their files again. */
+/** {@code reload}: makes agents reload their configuration files. */
 @Command(name = "reload", description = "Reload the configuration files of the agents.")
 public final class ReloadCommand extends ChangeCommand {
 

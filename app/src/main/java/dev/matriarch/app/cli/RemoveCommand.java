@@ -12,7 +12,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code remove}: a member that is gone for good loses its vote. */
+/** {@code remove}: removes a member from the voters permanently. */
 @Command(name = "remove", description = "Remove a member from the cluster permanently.")
 public final class RemoveCommand extends ChangeCommand {
 

@@ -55,7 +55,10 @@ public final class RestartAgentCommand extends ChangeCommand {
     return 0;
   }
 
-  /** Older agents also do not wait for a leader whose agent restarts. */
+  /**
+   * Rejects older agents: they cannot restart themselves, and do not wait for a leader whose agent
+   * restarts.
+   */
   private static void requireSupport(
       AgentClient agents, ClusterReport cluster, List<Member> chosen) {
     var othersMustWait = !cluster.paused() && chosen.stream().anyMatch(Member::leads);

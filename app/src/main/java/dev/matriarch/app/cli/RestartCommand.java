@@ -32,7 +32,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code restart}: PostgreSQL is stopped and started, its agent goes on. */
+/** {@code restart}: restarts PostgreSQL while the agent keeps running. */
 @Command(name = "restart", description = "Restart PostgreSQL on members, one at a time.")
 public final class RestartCommand extends ChangeCommand {
 
@@ -188,7 +188,10 @@ public final class RestartCommand extends ChangeCommand {
         spec.commandLine());
   }
 
-  /** For a later restart it does not count what waits or runs by now: the agents look then. */
+  /**
+   * Selects the members. For a scheduled restart, the agents check the pending-restart and version
+   * conditions when it is due.
+   */
   private List<Member> chosen(AgentClient agents, ClusterReport cluster, boolean now) {
     var olderThan = version.map(RestartCommand::number).filter(_ -> now);
     var named = ChosenMembers.of(cluster, names.get(), role.get());
@@ -246,7 +249,7 @@ public final class RestartCommand extends ChangeCommand {
             () -> new CliFailure("--timeout must be a positive duration such as 30 or 2min"));
   }
 
-  /** The agents look again: much can change while somebody thinks about a question. */
+  /** The conditions that the agents check again, because the cluster may change during a prompt. */
   private SequencedMap<String, String> conditions() {
     var conditions = new LinkedHashMap<String, String>();
     role.get().condition().ifPresent(it -> conditions.put("role", it));

@@ -12,7 +12,10 @@ import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code version}: of this program, and of the members where a cluster is named. */
+/**
+ * {@code version}: prints the version of this program and, if a cluster is specified, of its
+ * members.
+ */
 @Command(
     name = "version",
     description =

@@ -45,7 +45,7 @@ final class Watch {
     }
   }
 
-  /** Agents come back: a watcher goes on when none answers. */
+  /** Returns the error as text, so that watching continues while no agent responds. */
   private static String orFailure(Supplier<String> text) {
     try {
       return text.get();

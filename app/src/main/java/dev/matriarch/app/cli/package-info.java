@@ -1,6 +1,6 @@
 /**
- * The operator's commands. They ask any agent over its REST API and print what it says in the form
- * of {@code patronictl}.
+ * The operator's commands. They call any agent's REST API, and print the result in the format of
+ * {@code patronictl}.
  */
 @NullMarked
 package dev.matriarch.app.cli;

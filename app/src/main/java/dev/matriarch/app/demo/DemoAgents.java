@@ -14,12 +14,12 @@ import java.util.Optional;
 
 /** Queries the REST API of the demo's agents, with a timeout short enough for polling. */
 final class DemoAgents implements AutoCloseable {
-  private static final Duration PATIENCE = Duration.ofSeconds(1);
+  private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
   private final List<DemoNode> nodes;
   private final ObjectMapper json = new ObjectMapper();
   private final HttpClient http =
-      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(PATIENCE).build();
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(TIMEOUT).build();
 
   DemoAgents(List<DemoNode> nodes) {
     this.nodes = List.copyOf(nodes);
@@ -61,7 +61,7 @@ final class DemoAgents implements AutoCloseable {
 
   /** Empty unless the agent answers with status 200. */
   private Optional<JsonNode> get(DemoNode node, String path) {
-    var request = HttpRequest.newBuilder(node.rest().resolve(path)).timeout(PATIENCE).build();
+    var request = HttpRequest.newBuilder(node.rest().resolve(path)).timeout(TIMEOUT).build();
     try {
       var response = http.send(request, BodyHandlers.ofString());
       return response.statusCode() == 200

@@ -23,8 +23,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * Kills the primary of the running demo several times while rows are written, and judges what
- * became of them.
+ * Kills the primary of the running demo several times under write load, and checks for lost rows.
  */
 @Command(
     name = "demo-check",
@@ -111,7 +110,7 @@ public final class DemoCheckCommand implements Callable<Integer> {
     }
   }
 
-  /** A round that fails is the last one; what was written until then is judged all the same. */
+  /** Stops after the first failed round. The rows written until then are still checked. */
   private void runRounds(PrintWriter out, Supplier<FailoverRound> next)
       throws IOException, InterruptedException {
     for (var round = 1; round <= rounds; round++) {

@@ -98,7 +98,7 @@ record DemoCluster(
     }
   }
 
-  /** The connection of an administrator to a port of this machine. */
+  /** The superuser's JDBC URL for a local port. */
   private String jdbcUrl(int port) {
     return "jdbc:postgresql://127.0.0.1:"
         + port

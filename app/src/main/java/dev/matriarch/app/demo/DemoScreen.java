@@ -59,7 +59,7 @@ final class DemoScreen {
     return lagBytes.isNumber() ? lagBytes.asLong() + " B" : lagBytes.asText("");
   }
 
-  /** Names the leader of this moment in the command that kills it. */
+  /** The suggested commands, with the name of the current leader filled in. */
   private static String advice(DemoCluster cluster, Optional<ClusterReport> report) {
     var leader =
         report
@@ -101,7 +101,7 @@ final class DemoScreen {
         .formatted(port);
   }
 
-  /** Of a member that runs: the page goes on by itself when it does not any more. */
+  /** The web UI of a reachable member. If that member fails, the page switches to another one. */
   private static URI page(DemoCluster cluster, Optional<ClusterReport> report) {
     return cluster.nodes().stream()
         .filter(it -> report.flatMap(all -> member(all, it)).filter(Member::isSilent).isEmpty())

@@ -26,7 +26,7 @@ final class NodeProcesses {
 
   private NodeProcesses() {}
 
-  /** All processes of the node that live now. */
+  /** The pids of the node's running processes. */
   static Set<Long> find(DemoNode node) {
     var tops =
         Stream.concat(
@@ -42,7 +42,7 @@ final class NodeProcesses {
         .collect(Collectors.toCollection(LinkedHashSet::new));
   }
 
-  /** The process of a pid file's first line, if it lives. */
+  /** The pid in the file's first line, if that process is running. */
   static Optional<Long> pid(Path file) {
     try (var lines = Files.lines(file)) {
       return lines.findFirst().map(line -> Long.parseLong(line.strip())).filter(it -> alive(it));
@@ -55,7 +55,7 @@ final class NodeProcesses {
     return ProcessHandle.of(pid).filter(ProcessHandle::isAlive).isPresent();
   }
 
-  /** All at once, and again for what was born meanwhile, until nothing is left. */
+  /** Kills all processes at once, and repeats that for any that were forked meanwhile. */
   static void kill(DemoNode node) throws IOException, InterruptedException {
     for (var attempt = 0; attempt < 20; attempt++) {
       var pids = find(node);
@@ -77,8 +77,9 @@ final class NodeProcesses {
   }
 
   /**
-   * Whether an argument lies in the folder or is its configuration, {@code …/node1.yml}, of a
-   * program that an agent uses. An operator's editor is none of the node's.
+   * Whether the process belongs to the node: it runs a program that agents use, with an argument
+   * that is in the node's folder or is its configuration, {@code …/node1.yml}. This excludes an
+   * operator's editor.
    */
   private static boolean names(ProcessHandle process, Path folder) {
     if (!PROGRAMS.matcher(program(process.pid())).matches()) {

@@ -5,9 +5,10 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Whether each virtual IP address has a keeper that the agent can reach.
+ * Checks that the agent can reach the keeper of each virtual IP address, the service that adds and
+ * removes it.
  *
- * @param directory of the keepers' pipes
+ * @param directory contains the keepers' pipes
  */
 record AddressChecks(Path directory, Account account) {
   static List<Finding> of(List<String> addresses, Account account) {

@@ -38,7 +38,10 @@ record ArchiveChecks(Account account) {
        GROUP BY last_archived_wal, last_failed_wal\
       """;
 
-  /** After the trap that the agent adds. Other shell syntax, such as a variable, is not judged. */
+  /**
+   * Matches the program after the trap that the agent prepends. Other shell syntax, such as a
+   * variable, is not checked.
+   */
   private static final Pattern PROGRAM =
       Pattern.compile("\\s*(?:trap '[^']*' USR1; )?(/[\\w./+-]+|[\\w.+-]+)(?:\\s|$)");
 

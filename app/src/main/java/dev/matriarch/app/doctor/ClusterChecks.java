@@ -45,7 +45,7 @@ public final class ClusterChecks {
   }
 
   /**
-   * Of a running cluster.
+   * Checks a running cluster.
    *
    * @param checkedLocally the member that the command has checked in place of its agent
    */
@@ -84,7 +84,7 @@ public final class ClusterChecks {
     return findings;
   }
 
-  /** The verdict includes the member's failover rehearsal. */
+  /** Whether the member could take over. The verdict includes its failover rehearsal. */
   private static Finding takeover(Member member, JsonNode explanation) {
     var verdict =
         explanation
@@ -111,9 +111,9 @@ public final class ClusterChecks {
   }
 
   /**
-   * What one agent would show in the web UI.
+   * The problems that one agent would show in the web UI.
    *
-   * @param wellbeing that part of its overview
+   * @param wellbeing the health section of its overview
    */
   public static List<Finding> concerns(JsonNode wellbeing) {
     var findings =

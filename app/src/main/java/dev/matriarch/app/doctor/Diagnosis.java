@@ -18,13 +18,13 @@ public record Diagnosis(List<Finding> findings) {
   private static final List<String> COLUMNS =
       List.of("Member", "Check", "Status", "Finding", "Hint");
 
-  /** Several agents report the same about the cluster. */
+  /** Removes duplicates, because several agents report the same cluster-wide findings. */
   public Diagnosis {
     findings = findings.stream().distinct().sorted(Comparator.comparing(Finding::member)).toList();
   }
 
   /**
-   * For the exit status.
+   * Whether the command exits with status 1.
    *
    * @param strict whether warnings and checks that could not be made are failures too
    */
@@ -37,9 +37,9 @@ public record Diagnosis(List<Finding> findings) {
   }
 
   /**
-   * Without a line end after the last line.
+   * Renders the findings without a trailing newline.
    *
-   * @param verbose whether people see each check that passed; programs always do
+   * @param verbose whether the text format lists each passed check; the other formats always do
    */
   public String render(OutputFormat format, boolean verbose) {
     return format == OutputFormat.PRETTY
@@ -88,7 +88,7 @@ public record Diagnosis(List<Finding> findings) {
     return String.join("\n", lines);
   }
 
-  /** The checks that have no other result. */
+  /** The checks whose findings are all OK. */
   private static List<String> passed(List<Finding> findings) {
     return findings.stream()
         .map(Finding::check)

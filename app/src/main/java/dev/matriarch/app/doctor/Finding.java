@@ -35,7 +35,10 @@ public record Finding(String member, String check, Status status, String text, S
     hint = oneLine(hint);
   }
 
-  /** The texts come from servers and files, and go to terminals and into TSV. */
+  /**
+   * Removes line breaks and control characters: the texts come from servers and files, and go to
+   * terminals and TSV.
+   */
   private static String oneLine(String text) {
     return text.replaceAll("[\\s\\p{Cc}]+", " ").strip();
   }

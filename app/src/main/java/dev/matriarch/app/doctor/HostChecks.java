@@ -32,7 +32,7 @@ public record HostChecks(
   static final String AFTER_START = "Run `matriarch doctor` again after the start.";
 
   /**
-   * In the agent's process.
+   * Runs the checks inside the agent.
    *
    * @param usesTls whether the agent was started with {@code cluster.tls}
    */
@@ -44,7 +44,7 @@ public record HostChecks(
   }
 
   /**
-   * While the agent is not running.
+   * Runs the checks while the agent is not running.
    *
    * @param listen see {@link PortChecks#beforeStart}
    */

@@ -18,7 +18,7 @@ import java.util.TreeMap;
  */
 public record MemberAgents(AgentClient client, ClusterReport cluster, List<Agent> answering) {
   /**
-   * One of them.
+   * A reachable agent.
    *
    * @param status the body of {@code GET /patroni}
    */

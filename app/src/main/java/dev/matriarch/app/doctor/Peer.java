@@ -80,7 +80,7 @@ record Peer(String name, Service service, Endpoint address, State state) {
     return peers;
   }
 
-  /** Members on one host cannot have the same ports. */
+  /** Assumes that a member uses this member's ports, unless both are on the same host. */
   private static List<Peer> assumed(AgentSettings settings, String name, String host) {
     if (host.equals(settings.cluster().connectAddress().host())) {
       return List.of();

@@ -72,7 +72,10 @@ final class PortChecks {
     return findings;
   }
 
-  /** By the key with its value. A PostgreSQL that is already running in data_dir keeps its port. */
+  /**
+   * The addresses to bind, labeled with key and value. Omits the port of a PostgreSQL that is
+   * already running in data_dir.
+   */
   private static Map<String, Endpoint> own(AgentSettings settings) {
     var own = new LinkedHashMap<String, Endpoint>();
     if (settings.store().isEmpty()) {
@@ -119,7 +122,7 @@ final class PortChecks {
     }
   }
 
-  /** The kernel has accepted the connections and queued them. */
+  /** Reports which hosts have connected, from the connections queued in the kernel's backlog. */
   private static Finding incoming(String key, ServerSocketChannel channel) throws IOException {
     var callers = new TreeSet<String>();
     channel.configureBlocking(false);

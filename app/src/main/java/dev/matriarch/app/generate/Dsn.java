@@ -10,7 +10,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** How to reach a server, as libpq is told: a connection string, and variables for the rest. */
+/**
+ * Connection parameters as in libpq: a connection string, with defaults from environment variables.
+ */
 record Dsn(Map<String, String> words) {
   private static final Pattern PAIR =
       Pattern.compile(
@@ -25,9 +27,9 @@ record Dsn(Map<String, String> words) {
           "dbname", "PGDATABASE");
 
   /**
-   * Reads {@code host=… port=…} or an URL.
+   * Parses {@code host=… port=…} or a URL.
    *
-   * @throws CliFailure when it is neither; what it says is not repeated, as it may hold a password
+   * @throws CliFailure if it is neither; the message omits the text, which may contain a password
    */
   static Dsn of(String text, Map<String, String> environment) {
     var words = new HashMap<String, String>();

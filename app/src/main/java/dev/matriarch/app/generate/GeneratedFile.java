@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Optional;
 
-/** Where a generated configuration goes. */
+/** Writes a generated configuration. */
 public final class GeneratedFile {
   private GeneratedFile() {}
 

@@ -19,11 +19,11 @@ import org.postgresql.Driver;
 import org.postgresql.PGProperty;
 
 /**
- * What a PostgreSQL that runs goes by.
+ * The configuration of a running PostgreSQL server.
  *
- * @param password with which the superuser came in; absent: without one
- * @param parameters what its files and its command line say
- * @param hba lines of {@code pg_hba.conf}
+ * @param password the password used to log in; absent if none was given
+ * @param parameters those set in configuration files, on the command line or in the environment
+ * @param hba the lines of {@code pg_hba.conf}
  */
 record RunningServer(
     String superuser,
@@ -40,7 +40,7 @@ record RunningServer(
   private static final List<Path> SOCKETS =
       List.of(Path.of("/var/run/postgresql"), Path.of("/tmp"));
 
-  /** Places of files, which the agent knows. */
+  /** File locations, which are omitted from the generated configuration. */
   private static final Set<String> PLACES = Set.of("hba_file", "ident_file", "external_pid_file");
 
   /** An archive_command is shown as disabled while there is no archive_mode. */
@@ -56,10 +56,10 @@ record RunningServer(
   private static final String NO_CONNECTION = "08004";
 
   /**
-   * Asks it as a superuser.
+   * Queries the server as a superuser.
    *
-   * @param secret asks for the password, if the server wants one and the DSN has none
-   * @throws CliFailure with what PostgreSQL says
+   * @param secret prompts for the password if the server requires one and the DSN has none
+   * @throws CliFailure with PostgreSQL's error message
    */
   static RunningServer ask(Dsn dsn, Supplier<String> secret) {
     var user = dsn.word("user").orElseGet(() -> System.getProperty("user.name", "postgres"));
@@ -135,7 +135,7 @@ record RunningServer(
         .findFirst();
   }
 
-  /** Without comments, which belong to the file. */
+  /** The rules in {@code pg_hba.conf} or {@code pg_ident.conf}, without comment lines. */
   private static List<String> rules(Connection connection, String file) throws SQLException {
     return one(connection, "SELECT pg_read_file(current_setting('%s'))".formatted(file))
         .lines()

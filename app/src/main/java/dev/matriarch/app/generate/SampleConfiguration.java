@@ -8,7 +8,7 @@ import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The sample with all keys, for this host. */
+/** Adapts the sample configuration, which has all keys, to this host. */
 public final class SampleConfiguration {
   private SampleConfiguration() {}
 
@@ -26,7 +26,7 @@ public final class SampleConfiguration {
         + sample.replace("10.0.0.0/24", host.network());
   }
 
-  /** What had the new name before gets the old one. */
+  /** Swaps two words, so that names stay unique if the sample already contains the new one. */
   private static String swapped(String text, String old, String next) {
     return text.replaceAll("\\b%s\\b".formatted(Pattern.quote(next)), "\0")
         .replaceAll("\\b%s\\b".formatted(Pattern.quote(old)), Matcher.quoteReplacement(next))

@@ -14,12 +14,15 @@ import java.util.function.Supplier;
 import org.yaml.snakeyaml.DumperOptions;
 import org.yaml.snakeyaml.Yaml;
 
-/** A configuration with which an agent goes on with a PostgreSQL that runs. */
+/** Generates a configuration with which an agent takes over a running PostgreSQL server. */
 public final class ServerConfiguration {
   private static final int AGENT_PORT = 7400;
   private static final int REST_PORT = 8008;
 
-  /** Commands and paths may differ from host to host. */
+  /**
+   * Parameters that go into the local configuration, because commands and paths may differ between
+   * hosts.
+   */
   private static final Set<String> OF_MEMBER =
       Set.of(
           "archive_command",
@@ -31,11 +34,11 @@ public final class ServerConfiguration {
   private ServerConfiguration() {}
 
   /**
-   * Asks the server.
+   * Queries the server and returns the configuration as YAML.
    *
-   * @param dsn a connection string; what it leaves out is as for {@code psql}
-   * @param secret asks for the superuser's password, if there has to be one
-   * @throws CliFailure when it cannot be asked
+   * @param dsn a connection string, with the same defaults as in {@code psql}
+   * @param secret prompts for the superuser's password if one is required
+   * @throws CliFailure if the server cannot be queried
    */
   public static String text(
       ThisHost host, String dsn, Map<String, String> environment, Supplier<String> secret) {
@@ -107,7 +110,7 @@ public final class ServerConfiguration {
     return section;
   }
 
-  /** Where the others reach it, too. */
+  /** The server's listen addresses, plus the host's address if it listens only on loopback. */
   private static String listen(ThisHost host, RunningServer server) {
     var addresses = List.of(server.listenAddresses().split("[, ]+", -1));
     var hosts = new ArrayList<>(addresses.stream().filter(it -> !it.isEmpty()).toList());

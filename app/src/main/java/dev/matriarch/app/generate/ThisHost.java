@@ -11,11 +11,10 @@ import java.util.Comparator;
 import java.util.Optional;
 
 /**
- * What a configuration says of the host on which it is made.
+ * The local host's name and address, for a generated configuration.
  *
- * @param address by which others reach it, IPv4 if it has both; a loopback address if it has no
- *     other
- * @param network of that address, {@code 10.0.0.0/24}
+ * @param address preferably IPv4; a loopback address only if there is no other
+ * @param network the subnet of that address, such as {@code 10.0.0.0/24}
  */
 public record ThisHost(String name, String address, String network) {
 
@@ -31,7 +30,7 @@ public record ThisHost(String name, String address, String network) {
             .orElse("127.0.0.0/8"));
   }
 
-  /** Without its domain, as {@code hostname -s} says it. */
+  /** The host name without its domain, like {@code hostname -s}. */
   private static String ownName() {
     try {
       var name = InetAddress.getLocalHost().getHostName();

@@ -1,4 +1,4 @@
-/** Configurations to begin with: a sample for this host, and one of a server that runs. */
+/** Generates an initial configuration, from the sample or from a running server. */
 @NullMarked
 package dev.matriarch.app.generate;
 

@@ -167,7 +167,7 @@ record ClusterDirectory(Path path) {
     files.write();
   }
 
-  /** The current CA, for a certificate that is valid for so long. */
+  /** The current CA, checked for signing a certificate that is valid for {@code days}. */
   private Openssl.Pair ca(int days) {
     if (days < 1) {
       throw new CliFailure("--days must be at least 1.");

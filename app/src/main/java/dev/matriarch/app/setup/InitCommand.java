@@ -92,7 +92,10 @@ public final class InitCommand implements Callable<Integer> {
     return CommandLine.ExitCode.OK;
   }
 
-  /** PgBouncer logs in from each member's host. One that has only a name is taken to be nearby. */
+  /**
+   * The client addresses for {@code pg_hba.conf}. PgBouncer connects from each member's host; a
+   * member given by host name is assumed to be on the same network.
+   */
   private List<String> admitted(List<Member> members) {
     return Stream.concat(
             clients.isEmpty() ? Stream.of(SAME_NETWORK) : clients.stream(),
@@ -180,7 +183,7 @@ public final class InitCommand implements Callable<Integer> {
             Collectors.joining("\n     ", "   Then, on each host with PostgreSQL:\n     ", "\n"));
   }
 
-  /** As one word of a shell command. */
+  /** Quotes a path for the shell if necessary. */
   static String word(Path path) {
     var text = path.toString();
     return text.matches("[\\w./-]+") ? text : "'" + text.replace("'", "'\\''") + "'";

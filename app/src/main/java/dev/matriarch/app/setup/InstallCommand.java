@@ -169,7 +169,10 @@ public final class InstallCommand implements Callable<Integer> {
             : "To use them, set member.crt, member.key and ca.crt in cluster.tls.");
   }
 
-  /** The other members presumably have the same CAs as this one, and must keep accepting it. */
+  /**
+   * Checks a certificate that replaces the installed one. The other members presumably trust the
+   * same CAs as this host, and must accept it.
+   */
   private void checkSuccession(MemberFolder source, MemberFolder installed) {
     if (!source.commonName().equals(installed.commonName())) {
       warnings.add(

@@ -72,7 +72,7 @@ record Member(String name, String host, boolean isWitness) {
   }
 
   /**
-   * @param number gives a member that has only an address its name
+   * @param number is used in the default name of a member given only by address
    */
   static Member parse(String text, int number, boolean isWitness) {
     var equals = text.indexOf('=');

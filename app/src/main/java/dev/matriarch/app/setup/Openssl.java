@@ -18,7 +18,10 @@ final class Openssl {
 
   private Openssl() {}
 
-  /** Its name is unique, because an old and a new CA are trusted together for a while. */
+  /**
+   * Creates a CA with a unique name, because the old and the new CA are both trusted during a
+   * rotation.
+   */
   static Pair newCa() {
     return create(
         "Matriarch CA " + UUID.randomUUID(),

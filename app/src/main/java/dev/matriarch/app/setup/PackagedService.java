@@ -18,7 +18,7 @@ final class PackagedService {
     return answers("is-active", "active") || answers("is-enabled", "enabled");
   }
 
-  /** Its data directories stay. */
+  /** Stops and disables the service. Its data directories are kept. */
   static void disable() {
     systemctl("disable", UNIT).ifPresent(ProgramRun::requireSuccess);
     // Debian's unit only triggers one unit for each cluster, and does not wait for them.

@@ -15,27 +15,26 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Walks one seed after the other, on several threads if asked, up to the first that fails. */
+/** Simulates consecutive seeds, optionally on several threads, until one fails. */
 final class Journey {
   private static final long PROGRESS_EVERY_NS = 10_000_000_000L;
 
   /**
-   * What is to be walked.
+   * The seeds to simulate.
    *
-   * @param first seed
-   * @param many seeds, at most
+   * @param first the first seed
+   * @param many the maximum number of seeds
    * @param limit no further run begins after this time
    */
   record Plan(long first, int many, Optional<Duration> limit, Simulated cluster, int jobs) {}
 
   /**
-   * What came of it.
+   * The totals of all runs.
    *
-   * @param cluster what was walked
-   * @param walks how many were walked
-   * @param notWell walks that did not recover although that was not what was looked for
-   * @param small what of this were clusters of three nodes, and how long one processor had them
-   * @param failure of the lowest seed that failed
+   * @param walks the number of runs
+   * @param notWell the runs that failed in a way that does not count as detecting the disabled rule
+   * @param small the times of the three-member clusters alone
+   * @param failure the report of the lowest seed that failed
    */
   record Result(
       Simulated cluster,
@@ -66,7 +65,7 @@ final class Journey {
           + unwell;
     }
 
-    /** Situations that no walk came to. */
+    /** The required situations that no run reached. */
     List<String> missed() {
       return cluster.situations().stream()
           .filter(it -> !it.isRare() && marks.count(it) == 0)
@@ -75,7 +74,7 @@ final class Journey {
     }
   }
 
-  /** A part of the walks. */
+  /** The simulated time and the real time of a subset of the runs. */
   record Share(long virtualMs, long busyNs) {
     Share with(WalkReport report, long ns) {
       return new Share(virtualMs + report.virtualMs(), busyNs + ns);
@@ -94,8 +93,8 @@ final class Journey {
   private final LongSupplier clockNs;
   private final long beganNs;
   private final Marks marks = new Marks();
-  private int given;
-  private int walked;
+  private int started;
+  private int completed;
   private int notWell;
   private long virtualMs;
   private Share small = new Share(0, 0);
@@ -116,14 +115,15 @@ final class Journey {
   Result walk() throws InterruptedException {
     try (var threads = Executors.newFixedThreadPool(plan.jobs())) {
       var running =
-          IntStream.range(0, plan.jobs()).mapToObj(_ -> threads.submit(this::walkOn)).toList();
+          IntStream.range(0, plan.jobs()).mapToObj(_ -> threads.submit(this::runSeeds)).toList();
       for (var one : running) {
         await(one);
       }
     }
     synchronized (this) {
       var wallNs = Math.max(1, clockNs.getAsLong() - beganNs);
-      return new Result(plan.cluster(), walked, notWell, virtualMs, wallNs, marks, small, failure);
+      return new Result(
+          plan.cluster(), completed, notWell, virtualMs, wallNs, marks, small, failure);
     }
   }
 
@@ -135,7 +135,7 @@ final class Journey {
     }
   }
 
-  private void walkOn() {
+  private void runSeeds() {
     for (var seed = next(); seed.isPresent(); seed = next()) {
       var began = clockNs.getAsLong();
       var report = plan.cluster().walk(seed.get(), Optional.empty());
@@ -143,17 +143,19 @@ final class Journey {
     }
   }
 
-  /** Seeds are given out in order, so the lowest that fails is known when all before it are. */
+  /**
+   * Hands out seeds in order, so the lowest failing seed does not depend on the number of threads.
+   */
   private synchronized Optional<Long> next() {
     var elapsed = Duration.ofNanos(clockNs.getAsLong() - beganNs);
-    var isOver = given > 0 && plan.limit().filter(it -> elapsed.compareTo(it) >= 0).isPresent();
-    return isOver || given == plan.many() || failure.isPresent()
+    var isOver = started > 0 && plan.limit().filter(it -> elapsed.compareTo(it) >= 0).isPresent();
+    return isOver || started == plan.many() || failure.isPresent()
         ? Optional.empty()
-        : Optional.of(plan.first() + given++);
+        : Optional.of(plan.first() + started++);
   }
 
   private synchronized void add(WalkReport report, long busyNs) {
-    walked++;
+    completed++;
     small = report.nodes() == 3 ? small.with(report, busyNs) : small;
     virtualMs += report.virtualMs();
     marks.add(report.marks());
@@ -173,13 +175,15 @@ final class Journey {
               .map(it ->
                   "%d seeds in %d of %d s"
                       .formatted(
-                          walked, Duration.ofNanos(now - beganNs).toSeconds(), it.toSeconds()))
-              .orElseGet(() -> "%d of %d seeds".formatted(walked, plan.many()));
+                          completed, Duration.ofNanos(now - beganNs).toSeconds(), it.toSeconds()))
+              .orElseGet(() -> "%d of %d seeds".formatted(completed, plan.many()));
       progress.accept("%s, %.0f cluster-minutes per second".formatted(done, perSecond));
     }
   }
 
-  /** Situations that were never reached are told too: they prove nothing. */
+  /**
+   * How often each situation was reached. Zero counts are included, to show what was not tested.
+   */
   static String text(Simulated cluster, Marks marks) {
     return cluster.situations().stream()
         .map(it -> "%s %d".formatted(words(it), marks.count(it)))

@@ -16,8 +16,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code simulate}: whole clusters of this very election code in virtual time, each through faults
- * drawn from its seed, and then back to health.
+ * {@code simulate}: runs the agent's own state machines as whole clusters in virtual time. Each
+ * seed determines a sequence of faults, after which the cluster must recover.
  */
 @Command(
     name = "simulate",
@@ -49,10 +49,10 @@ public final class SimulateCommand implements Callable<Integer> {
   private static final int JOBS_MAX = 256;
   private static final int SEEDS = 100;
 
-  /** So many are needed for the rule that is noticed last, and some more. */
+  /** Enough seeds, with a margin, for the disabled rule that is hardest to detect. */
   private static final int SEEDS_WITHOUT_A_RULE = 8_000;
 
-  /** With so many a situation that none of them reached is a fault of the simulator. */
+  /** With at least this many seeds, a situation that is never reached indicates a simulator bug. */
   private static final int SEEDS_THAT_REACH_ALL = 600;
 
   /** Random seeds have at most 15 digits, so that they are easy to copy. */
@@ -131,7 +131,7 @@ public final class SimulateCommand implements Callable<Integer> {
     var rule = without.map(this::rule);
     var cluster = rule.map(Simulated.Rule::without).orElseGet(() -> Simulated.of(store));
     if (trace) {
-      return status(told(out, cluster));
+      return status(traceSeed(out, cluster));
     }
     if (minutes.isPresent()) {
       // A disabled rule belongs to one kind of cluster.
@@ -224,13 +224,13 @@ public final class SimulateCommand implements Callable<Integer> {
                             .collect(Collectors.joining(", ")))));
   }
 
-  /** With a rule off a failure is what is looked for. */
+  /** The exit status. With a disabled rule, a failing run is the expected result. */
   private int status(boolean failed) {
     return failed == without.isPresent() ? 0 : 1;
   }
 
-  /** Whether the walk failed. */
-  private boolean told(PrintWriter out, Simulated cluster) {
+  /** Runs one seed with a trace, and returns whether it failed. */
+  private boolean traceSeed(PrintWriter out, Simulated cluster) {
     var report = cluster.walk(seed.orElse(0L), Optional.of(out::println));
     out.println();
     out.println("reached: " + Journey.text(cluster, report.marks()));

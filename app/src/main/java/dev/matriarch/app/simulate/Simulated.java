@@ -14,24 +14,27 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** What kind of cluster is walked, and which of its rules is switched off. */
+/** The kind of cluster to simulate, and the rule that is disabled, if any. */
 sealed interface Simulated {
   WalkReport walk(long seed, Optional<Consumer<String>> story);
 
-  /** Whether a walk that ended so has noticed that the rule is off; with all rules on, any has. */
+  /**
+   * Whether this kind of failure counts as detecting the disabled rule. With all rules enabled,
+   * every failure counts.
+   */
   boolean isNoticedBy(WalkReport.Kind kind);
 
-  /** What walks must come to. */
+  /** The situations that the runs are expected to cover. */
   List<Situation> situations();
 
   List<Feature> features();
 
   /**
-   * A rule that can be switched off.
+   * A rule that can be disabled.
    *
-   * @param sentence what holds as long as it is on
-   * @param isRare whether walks hardly ever need it
-   * @param without the same cluster without it
+   * @param sentence what the rule guarantees
+   * @param isRare whether runs rarely exercise it
+   * @param without the cluster with this rule disabled
    */
   record Rule(String name, String sentence, boolean isRare, Simulated without) {}
 
@@ -49,7 +52,7 @@ sealed interface Simulated {
             .toList();
   }
 
-  /** Its agents elect the leader. */
+  /** A cluster with the built-in election. */
   record Electing(Mutation off) implements Simulated {
     @Override
     public WalkReport walk(long seed, Optional<Consumer<String>> story) {
@@ -72,7 +75,7 @@ sealed interface Simulated {
     }
   }
 
-  /** A store such as etcd keeps its lease. */
+  /** A cluster whose leader lease is in etcd. */
   record Stored(Optional<StoreRule> off) implements Simulated {
     @Override
     public WalkReport walk(long seed, Optional<Consumer<String>> story) {

@@ -15,18 +15,18 @@ import org.slf4j.LoggerFactory;
 import scala.Option;
 
 /**
- * Mutual TLS between the agents. Files that were renewed count for every connection from then on;
- * as long as they cannot be used, those before them do. One object serves all lives of an agent.
+ * Mutual TLS between the agents. Renewed certificate files apply to new connections; if they are
+ * invalid, the previous ones stay in use. One instance outlives restarts of the actor system.
  */
 public final class AgentTls implements SSLEngineProvider {
   private static final Logger LOG = LoggerFactory.getLogger(AgentTls.class);
-  private static final Duration LOOK_EVERY = Duration.ofMinutes(1);
+  private static final Duration POLL_INTERVAL = Duration.ofMinutes(1);
 
-  /** Earlier versions speak no other. */
+  /** The only protocol that older agents support. */
   private static final String[] PROTOCOLS = {"TLSv1.3"};
 
   private final ClusterSettings.Tls files;
-  private final ReentrantLock looking = new ReentrantLock();
+  private final ReentrantLock reloading = new ReentrantLock();
   private volatile InForce inForce;
   private Optional<String> warning;
 
@@ -43,24 +43,24 @@ public final class AgentTls implements SSLEngineProvider {
     return inForce.credentials();
   }
 
-  /** For one actor system; while it lives the files are looked at. */
+  /** The setup for one actor system, which checks the files for changes every minute. */
   public SSLEngineProviderSetup setup() {
     return SSLEngineProviderSetup.create(system -> {
       var _ =
           system
               .scheduler()
               .scheduleWithFixedDelay(
-                  LOOK_EVERY,
-                  LOOK_EVERY,
+                  POLL_INTERVAL,
+                  POLL_INTERVAL,
                   () -> Thread.ofVirtual().name("tls-files").start(this::look),
                   system.dispatcher());
       return this;
     });
   }
 
-  /** Takes new files. A disk may hang: not on a thread that others need. */
+  /** Reloads changed files. It can block on a hung disk, so do not call it on a shared thread. */
   public void look() {
-    if (!looking.tryLock()) {
+    if (!reloading.tryLock()) {
       return;
     }
     try {
@@ -89,7 +89,7 @@ public final class AgentTls implements SSLEngineProvider {
         warning.ifPresent(it -> LOG.warn("{}", it));
       }
     } finally {
-      looking.unlock();
+      reloading.unlock();
     }
   }
 
@@ -114,7 +114,7 @@ public final class AgentTls implements SSLEngineProvider {
     return engine;
   }
 
-  /** {@link MemberTrust} has looked already. */
+  /** Accepts the session, because {@link MemberTrust} has already verified the certificate. */
   @Override
   public Option<Throwable> verifyClientSession(String host, SSLSession session) {
     return Option.empty();

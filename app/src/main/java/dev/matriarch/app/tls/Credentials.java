@@ -14,9 +14,9 @@ import java.util.Optional;
 import javax.net.ssl.SSLContext;
 
 /**
- * What the files of {@code cluster.tls} hold.
+ * The contents of the {@code cluster.tls} files.
  *
- * @param chain the member's certificate, then those between it and the authority
+ * @param chain the member's certificate, followed by any intermediate CAs
  * @param names see {@link ClusterSettings.Tls}
  */
 public record Credentials(
@@ -25,12 +25,12 @@ public record Credentials(
     List<X509Certificate> authorities,
     List<String> names) {
 
-  /** What came of reading them. */
+  /** The result of reading the files. */
   public sealed interface Reading {}
 
   public record Usable(Credentials credentials) implements Reading {}
 
-  /** Nothing can be encrypted with them. */
+  /** The files are unreadable or invalid. */
   public record Unusable(List<Problem> problems) implements Reading {}
 
   public static Reading read(ClusterSettings.Tls files) {
@@ -83,7 +83,7 @@ public record Credentials(
     return PemContext.of(PemContext.keys(key, chain), withoutKey().trust());
   }
 
-  /** Never the key. */
+  /** Omits the private key. */
   @Override
   public String toString() {
     var own = chain.getFirst();

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * @param key the configuration key that names the file
  */
 public record Expiry(String key, X509Certificate certificate) {
-  /** A renewal by hand takes some days. */
+  /** How long before expiry to warn. A manual renewal can take days. */
   private static final Duration RENEWAL = Duration.ofDays(14);
 
   static Expiry of(String key, List<X509Certificate> certificates) {

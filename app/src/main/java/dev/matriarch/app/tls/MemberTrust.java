@@ -16,28 +16,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whose certificates are taken: those that an authority has signed for both ends of a connection,
- * and that have one of the names that are asked for, if any are. Members are often configured by
- * address and certified by name, so names are not compared with where a member was found.
+ * Accepts a certificate that a trusted CA has signed for both client and server use, and that has
+ * one of the configured names, if there are any. There is no host name verification, because
+ * members are often configured by address but certified by name.
  */
 final class MemberTrust implements X509TrustManager {
   private static final Logger LOG = LoggerFactory.getLogger(MemberTrust.class);
 
-  /** In TLS 1.3 the certificate does not say how keys are agreed on. */
+  /** In TLS 1.3 the key exchange is independent of the certificate. */
   private static final String ANY_EXCHANGE = "UNKNOWN";
 
-  /** Who is refused tries again a few times in a second. */
-  private static final Duration SAY_AGAIN = Duration.ofMinutes(1);
+  /** Limits repeated warnings: a rejected agent retries several times a second. */
+  private static final Duration LOG_INTERVAL = Duration.ofMinutes(1);
 
-  private static final int SAY_AT_MOST = 20;
+  private static final int LOGGED_MAX = 20;
 
   private final X509TrustManager authorities;
   private final List<String> names;
-  private final Set<String> said = new HashSet<>();
-  private Instant saidSince = Instant.EPOCH;
+  private final Set<String> logged = new HashSet<>();
+  private Instant loggedSince = Instant.EPOCH;
 
   /**
-   * @param names of which a certificate has to have one; empty: any will do
+   * @param names a certificate must have one of them; empty to accept any name
    */
   MemberTrust(X509TrustManager authorities, List<String> names) {
     this.authorities = authorities;
@@ -86,20 +86,20 @@ final class MemberTrust implements X509TrustManager {
       var text =
           "rejected the TLS certificate of %s presented by another agent: %s"
               .formatted(chain[0].getSubjectX500Principal(), reason(chain[0], e));
-      if (isNews(text)) {
+      if (shouldLog(text)) {
         LOG.warn("{}", text);
       }
       throw e;
     }
   }
 
-  private synchronized boolean isNews(String text) {
+  private synchronized boolean shouldLog(String text) {
     var now = Instant.now();
-    if (saidSince.plus(SAY_AGAIN).isBefore(now)) {
-      saidSince = now;
-      said.clear();
+    if (loggedSince.plus(LOG_INTERVAL).isBefore(now)) {
+      loggedSince = now;
+      logged.clear();
     }
-    return said.size() < SAY_AT_MOST && said.add(text);
+    return logged.size() < LOGGED_MAX && logged.add(text);
   }
 
   private void checkName(X509Certificate shown) throws CertificateException {

@@ -10,7 +10,7 @@ import java.util.Optional;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
 
-/** Whom a certificate is for. */
+/** Reads and matches the names in a certificate. */
 final class SubjectNames {
   private static final int DNS = 2;
   private static final int ADDRESS = 7;
@@ -33,15 +33,15 @@ final class SubjectNames {
         }
       }
     } catch (InvalidNameException | CertificateParsingException _) {
-      // What cannot be read names nobody.
+      // Names that cannot be parsed are ignored.
     }
     return names.stream().distinct().toList();
   }
 
   /**
-   * Whether one of the names is meant.
+   * Whether one of the names matches the pattern.
    *
-   * @param pattern a name, or {@code *.example.com} for all hosts below
+   * @param pattern a name, or {@code *.example.com} for all hosts in that domain
    */
   static boolean match(String pattern, List<String> names) {
     var meant = comparable(pattern);

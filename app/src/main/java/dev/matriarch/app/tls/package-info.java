@@ -1,6 +1,5 @@
 /**
- * Encryption between the agents. Each shows a certificate and takes those that an authority in
- * {@code cluster.tls.cafile} has signed.
+ * Mutual TLS between the agents, with certificates signed by a CA in {@code cluster.tls.cafile}.
  */
 @NullMarked
 package dev.matriarch.app.tls;

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ScriptLaneTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @TempDir private Path folder = Path.of("");
   private Path told = Path.of("");
@@ -49,7 +49,7 @@ class ScriptLaneTest {
 
     assertThat(Files.readAllLines(told))
         .containsExactly("$HOME; *", "on_start", "primary", "my main");
-    lane.finish(PATIENCE);
+    lane.finish(TIMEOUT);
   }
 
   @Test
@@ -62,7 +62,7 @@ class ScriptLaneTest {
 
     assertThat(Files.readAllLines(told)).startsWith("go", "on_stop");
     assertThat(ProcessHandle.of(child).filter(ProcessHandle::isAlive)).isEmpty();
-    lane.finish(PATIENCE);
+    lane.finish(TIMEOUT);
   }
 
   @Test

@@ -30,18 +30,18 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLHandshakeException;
 
 /**
- * Asks the agents of one cluster. Any agent will do: the one that answered last is asked first, the
- * others in the order in which they became known, from the start or from an answer.
+ * The REST client of the commands. It tries the agent that responded last, then the others in the
+ * order in which their addresses were configured or discovered.
  */
 public final class AgentClient implements AutoCloseable {
-  /** After this the next agent is asked. */
-  private static final Duration ANSWER = Duration.ofSeconds(5);
+  /** The timeout after which the next agent is tried. */
+  private static final Duration READ_TIMEOUT = Duration.ofSeconds(5);
 
   /** For a second attempt: on a busy host the first TLS handshake of a new JVM takes seconds. */
-  private static final Duration PATIENT = Duration.ofSeconds(20);
+  private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(20);
 
-  /** Longer than agents wait for each other. */
-  private static final Duration OUTCOME = Duration.ofMinutes(2);
+  /** The timeout for a change request; longer than the timeouts between agents. */
+  private static final Duration CHANGE_TIMEOUT = Duration.ofMinutes(2);
 
   private final HttpClient http;
   private final ObjectMapper json = new ObjectMapper();
@@ -54,11 +54,11 @@ public final class AgentClient implements AutoCloseable {
   }
 
   /**
-   * What an agent may want to know of whoever changes something.
+   * The credentials and the reason that are sent with requests.
    *
-   * @param authorization value of the header of that name
-   * @param tls absent: as Java does it
-   * @param reason of all orders
+   * @param authorization the value of the Authorization header
+   * @param tls empty for Java's defaults
+   * @param reason the value of {@code --reason}, sent with every change request
    */
   public record Access(
       Optional<String> authorization, Optional<SSLContext> tls, Optional<String> reason) {}
@@ -77,15 +77,15 @@ public final class AgentClient implements AutoCloseable {
     this.access = access;
     this.known = new LinkedHashSet<>(addresses);
     var builder =
-        HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(PATIENT);
+        HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(RETRY_TIMEOUT);
     access.tls().ifPresent(builder::sslContext);
     http = builder.build();
   }
 
-  /** The answer to an order. */
+  /** The response to a change request. */
   public record Reply(int status, String text) {}
 
-  /** What one agent said, or why it said nothing. */
+  /** One agent's response to a GET request, or the reason why it failed. */
   private sealed interface Answer {
     record Said(JsonNode body) implements Answer {}
 
@@ -102,7 +102,7 @@ public final class AgentClient implements AutoCloseable {
     return ClusterReport.parse(cluster, systemIdentifier());
   }
 
-  /** The body of {@code /cluster}. Afterwards all members are known. */
+  /** Returns the body of {@code /cluster}, and remembers the addresses of the reachable members. */
   public JsonNode members() {
     var cluster = first("/cluster");
     for (var member : cluster.path("members")) {
@@ -119,11 +119,14 @@ public final class AgentClient implements AutoCloseable {
     return first("/history");
   }
 
-  /** The cluster's replication slots. An agent that is too old to tell answers with its status. */
+  /**
+   * The cluster's replication slots. Skips older agents, which respond to this path with their
+   * status.
+   */
   public JsonNode slots() {
     members();
     return List.copyOf(known).stream()
-        .flatMap(agent -> said(agent, "/slots").stream())
+        .flatMap(agent -> getJson(agent, "/slots").stream())
         .filter(JsonNode::isArray)
         .findFirst()
         .orElseThrow(
@@ -131,61 +134,60 @@ public final class AgentClient implements AutoCloseable {
   }
 
   /**
-   * What each member tells of the fail-overs, since a winner may know more than the others. One
-   * that does not answer is left out, and so is one that is too old to tell: it answers with its
-   * status.
+   * The {@code /failovers} response of every member, because an election's winner may know more
+   * than the others. Skips unreachable agents, and older ones, which respond with their status.
    */
   public List<JsonNode> failovers() {
     members();
     return List.copyOf(known).stream()
-        .flatMap(agent -> said(agent, "/failovers").stream())
+        .flatMap(agent -> getJson(agent, "/failovers").stream())
         .filter(JsonNode::isArray)
         .toList();
   }
 
-  /** Why each member is what it is, as one agent sees it. */
+  /** The body of {@code /explain}: the reasons for each member's role, as one agent sees them. */
   public JsonNode explanation() {
     return first("/explain");
   }
 
   /** The dynamic configuration; empty when the cluster has none yet. */
   public Optional<JsonNode> config() {
-    return known.stream().flatMap(agent -> said(agent, "/config").stream()).findFirst();
+    return known.stream().flatMap(agent -> getJson(agent, "/config").stream()).findFirst();
   }
 
-  /** What the agent at an address says of itself. */
+  /** The body of one agent's {@code /patroni}; empty if the request fails. */
   public Optional<JsonNode> status(URI agent) {
-    return said(agent, "/patroni");
+    return getJson(agent, "/patroni");
   }
 
   /**
-   * Gives an order to one agent, and waits for the outcome.
+   * Sends a POST request to one agent, and waits for the result.
    *
-   * @param agent empty: the one that answered last
-   * @throws CliFailure when no answer comes; the order may have been carried out all the same
+   * @param agent empty for the agent that responded last
+   * @throws CliFailure if there is no response; the request may still have been executed
    */
   public Reply post(Optional<URI> agent, String path, Map<String, ?> body) {
-    return order("POST", agent.orElseGet(known::getFirst).resolve(path), body, OUTCOME);
+    return send("POST", agent.orElseGet(known::getFirst).resolve(path), body, CHANGE_TIMEOUT);
   }
 
-  /** As {@link #post(Optional, String, Map)}, to take something back. */
+  /** As {@link #post(Optional, String, Map)}, with the method DELETE. */
   public Reply delete(Optional<URI> agent, String path) {
-    return order("DELETE", agent.orElseGet(known::getFirst).resolve(path), Map.of(), OUTCOME);
+    return send("DELETE", agent.orElseGet(known::getFirst).resolve(path), Map.of(), CHANGE_TIMEOUT);
   }
 
-  /** As {@link #post(Optional, String, Map)}, for what may take longer than a switchover. */
+  /** As {@link #post(Optional, String, Map)}, with an explicit timeout. */
   public Reply post(URI agent, String path, Map<String, ?> body, Duration patience) {
-    return order("POST", agent.resolve(path), body, patience);
+    return send("POST", agent.resolve(path), body, patience);
   }
 
   /**
-   * Replaces the settings of the cluster; any agent takes them.
+   * Replaces the dynamic configuration, through any agent.
    *
-   * @param version of the settings that they are made from
+   * @param version the version on which the change is based, to detect a concurrent change
    */
   public Reply configure(Map<String, ?> settings, String version) {
     var to = known.getFirst().resolve("/config?expected=" + version);
-    return order("PUT", to, settings, OUTCOME);
+    return send("PUT", to, settings, CHANGE_TIMEOUT);
   }
 
   /**
@@ -203,7 +205,7 @@ public final class AgentClient implements AutoCloseable {
     return "%s: %s".formatted(name, reply.text());
   }
 
-  private Reply order(String method, URI to, Map<String, ?> body, Duration patience) {
+  private Reply send(String method, URI to, Map<String, ?> body, Duration patience) {
     try {
       var request =
           HttpRequest.newBuilder(withReason(to))
@@ -239,15 +241,15 @@ public final class AgentClient implements AutoCloseable {
   }
 
   /**
-   * The events of the first agent that sends some. Reading them blocks; closing the stream ends
-   * that.
+   * The {@code /events} stream of the first agent that responds. Reading blocks until a line
+   * arrives or the stream is closed.
    *
-   * @throws CliFailure when none does
+   * @throws CliFailure if no agent responds
    */
   public Stream<String> events() {
     var silent = new ArrayList<String>();
     for (var agent : List.copyOf(known)) {
-      var request = HttpRequest.newBuilder(agent.resolve("/events")).timeout(ANSWER).build();
+      var request = HttpRequest.newBuilder(agent.resolve("/events")).timeout(READ_TIMEOUT).build();
       try {
         var response = http.send(request, BodyHandlers.ofLines());
         if (response.statusCode() == 200) {
@@ -257,7 +259,7 @@ public final class AgentClient implements AutoCloseable {
         response.body().close();
         silent.add("  %s: HTTP status %d".formatted(request.uri(), response.statusCode()));
       } catch (IOException failure) {
-        silent.add("  %s: %s".formatted(request.uri(), reason(failure, ANSWER)));
+        silent.add("  %s: %s".formatted(request.uri(), reason(failure, READ_TIMEOUT)));
       } catch (InterruptedException stop) {
         throw CliFailure.interrupted();
       }
@@ -265,7 +267,7 @@ public final class AgentClient implements AutoCloseable {
     if (known.addAll(registered.get())) {
       return events();
     }
-    throw nobody(silent);
+    throw noAgentReachable(silent);
   }
 
   /** All addresses that were given or learned. */
@@ -278,12 +280,12 @@ public final class AgentClient implements AutoCloseable {
     known.addFirst(agent);
   }
 
-  /** Another agent that can be asked. */
+  /** Adds an agent to those that are tried. */
   public void learn(URI agent) {
     known.add(agent);
   }
 
-  private static CliFailure nobody(List<String> silent) {
+  private static CliFailure noAgentReachable(List<String> silent) {
     return new CliFailure(
         silent.stream()
             .collect(
@@ -295,16 +297,16 @@ public final class AgentClient implements AutoCloseable {
 
   private JsonNode first(String path) {
     var silent = new LinkedHashMap<URI, Answer.Silent>();
-    return firstOf(List.copyOf(known), path, ANSWER, silent)
+    return firstOf(List.copyOf(known), path, READ_TIMEOUT, silent)
         .or(() ->
             firstOf(
                 registered.get().stream().filter(it -> !known.contains(it)).toList(),
                 path,
-                ANSWER,
+                READ_TIMEOUT,
                 silent))
-        .or(() -> firstOf(timedOut(silent), path, PATIENT, silent))
+        .or(() -> firstOf(timedOut(silent), path, RETRY_TIMEOUT, silent))
         .orElseThrow(() ->
-            nobody(
+            noAgentReachable(
                 silent.entrySet().stream()
                     .map(it -> "  %s: %s".formatted(it.getKey().resolve(path), it.getValue().why()))
                     .toList()));
@@ -317,7 +319,9 @@ public final class AgentClient implements AutoCloseable {
         .toList();
   }
 
-  /** Adds those that do not answer to {@code silent}. */
+  /**
+   * Returns the first successful response, and records the failures before it in {@code silent}.
+   */
   private Optional<JsonNode> firstOf(
       List<URI> agents, String path, Duration timeout, Map<URI, Answer.Silent> silent) {
     for (var agent : agents) {
@@ -332,8 +336,8 @@ public final class AgentClient implements AutoCloseable {
     return Optional.empty();
   }
 
-  private Optional<JsonNode> said(URI agent, String path) {
-    return switch (ask(agent, path, ANSWER)) {
+  private Optional<JsonNode> getJson(URI agent, String path) {
+    return switch (ask(agent, path, READ_TIMEOUT)) {
       case Answer.Said(var body) -> Optional.of(body);
       case Answer.Silent _ -> Optional.empty();
     };
@@ -359,7 +363,7 @@ public final class AgentClient implements AutoCloseable {
   private static String reason(IOException failure, Duration patience) {
     if (failure instanceof HttpConnectTimeoutException) {
       return "connection timed out after %d s"
-          .formatted(Math.min(PATIENT.toSeconds(), patience.toSeconds()));
+          .formatted(Math.min(RETRY_TIMEOUT.toSeconds(), patience.toSeconds()));
     }
     if (failure instanceof HttpTimeoutException) {
       return "no response within " + patience.toSeconds() + " s";

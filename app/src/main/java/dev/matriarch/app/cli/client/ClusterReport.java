@@ -9,12 +9,12 @@ import java.util.Optional;
 import java.util.stream.StreamSupport;
 
 /**
- * What {@code GET /cluster} says.
+ * The response of {@code GET /cluster}.
  *
- * @param systemId PostgreSQL's identifier of the cluster; absent until it is initialized
- * @param ifLeaderLost a sentence: who would lead then, and what would be lost; absent without a
- *     leader, or from an agent of an earlier version
- * @param siteWarning why commits are not on two sites although they should be
+ * @param systemId PostgreSQL's system identifier; absent until the cluster is initialized
+ * @param ifLeaderLost a sentence on which member would take over and what would be lost; absent
+ *     without a leader, or from an older agent
+ * @param siteWarning why commits do not reach two sites although they should
  */
 public record ClusterReport(
     String scope,
@@ -47,7 +47,6 @@ public record ClusterReport(
       return role().equals("leader") || role().equals("standby_leader");
     }
 
-    /** Whether commits wait for it. */
     public boolean isSynchronous() {
       return role().equals("sync_standby") || role().equals("quorum_standby");
     }
@@ -56,15 +55,15 @@ public record ClusterReport(
       return state().equals(SILENT);
     }
 
-    /** It votes, and has no PostgreSQL. */
+    /** Whether the member votes but has no PostgreSQL. */
     public boolean isWitness() {
       return !isSilent() && !json.has("host");
     }
 
     /**
-     * Where its own agent answers.
+     * The address of the member's REST API.
      *
-     * @throws CliFailure when the others do not hear it
+     * @throws CliFailure if the member is reported as unreachable
      */
     public URI agent() {
       if (isSilent()) {
@@ -89,7 +88,7 @@ public record ClusterReport(
     }
   }
 
-  /** Whether a replica in this state streams, or does not on purpose. */
+  /** Whether a replica in this state is streaming, or is intentionally not streaming. */
   public static boolean replicates(String state, JsonNode tags) {
     return state.equals("streaming")
         || state.equals(MemberStatus.WAITING)
@@ -129,10 +128,10 @@ public record ClusterReport(
     return members.stream().filter(it -> it.name().equals(name)).findFirst();
   }
 
-  /** The state of a member that the agent knows and does not hear. */
+  /** The REST API's state for an unreachable member. */
   static final String SILENT = "not heard";
 
-  /** A switchover that waits for its time. */
+  /** A scheduled switchover. */
   public record PlannedSwitchover(String at, Optional<String> from, Optional<String> to) {}
 
   static ClusterReport parse(JsonNode cluster, Optional<String> systemId) {

@@ -13,13 +13,13 @@ import javax.net.ssl.SSLContext;
 import picocli.CommandLine.Option;
 
 /**
- * Where an agent can be asked: addresses given by hand, or the file of an agent.
+ * The options that locate the agents: explicit URLs, or a configuration file.
  *
- * <p>The file tells the REST address of its own node only. The hosts of the other members are tried
- * with the same port, since most clusters have one REST port everywhere.
+ * <p>The file contains only its own member's REST address. The other members' hosts are tried with
+ * the same port, since most clusters use one REST port everywhere.
  */
 public class Connection {
-  /** The name under which the root command holds the options that stand before a command. */
+  /** The name of the root command's mixin, which holds the options given before the subcommand. */
   public static final String GLOBAL = "connection";
 
   private static final Path ETC = Path.of("/etc/matriarch/matriarch.yml");
@@ -61,12 +61,12 @@ public class Connection {
     return insecure;
   }
 
-  /** Why something is to be changed. */
+  /** The value of {@code --reason}; empty for read-only commands. */
   Optional<String> reason() {
     return Optional.empty();
   }
 
-  /** Whether the operator said where an agent is. */
+  /** Whether a configuration file or a URL was specified. */
   public boolean isGiven() {
     return file.isPresent() || !urls.isEmpty();
   }
@@ -99,13 +99,13 @@ public class Connection {
         : List.of();
   }
 
-  /** What to say to an operator who relies on something that is not there; empty: nothing. */
+  /** A note that {@code --dcs-url} is ignored, if it was specified. */
   Optional<String> notice() {
     return store.map(
         it -> "note: the DCS URL %s is ignored; connecting to the agents instead".formatted(it));
   }
 
-  /** What an agent wants to see before it changes something, if the file tells it. */
+  /** The Authorization header, if the configuration contains credentials. */
   Optional<String> authorization(Map<String, String> environment) {
     return files(environment).stream().flatMap(it -> it.authorization().stream()).findFirst();
   }
@@ -122,7 +122,7 @@ public class Connection {
         : known.flatMap(it -> it.tls(insecureByHand));
   }
 
-  /** The configuration of an agent, as it was named or is in its usual place. */
+  /** The specified configuration, or else the first one in a default location. */
   Optional<ConfigurationSource> agentFile(Map<String, String> environment) {
     return sources(environment).stream().findFirst();
   }
@@ -131,7 +131,10 @@ public class Connection {
     return sources(environment).stream().map(KnownAgent::read).toList();
   }
 
-  /** Those of {@code patronictl} may name the store only: then the next one tells the agents. */
+  /**
+   * The configurations to consult, in order. A {@code patronictl.yaml} may name only the DCS; a
+   * later file then supplies the agents' addresses.
+   */
   private List<ConfigurationSource> sources(Map<String, String> environment) {
     var named =
         file.or(() ->
@@ -152,7 +155,7 @@ public class Connection {
     return usual.isEmpty() && variables.isNamed() ? List.of(variables) : usual;
   }
 
-  /** The root of the API behind {@code host:port} or an URL with any path. */
+  /** The API's base URL for {@code host:port}, or for a URL with any path. */
   public static URI address(String text) {
     var full = text.contains("://") ? text : "http://" + text;
     try {

@@ -22,14 +22,15 @@ import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
 
 /**
- * What an agent's configuration tells the commands. It need not be one with which an agent can run.
+ * The addresses and credentials that commands take from a configuration. It need not be complete
+ * enough to run an agent.
  */
 record KnownAgent(ConfigurationSource source, Section root) {
 
   /**
-   * Reads it.
+   * Reads the configuration.
    *
-   * @throws CliFailure when it cannot be read
+   * @throws CliFailure if that fails
    */
   static KnownAgent read(ConfigurationSource source) {
     var findings = new Findings();
@@ -49,9 +50,10 @@ record KnownAgent(ConfigurationSource source, Section root) {
   }
 
   /**
-   * Its own, and the hosts of the other members with the same port; none if it only names etcd.
+   * This member's REST address, then the other members' hosts with the same port; empty if only
+   * etcd is configured.
    *
-   * @throws CliFailure when it tells none
+   * @throws CliFailure if the configuration has neither a REST address nor etcd
    */
   List<URI> addresses() {
     if (own().isEmpty() && EtcdSection.rules(root)) {
@@ -102,7 +104,7 @@ record KnownAgent(ConfigurationSource source, Section root) {
     }
   }
 
-  /** What an agent wants to see before it changes something. */
+  /** The Authorization header, from the credentials in {@code ctl} or else {@code restapi}. */
   Optional<String> authorization() {
     return login("ctl.authentication").or(() -> login("restapi.authentication"));
   }
@@ -117,10 +119,10 @@ record KnownAgent(ConfigurationSource source, Section root) {
   }
 
   /**
-   * The certificates that it names for the commands, in {@code ctl}; the authority may also be that
-   * of {@code restapi}. Absent: those that Java trusts count, and none is shown.
+   * The TLS context from the {@code ctl} section; the CA may also come from {@code restapi}. Empty
+   * means Java's default trust store and no client certificate.
    *
-   * @throws CliFailure when a file cannot be used
+   * @throws CliFailure if a file cannot be used
    */
   Optional<SSLContext> tls(boolean insecureByHand) {
     var configured = ClientTls.of(root);
@@ -129,7 +131,7 @@ record KnownAgent(ConfigurationSource source, Section root) {
         .map(it -> usable(it.read()));
   }
 
-  /** Without any configuration. */
+  /** The TLS context for {@code --insecure} without a configuration file. */
   static SSLContext anyCertificate() {
     return usable(ClientTls.DEFAULT.withoutVerification().read());
   }

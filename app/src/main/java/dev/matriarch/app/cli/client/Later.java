@@ -12,7 +12,7 @@ import java.time.ZonedDateTime;
 import java.util.Optional;
 import picocli.CommandLine.Option;
 
-/** The option by which something is done later. */
+/** The option {@code --scheduled}. */
 public final class Later {
   @Option(
       names = "--scheduled",
@@ -22,9 +22,9 @@ public final class Later {
   private Optional<String> scheduled = Optional.empty();
 
   /**
-   * ISO 8601 with zone; empty: now.
+   * The time in ISO 8601 with a zone; empty for now.
    *
-   * @throws CliFailure when it is something else
+   * @throws CliFailure if the time is invalid
    */
   public Optional<String> at() {
     return at(scheduled.orElse("now"));

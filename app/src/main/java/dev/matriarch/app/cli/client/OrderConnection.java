@@ -3,7 +3,7 @@ package dev.matriarch.app.cli.client;
 import java.util.Optional;
 import picocli.CommandLine.Option;
 
-/** For commands that change something. */
+/** The connection options plus {@code --reason}, for commands that change the cluster. */
 public final class OrderConnection extends Connection {
   @Option(
       names = "--reason",

@@ -8,7 +8,7 @@ import java.nio.charset.Charset;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Asks the operator, on the terminal or wherever the input comes from. */
+/** Prompts the operator, and reads the answers from standard input. */
 public final class Prompt {
   private final PrintWriter out;
 
@@ -17,16 +17,16 @@ public final class Prompt {
   }
 
   /**
-   * A text.
+   * Prompts for a line of text.
    *
-   * @param otherwise what an empty line means; it is shown
+   * @param otherwise the default, which the prompt shows
    */
   public String text(String question, String otherwise) {
     var answer = line("%s [%s]: ".formatted(question, otherwise));
     return answer.isEmpty() ? otherwise : answer;
   }
 
-  /** A text without a default. */
+  /** Prompts for a line of text without a default. */
   public String text(String question) {
     return line(question + ": ");
   }
@@ -46,7 +46,7 @@ public final class Prompt {
     }
   }
 
-  /** A text that nobody may see; where there is no terminal, the next line. */
+  /** Prompts for a password without echo. Without a terminal, reads the next line. */
   public String secret(String question) {
     return Optional.ofNullable(System.console())
         .filter(Console::isTerminal)

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** What every command starts with: the agents that the operator named, and their cluster. */
+/** Resolves a command's options to a REST client and a cluster. */
 public final class TargetCluster {
   private TargetCluster() {}
 
@@ -24,7 +24,7 @@ public final class TargetCluster {
     return wanted;
   }
 
-  /** Options behind the command win over those before it. */
+  /** Creates the client. Options after the subcommand override those before it. */
   public static AgentClient agents(Connection own, CommandSpec command) {
     var given = own.isGiven() ? own : global(command);
     Stream.of(own, global(command))
@@ -62,9 +62,9 @@ public final class TargetCluster {
   }
 
   /**
-   * The cluster, if it is the one that was asked for.
+   * Fetches the cluster's state.
    *
-   * @throws CliFailure when the agents are of a cluster with another name
+   * @throws CliFailure if {@code scopes} is not empty and does not contain the cluster's name
    */
   public static ClusterReport cluster(AgentClient agents, List<String> scopes) {
     var cluster = agents.cluster();
@@ -77,9 +77,9 @@ public final class TargetCluster {
   }
 
   /**
-   * The settings that are equal for all members.
+   * Fetches the dynamic configuration.
    *
-   * @throws CliFailure as {@link #cluster}, and when there are none yet
+   * @throws CliFailure as {@link #cluster}, and if there is none yet
    */
   public static Map<String, Object> settings(AgentClient agents, List<String> scopes) {
     var scope = cluster(agents, scopes).scope();

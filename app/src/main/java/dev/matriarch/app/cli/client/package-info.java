@@ -1,4 +1,4 @@
-/** Asks the agents. */
+/** The REST client, options and prompts that the commands share. */
 @NullMarked
 package dev.matriarch.app.cli.client;
 

@@ -15,7 +15,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code maintenance}: one member's PostgreSQL is left to its operator; the others go on. */
+/**
+ * {@code maintenance}: stops managing one member's PostgreSQL. The other members keep automatic
+ * failover.
+ */
 @Command(
     name = "maintenance",
     description =

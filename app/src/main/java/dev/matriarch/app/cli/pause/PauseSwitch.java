@@ -12,17 +12,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Turns the cluster's pause on or off.
+ * Pauses or resumes the cluster.
  *
- * @param on what it is to be
+ * @param on true to pause
  */
 record PauseSwitch(AgentClient agents, Dialect dialect, PrintWriter out, boolean on) {
 
   /**
-   * Turns it.
+   * Applies the change.
    *
-   * @param waits until all members that answer know it
-   * @throws CliFailure when it is so already, or the agents do not want it
+   * @param waits whether to wait until all reachable members have applied it
+   * @throws CliFailure if the cluster is already in that state, or the agents reject the change
    */
   void turn(List<String> scopes, boolean waits) {
     var current = TargetCluster.settings(agents, scopes);

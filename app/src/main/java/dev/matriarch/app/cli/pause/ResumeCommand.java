@@ -2,7 +2,7 @@ package dev.matriarch.app.cli.pause;
 
 import picocli.CommandLine.Command;
 
-/** {@code resume}: the agents care for PostgreSQL again. */
+/** {@code resume}: ends a pause, so that the agents manage PostgreSQL again. */
 @Command(
     name = "resume",
     description =

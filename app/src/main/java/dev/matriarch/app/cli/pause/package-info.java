@@ -1,4 +1,4 @@
-/** Taking the cluster into one's own hands, and giving it back. */
+/** The commands {@code pause}, {@code resume} and {@code maintenance}. */
 @NullMarked
 package dev.matriarch.app.cli.pause;
 

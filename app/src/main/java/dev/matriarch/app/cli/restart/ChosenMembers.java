@@ -13,9 +13,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.TypeConversionException;
 
-/** The members that a command is for. */
+/** Selects the members to which a command applies. */
 public final class ChosenMembers {
-  /** {@code patronictl}'s words for it. */
+  /** The values of {@code --role}, as in {@code patronictl}. */
   public enum Role {
     ANY,
     LEADER,
@@ -45,7 +45,7 @@ public final class ChosenMembers {
       };
     }
 
-    /** As {@code POST /restart} has it; empty: none. */
+    /** The {@code role} field for {@code POST /restart}; empty for any role. */
     public Optional<String> condition() {
       return switch (this) {
         case ANY -> Optional.empty();
@@ -59,16 +59,16 @@ public final class ChosenMembers {
   private ChosenMembers() {}
 
   /**
-   * Those with these names, or all that have PostgreSQL; the leader last.
+   * The named members, or by default all except witnesses. The leader comes last.
    *
-   * @param words names of members; the first may be the cluster's, as for {@code patronictl}
-   * @throws CliFailure when a name is no member's
+   * @param words member names, optionally after the cluster name, as for {@code patronictl}
+   * @throws CliFailure if a named member does not exist
    */
   public static List<Member> of(ClusterReport cluster, List<String> words, Role role) {
     return of(cluster, words, role, it -> !it.isWitness());
   }
 
-  /** As {@link #of}, for what agents do: those without PostgreSQL are among them. */
+  /** As {@link #of}, but includes witnesses, for commands that apply to agents. */
   public static List<Member> agents(ClusterReport cluster, List<String> words, Role role) {
     return of(cluster, words, role, _ -> true);
   }
@@ -84,9 +84,9 @@ public final class ChosenMembers {
   }
 
   /**
-   * As {@link #of}, for what nobody does to all members at once.
+   * As {@link #of}, for commands that must not default to all members.
    *
-   * @throws CliFailure also when no member is named
+   * @throws CliFailure also if no member is named
    */
   public static List<Member> named(ClusterReport cluster, List<String> words) {
     if (withoutScope(cluster, words).isEmpty()) {

@@ -9,18 +9,18 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Has members restart their PostgreSQL.
+ * Sends {@code POST /restart} to members.
  *
- * @param conditions which their agents check once more, in the words of {@code POST /restart}
- * @param waiting for as long as a server may take
+ * @param conditions the request's fields, which the agent checks again before it restarts
+ * @param waiting has the time limit for one restart
  */
 public record RestartOrder(AgentClient agents, Map<String, String> conditions, Waiting waiting) {
-  /** An agent answers a little later than the server runs. */
-  private static final Duration MORE = Duration.ofSeconds(30);
+  /** Added to the time limit, because the agent responds a little after the server is up. */
+  private static final Duration RESPONSE_MARGIN = Duration.ofSeconds(30);
 
   public static final Duration USUAL = Duration.ofMinutes(5);
 
-  /** This order for members that have a role, and not for one that got another meanwhile. */
+  /** Adds a role condition, so that a member whose role has changed meanwhile is not restarted. */
   RestartOrder onlyFor(String role) {
     var more = new LinkedHashMap<>(conditions);
     more.put("role", role);
@@ -28,20 +28,20 @@ public record RestartOrder(AgentClient agents, Map<String, String> conditions, W
   }
 
   /**
-   * Returns when PostgreSQL runs again, or the member's agent says why not.
+   * Blocks until PostgreSQL is running again or the agent reports a failure.
    *
-   * @throws CliFailure when the agent does not answer
+   * @throws CliFailure if the agent does not respond
    */
   public Reply carryOut(Member member) {
     var start = ServerStart.of(agents, member);
-    var patience = waiting.limit().orElse(USUAL).plus(MORE);
+    var patience = waiting.limit().orElse(USUAL).plus(RESPONSE_MARGIN);
     try {
       return agents.post(member.agent(), "/restart", conditions, patience);
     } catch (CliFailure lost) {
       if (agents.status(member.agent()).isEmpty()) {
         throw lost;
       }
-      // Agents end a connection on which nothing is said for a minute; the restart goes on.
+      // The agent closes a connection that is idle for a minute, but the restart continues.
       waiting.until(start::notRunning);
       return new Reply(200, "restarted successfully");
     }

@@ -12,15 +12,16 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Restarts one member after the other, the leader last and only after another one leads, unless it
- * is to get lower limits. The cluster has to be well before each step.
+ * Restarts one member at a time. The leader comes last and is restarted by a switchover, unless a
+ * limit such as {@code max_connections} is being lowered. The cluster must be healthy before each
+ * step.
  */
 public final class RollingRestart {
   private final AgentClient agents;
   private final PrintWriter out;
   private final RestartOrder order;
 
-  /** So many standbys does a commit wait for, or could, before the first step. */
+  /** The number of synchronous or quorum standbys before the first restart. */
   private final long synchronous;
 
   private RollingRestart(
@@ -32,10 +33,10 @@ public final class RollingRestart {
   }
 
   /**
-   * Returns when all have been restarted.
+   * Blocks until all chosen members have been restarted.
    *
-   * @param chosen the leader last, if it is one of them
-   * @throws CliFailure that says what is not well; members after that one are left alone
+   * @param chosen with the leader last, if it is included
+   * @throws CliFailure at the first failure; the remaining members are not restarted
    */
   public static void run(
       AgentClient agents,
@@ -62,7 +63,7 @@ public final class RollingRestart {
     }
   }
 
-  /** A lower limit reaches the primary first, and a higher one the standbys. */
+  /** The restart order: a lowered limit must reach the primary first, a raised one the standbys. */
   private static List<Member> steps(List<Member> chosen) {
     if (chosen.isEmpty() || !lowersLimits(chosen.getLast())) {
       return chosen;
@@ -82,7 +83,7 @@ public final class RollingRestart {
     if (lowersLimits(member)) {
       restartInPlace(member);
     } else if (member.leads()) {
-      handOver(member);
+      switchOver(member);
     } else {
       restart(member, "replica");
     }
@@ -110,7 +111,7 @@ public final class RollingRestart {
     return agents.status(member.agent()).map(it -> it.path("xlog").path(field).asLong());
   }
 
-  /** Why not even the first member may be restarted. */
+  /** Why the rolling restart cannot begin; empty if it can. */
   static Optional<String> obstacle(ClusterReport cluster, List<Member> chosen) {
     return unwell(cluster)
         .or(() ->
@@ -129,7 +130,7 @@ public final class RollingRestart {
         && !member.json().path("tags").path("nofailover").asBoolean(false);
   }
 
-  /** The first thing that is not as it should be. */
+  /** The first health problem of the cluster; empty if it is healthy. */
   static Optional<String> unwell(ClusterReport cluster) {
     if (cluster.members().stream().noneMatch(Member::leads)) {
       return Optional.of("the cluster has no leader");
@@ -158,13 +159,13 @@ public final class RollingRestart {
           "could not restart %s (status %d): %s"
               .formatted(member.name(), reply.status(), reply.text()));
     }
-    awaitAllWell(member.leads() ? start::notRunning : start::notStreaming);
+    awaitHealthy(member.leads() ? start::notRunning : start::notStreaming);
     out.println(
         "  %s is %s again".formatted(member.name(), member.leads() ? "running" : "streaming"));
   }
 
-  /** A primary becomes a standby only by a start: with the switchover it has been restarted. */
-  private void handOver(Member leader) {
+  /** Switches over. That restarts a primary; a standby leader needs a separate restart. */
+  private void switchOver(Member leader) {
     var isPrimary = leader.role().equals("leader");
     out.println(
         "Switching over from the leader "
@@ -180,15 +181,15 @@ public final class RollingRestart {
     }
     out.println("  " + reply.text());
     if (!isPrimary) {
-      awaitAllWell(Optional::empty);
+      awaitHealthy(Optional::empty);
       restart(agents.cluster().member(leader.name()).orElseThrow(), "replica");
       return;
     }
-    awaitAllWell(start::notStreaming);
+    awaitHealthy(start::notStreaming);
     out.println("  %s was restarted and is streaming".formatted(leader.name()));
   }
 
-  private void awaitAllWell(Supplier<Optional<String>> notBack) {
+  private void awaitHealthy(Supplier<Optional<String>> notBack) {
     order
         .waiting()
         .until(() ->

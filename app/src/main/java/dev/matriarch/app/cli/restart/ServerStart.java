@@ -7,9 +7,9 @@ import dev.matriarch.app.cli.client.ClusterReport.Member;
 import java.util.Optional;
 
 /**
- * The start of a member's PostgreSQL before something ends it: one after that can be told from it.
+ * Detects a restart of a member's PostgreSQL by comparing postmaster start times.
  *
- * @param before when it was started; empty: it does not run
+ * @param before the start time before the operation; empty if PostgreSQL was not running
  */
 public record ServerStart(AgentClient agents, Member member, Optional<String> before) {
   public static ServerStart of(AgentClient agents, Member member) {
@@ -17,7 +17,7 @@ public record ServerStart(AgentClient agents, Member member, Optional<String> be
         agents, member, agents.status(member.agent()).flatMap(ServerStart::startedAt));
   }
 
-  /** Why it cannot be said yet that it runs anew; empty: it does. */
+  /** Why the restart is not complete yet; empty once a new postmaster is running. */
   Optional<String> notRunning() {
     return agents
         .status(member.agent())
@@ -36,7 +36,7 @@ public record ServerStart(AgentClient agents, Member member, Optional<String> be
         : Optional.empty();
   }
 
-  /** As {@link #notRunning()}, for a standby that has to receive WAL from its leader, too. */
+  /** As {@link #notRunning()}, but the standby must also be replicating. */
   public Optional<String> notStreaming() {
     return notRunning()
         .or(() ->
@@ -49,7 +49,10 @@ public record ServerStart(AgentClient agents, Member member, Optional<String> be
                 .map(it -> "%s is running: %s".formatted(member.name(), it)));
   }
 
-  /** In steps: each is printed, and a copy may take hours. */
+  /**
+   * The clone's progress in steps of 10%, because each change is printed and a clone may take
+   * hours.
+   */
   private static String progress(JsonNode status) {
     var copy = status.path("progress");
     return copy.has("percent")

@@ -8,18 +8,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Waits until nothing is in the way, and tells what is whenever that changes.
+ * Polls a condition, and prints the reason for waiting whenever it changes.
  *
- * @param limit for each wait; empty: for as long as it takes
+ * @param limit the timeout of each wait; empty for none
  */
 public record Waiting(PrintWriter out, Optional<Duration> limit) {
-  private static final Duration LOOK_EVERY = Duration.ofMillis(500);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
   /**
-   * Looks again and again.
+   * Polls until {@code obstacle} returns empty.
    *
-   * @param obstacle a sentence without a dot; empty: there is none
-   * @throws CliFailure with the obstacle when the time is over
+   * @param obstacle supplies the reason for waiting, without a final period
+   * @throws CliFailure on timeout, with the last reason
    */
   public void until(Supplier<Optional<String>> obstacle) {
     var begun = System.nanoTime();
@@ -34,7 +34,7 @@ public record Waiting(PrintWriter out, Optional<Duration> limit) {
         throw new CliFailure("%s (timed out after %d s)".formatted(now.get(), waited.toSeconds()));
       }
       try {
-        TimeUnit.NANOSECONDS.sleep(LOOK_EVERY.toNanos());
+        TimeUnit.NANOSECONDS.sleep(POLL_INTERVAL.toNanos());
       } catch (InterruptedException stop) {
         throw CliFailure.interrupted();
       }

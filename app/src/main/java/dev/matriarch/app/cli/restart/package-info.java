@@ -1,4 +1,4 @@
-/** Members whose PostgreSQL is restarted or copied anew, and how that is waited for. */
+/** Selects members, restarts them, and waits for a restart or reinitialization to complete. */
 @NullMarked
 package dev.matriarch.app.cli.restart;
 

@@ -18,7 +18,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code edit-config}: other settings for all members. */
+/** {@code edit-config}: changes the dynamic configuration. */
 @Command(
     name = "edit-config",
     description = "Change the dynamic configuration. Without options, opens it in an editor.")
@@ -76,7 +76,7 @@ public final class EditConfigCommand extends ChangeCommand {
     return 0;
   }
 
-  /** Files first, so that a single setting can differ from them. */
+  /** Applies the files first, so that {@code -s} and {@code -p} override them. */
   private Map<String, Object> changed(Map<String, Object> current) {
     var changed = replacing.map(it -> MergePatch.apply(Map.of(), read(it))).orElse(current);
     if (applied.isPresent()) {

@@ -9,12 +9,12 @@ import java.util.stream.Stream;
 /**
  * The operator's editor.
  *
- * @param command as a shell takes it; the file follows
+ * @param command a shell command, to which the file name is appended
  */
 public record Editor(String command) {
   private static final String USUAL = "$(command -v editor || echo vi)";
 
-  /** That of {@code EDITOR} or {@code VISUAL}, else the usual one of the host. */
+  /** Uses {@code EDITOR}, else {@code VISUAL}, else the host's default editor. */
   public static Editor of(Map<String, String> environment) {
     return new Editor(
         Stream.of("EDITOR", "VISUAL")
@@ -25,9 +25,9 @@ public record Editor(String command) {
   }
 
   /**
-   * Returns when the editor has ended.
+   * Blocks until the editor exits.
    *
-   * @throws CliFailure when it did not end well
+   * @throws CliFailure if it fails
    */
   public void edit(Path file) {
     try {

@@ -4,15 +4,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** What differs between two texts: lines that go with a minus, lines that come with a plus. */
+/** A line-based diff, with a minus before removed lines and a plus before added ones. */
 public final class LineDiff {
-  /** So many equal lines are shown around each difference. */
+  /** The number of context lines around each change. */
   private static final int AROUND = 3;
 
   private final List<String> before;
   private final List<String> after;
 
-  /** How many lines are common to both texts from a line of each on. */
+  /** The length of the longest common subsequence for each pair of starting lines. */
   private final int[][] common;
 
   private LineDiff(List<String> before, List<String> after) {

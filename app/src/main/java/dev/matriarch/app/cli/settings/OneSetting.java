@@ -11,18 +11,19 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * One setting that gets another value.
+ * A change of one key of the dynamic configuration.
  *
- * @param path of keys, from the outermost on
- * @param value empty: it is removed
+ * @param path the keys, outermost first
+ * @param value empty to remove the key
  */
 public record OneSetting(List<String> path, Optional<Object> value) {
   private static final List<String> PARAMETERS = List.of("postgresql", "parameters");
 
   /**
-   * Behind {@code -s}. Dots go deeper, but for those in the name of a PostgreSQL parameter.
+   * Parses an argument of {@code -s}. Dots separate keys, except within the name of a PostgreSQL
+   * parameter.
    *
-   * @throws CliFailure when the value is no YAML
+   * @throws CliFailure if the key is invalid or the value is not valid YAML
    */
   public static OneSetting of(String key, String value) {
     var path = List.of(key.split("\\.", -1));
@@ -44,7 +45,10 @@ public record OneSetting(List<String> path, Optional<Object> value) {
     return new OneSetting(path, json(read));
   }
 
-  /** Behind {@code -p}. Values as {@code %m} are no YAML, and mean themselves. */
+  /**
+   * Parses an argument of {@code -p}. A value that is not valid YAML, such as {@code %m}, is taken
+   * literally.
+   */
   public static OneSetting parameter(String name, String value) {
     return new OneSetting(
         parameterPath(name), parse(value).map(OneSetting::json).orElse(Optional.of(value)));
@@ -65,7 +69,7 @@ public record OneSetting(List<String> path, Optional<Object> value) {
     return value.toJson();
   }
 
-  /** The settings with this one changed; a section that becomes empty goes with it. */
+  /** Returns the settings with this change applied. A section that becomes empty is removed. */
   public Map<String, Object> in(Map<String, Object> settings) {
     return with(settings, path);
   }

@@ -14,11 +14,11 @@ import java.nio.file.Path;
 import java.util.Map;
 
 /**
- * Shows what a change of the settings is, asks, and has it made.
+ * Shows a change of the dynamic configuration as a diff, asks for confirmation, and applies it.
  *
- * @param current the settings that the change is made from
- * @param quiet shows nothing
- * @param force asks nothing
+ * @param current the configuration on which the change is based
+ * @param quiet omits the diff
+ * @param force skips the confirmation
  */
 public record SettingsDialog(
     AgentClient agents,
@@ -29,9 +29,9 @@ public record SettingsDialog(
     boolean force) {
 
   /**
-   * In an editor. What was written is never lost: it stays in its file until it is in force.
+   * Opens the configuration in an editor. If applying the edits fails, the edited file is kept.
    *
-   * @throws CliFailure when the settings are not changed though the text is
+   * @throws CliFailure if the editor or the change fails
    */
   public void edit(Editor editor) {
     var text = SettingsText.write(current);
@@ -62,9 +62,9 @@ public record SettingsDialog(
   }
 
   /**
-   * To other settings.
+   * Replaces the configuration with {@code wanted}.
    *
-   * @throws CliFailure when the operator or the agents do not want them
+   * @throws CliFailure if the operator declines or the agents reject it
    */
   public void change(Map<String, Object> wanted) {
     if (!show(wanted)) {

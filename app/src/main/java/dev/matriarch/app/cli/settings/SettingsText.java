@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.DumperOptions;
 import org.yaml.snakeyaml.Yaml;
 
-/** Settings as YAML; what is written is read as the same. */
+/** Converts the dynamic configuration to and from YAML without loss. */
 public final class SettingsText {
   private SettingsText() {}
 
@@ -38,10 +38,10 @@ public final class SettingsText {
   }
 
   /**
-   * What a text says; {@code null} is kept, as it removes a setting.
+   * Parses YAML. Null values are kept, because they remove keys in a patch.
    *
-   * @param from where the text is from, for the message
-   * @throws CliFailure that names the place of the mistake
+   * @param from the source of the text, for error messages
+   * @throws CliFailure with the location of the error
    */
   public static Map<String, @Nullable Object> read(String from, String text) {
     if (text.lines().allMatch(it -> it.isBlank() || it.startsWith("#"))) {

@@ -6,7 +6,7 @@ import dev.matriarch.app.cli.client.TargetCluster;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code show-config}: the settings that are equal for all members. */
+/** {@code show-config}: prints the dynamic configuration. */
 @Command(name = "show-config", description = "Show the dynamic configuration.")
 public final class ShowConfigCommand extends ClusterCommand {
 

@@ -1,4 +1,4 @@
-/** The settings of the cluster as a text that an operator reads and changes. */
+/** The commands that show and edit the dynamic configuration. */
 @NullMarked
 package dev.matriarch.app.cli.settings;
 

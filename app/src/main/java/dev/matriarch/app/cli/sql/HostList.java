@@ -10,7 +10,10 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Servers among which a driver finds one with a role, and timeouts that skip a dead host. */
+/**
+ * A multi-host connection string: the driver finds a server with the role, and timeouts skip a dead
+ * host.
+ */
 record HostList(List<Endpoint> servers, Role role, Optional<String> database) {
   /** Keepalives cover a session that waits for an answer, tcp_user_timeout one that sends. */
   private static final String LIBPQ_TIMEOUTS =

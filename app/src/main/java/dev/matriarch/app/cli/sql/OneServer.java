@@ -10,7 +10,7 @@ import java.util.Locale;
 import java.util.Optional;
 import picocli.CommandLine.Option;
 
-/** The options by which one PostgreSQL is chosen. */
+/** The options that select a PostgreSQL server. */
 public final class OneServer {
   @Option(
       names = {"-r", "--role"},
@@ -29,9 +29,9 @@ public final class OneServer {
   }
 
   /**
-   * All that fit, at least one.
+   * The matching members.
    *
-   * @throws CliFailure when none does
+   * @throws CliFailure if there is none
    */
   public List<Member> in(ClusterReport cluster, Role otherwise) {
     requireOneOption();

@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 
-/** The rows of an answer as a table. */
+/** Converts a query result to a table. */
 final class Rows {
   private Rows() {}
 
@@ -21,7 +21,7 @@ final class Rows {
     var columns = new ArrayList<String>();
     for (var column = 1; column <= description.getColumnCount(); column++) {
       var name = description.getColumnLabel(column);
-      // Two may have the same name, and both are to be seen.
+      // Make duplicate column names unique, so that both columns are shown.
       columns.add(columns.contains(name) ? name + "_" + column : name);
     }
     var rows = new ArrayList<SequencedMap<String, JsonNode>>();

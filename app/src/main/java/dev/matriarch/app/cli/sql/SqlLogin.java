@@ -18,14 +18,14 @@ import org.postgresql.Driver;
 import org.postgresql.PGProperty;
 
 /**
- * As whom an operator connects to PostgreSQL.
+ * The operator's login to PostgreSQL.
  *
- * @param password empty: that of {@code ~/.pgpass}, or none
+ * @param password empty to use {@code ~/.pgpass}, or no password
  */
 public record SqlLogin(String user, String database, Optional<String> password) {
   private static final Duration CONNECT = Duration.ofSeconds(5);
 
-  /** What is not given is as for {@code psql}; the password is never part of a command. */
+  /** Fills in defaults as {@code psql} does. The password is never a command line argument. */
   public static SqlLogin of(
       Optional<String> user,
       Optional<String> database,
@@ -45,11 +45,11 @@ public record SqlLogin(String user, String database, Optional<String> password) 
   }
 
   /**
-   * Runs SQL on the first member that answers and has the role.
+   * Runs SQL on the first member that responds and has the role.
    *
    * @param role {@code primary}, {@code secondary} or {@code any}
-   * @return the rows of the last statement that has any; empty: none has
-   * @throws CliFailure with what PostgreSQL says
+   * @return the last result set; empty if no statement returned one
+   * @throws CliFailure with PostgreSQL's error message
    */
   public Optional<Table> run(List<Member> members, String role, String sql) {
     try (var connection = connect(members, role);

@@ -9,7 +9,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * {@code failover}: a certain member leads, also one that is not synchronous, also without a
+ * {@code failover}: promotes a specific member, even if it is not synchronous or the cluster has no
  * leader.
  */
 @Command(

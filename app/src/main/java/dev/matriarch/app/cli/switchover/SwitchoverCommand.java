@@ -11,7 +11,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code switchover}: another member leads, and nothing is lost. */
+/** {@code switchover}: changes the leader without data loss. */
 @Command(name = "switchover", description = "Switch over to another member without data loss.")
 public final class SwitchoverCommand extends ChangeCommand {
 

@@ -22,15 +22,14 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * What {@code switchover} and {@code failover} have in common: the questions, the order, and the
- * members before and after.
+ * What {@code switchover} and {@code failover} share: the prompts, the request, and the member list
+ * before and after.
  */
 record SwitchoverDialog(
     Action action, AgentClient agents, Dialect dialect, PrintWriter out, Consent consent) {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSSSS", Locale.ROOT);
 
-  /** Which of the two. */
   enum Action {
     SWITCHOVER,
     FAILOVER;
@@ -42,10 +41,10 @@ record SwitchoverDialog(
   }
 
   /**
-   * Asks what is missing, has it done, and shows what has become of it.
+   * Prompts for missing arguments, sends the request, and prints the result.
    *
-   * @param time gives the time, ISO 8601 with zone; empty: now. It may ask for it.
-   * @throws CliFailure when it is not done
+   * @param time supplies the scheduled time in ISO 8601, or empty for now; it may prompt
+   * @throws CliFailure if the request is aborted or fails
    */
   void run(
       List<String> scopes,

@@ -13,9 +13,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
 
-/** How each fail-over went, as columns beside those of the history. */
+/** Adds the details of each failover to the table of {@code history}. */
 public final class FailoverColumns {
-  /** Where {@code /failovers} has what they show. */
+  /** For each column, the JSON pointer into an entry of {@code /failovers}. */
   private static final SequencedMap<String, String> POINTERS = pointers();
 
   private FailoverColumns() {}
@@ -32,9 +32,10 @@ public final class FailoverColumns {
   }
 
   /**
-   * The history with them.
+   * Returns the history with the additional columns.
    *
-   * @param told by each member; what none of them tells stays empty
+   * @param told each member's response to {@code /failovers}; a cell stays empty if no member has
+   *     its value
    */
   public static Table beside(Table history, List<JsonNode> told) {
     var courses = new HashMap<Integer, JsonNode>();
@@ -58,7 +59,7 @@ public final class FailoverColumns {
     return new Table(columns, rows);
   }
 
-  /** The history with the words of {@link DisplayText} in place of those that programs read. */
+  /** Replaces the machine-readable values with their {@link DisplayText}. */
   public static Table forPeople(Table history) {
     var rows = new ArrayList<SequencedMap<String, JsonNode>>();
     for (var entry : history.rows()) {

@@ -211,7 +211,7 @@ public final class MemberListing {
     }
   }
 
-  /** What is told below the table; empty when there is nothing special. */
+  /** The lines below the table; empty if there is nothing to report. */
   public static List<String> footer(ClusterReport cluster, Dialect dialect) {
     var lines = new ArrayList<String>();
     if (cluster.paused()) {
@@ -236,7 +236,7 @@ public final class MemberListing {
     return lines;
   }
 
-  /** What is wrong or takes long; empty in a healthy cluster. */
+  /** Problems and long-running operations; empty in a healthy cluster. */
   public static List<String> warnings(ClusterReport cluster) {
     var lines = new ArrayList<String>();
     cluster.members().stream()

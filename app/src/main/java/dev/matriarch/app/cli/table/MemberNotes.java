@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** What has to be said of a member, and fits into no column: for people. */
+/** Human-readable notes about a member that fit into no column. */
 final class MemberNotes {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss").withZone(ZoneId.systemDefault());
@@ -18,7 +18,7 @@ final class MemberNotes {
 
   private MemberNotes() {}
 
-  /** Sentences without a dot; none where all is well. */
+  /** Sentences without a final period; empty for a healthy member. */
   static List<String> of(Member member) {
     var notes =
         Stream.of(

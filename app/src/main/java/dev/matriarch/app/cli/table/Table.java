@@ -62,9 +62,9 @@ public record Table(
   }
 
   /**
-   * The text of all rows, without a line end after the last.
+   * Renders all rows, without a trailing newline.
    *
-   * @param title stands in the frame of the table; other formats have none
+   * @param title appears in the table's frame; the other formats ignore it
    */
   public String render(OutputFormat format, String title) {
     return switch (format) {
@@ -104,7 +104,7 @@ public record Table(
     return value.isContainerNode() ? yaml(value) : value.asText();
   }
 
-  /** As TSV, with another text between the columns. */
+  /** As TSV, with a custom delimiter. */
   public String separated(String delimiter) {
     var lines = new ArrayList<String>();
     lines.add(String.join(delimiter, columns));

@@ -7,11 +7,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The members as a tree of replication. Who names no source, or one that is no member, replicates
- * from the leader.
+ * The replication tree. A member whose upstream is missing or unknown is placed under the leader.
  */
 final class Topology {
-  /** A member and how many members lie between it and the top, plus one; 0 at the top. */
+  /** A member and its depth in the tree; 0 for a root. */
   record Placed(Member member, int depth) {}
 
   private final List<Member> members;
@@ -26,7 +25,7 @@ final class Topology {
     var tree = new Topology(members);
     var leader = members.stream().filter(Member::leads).findFirst();
     leader.ifPresent(top -> tree.place(top, 0));
-    // Without a leader, and in a ring of sources, members are left over: they stand at the top.
+    // Without a leader, or with a cycle of upstreams, the remaining members become roots.
     members.stream().filter(tree::isRoot).forEach(member -> tree.place(member, 0));
     members.forEach(member -> tree.place(member, 0));
     return tree.placed;

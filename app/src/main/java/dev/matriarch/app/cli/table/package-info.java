@@ -1,4 +1,4 @@
-/** Prints what the agents said. */
+/** Formats the agents' responses as tables, TSV, JSON or YAML. */
 @NullMarked
 package dev.matriarch.app.cli.table;
 

@@ -7,12 +7,12 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** The keys that are pressed, one after the other. */
+/** A queue of key presses. */
 final class Keys {
   static final char UP = '\u2191';
   static final char DOWN = '\u2193';
 
-  /** The input has ended: nobody is there any more. */
+  /** Marks the end of the input. */
   static final char END = '\u0004';
 
   private static final int ESCAPE = 27;
@@ -25,7 +25,7 @@ final class Keys {
     Thread.ofPlatform().daemon().name("keys").start(this::read);
   }
 
-  /** The next one, if it comes within that time. */
+  /** The next key; empty on timeout. */
   Optional<Character> next(long millis) throws InterruptedException {
     return Optional.ofNullable(pressed.poll(millis, TimeUnit.MILLISECONDS));
   }
@@ -36,12 +36,12 @@ final class Keys {
         pressed.add(key == ESCAPE ? arrow() : (char) key);
       }
     } catch (IOException gone) {
-      // As at the end.
+      // Treated as the end of the input.
     }
     pressed.add(END);
   }
 
-  /** {@code ESC [ A}; the key alone means no. */
+  /** Decodes an arrow key such as {@code ESC [ A}. Escape alone means "no". */
   private char arrow() throws IOException {
     if (in.available() < 2) {
       return 'n';

@@ -14,9 +14,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
-/** The newest picture of a cluster, of whichever member sends one. */
+/** The latest cluster overview, from the event stream of any reachable member. */
 final class LiveCluster implements AutoCloseable {
-  /** An agent tells something each second. */
+  /** The timeout of the stream. An agent sends an event every second. */
   private static final Duration SILENCE_MAX = Duration.ofSeconds(3);
 
   private static final Duration BETWEEN_TRIES = Duration.ofMillis(300);
@@ -24,9 +24,9 @@ final class LiveCluster implements AutoCloseable {
   private static final ObjectMapper JSON = new ObjectMapper();
 
   /**
-   * What is known.
+   * The latest overview.
    *
-   * @param trouble why there is nothing newer
+   * @param trouble why it is out of date, if it is
    */
   record Seen(Optional<JsonNode> picture, Optional<String> trouble) {}
 
@@ -41,9 +41,9 @@ final class LiveCluster implements AutoCloseable {
   }
 
   /**
-   * Begins, once an agent has answered.
+   * Connects, then reads events in the background.
    *
-   * @throws CliFailure if none does
+   * @throws CliFailure if no agent responds
    */
   void start() {
     var first = agents.events();
@@ -65,7 +65,7 @@ final class LiveCluster implements AutoCloseable {
     }
   }
 
-  /** Until the agent ends it, or falls silent. */
+  /** Reads events until the stream ends or times out. */
   private void read(Stream<String> events, Runnable then) {
     heardNanos = System.nanoTime();
     var over = new AtomicBoolean();

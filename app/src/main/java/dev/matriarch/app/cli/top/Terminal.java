@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The operator's terminal while a program has all of it: each key comes at once, and nothing of the
- * screen before is lost. It is as it was afterwards, however the program ends.
+ * The terminal in full-screen mode: unbuffered keys and the alternate screen. Its previous state is
+ * restored when the program exits.
  */
 final class Terminal implements AutoCloseable {
   private static final String ENTER = "\033[?1049h\033[?25l";
@@ -33,9 +33,9 @@ final class Terminal implements AutoCloseable {
   }
 
   /**
-   * Takes it.
+   * Switches to full-screen mode.
    *
-   * @throws CliFailure if there is none
+   * @throws CliFailure if there is no terminal
    */
   static Terminal open(PrintWriter out) {
     var isThere =
@@ -53,7 +53,7 @@ final class Terminal implements AutoCloseable {
     return terminal;
   }
 
-  /** As it was a second ago at most: the operator may have changed it. */
+  /** The terminal's size, measured at most once a second to detect resizing. */
   Size size() {
     if (System.nanoTime() - measuredNanos > MEASURE_AGAIN_NANOS) {
       measuredNanos = System.nanoTime();
@@ -72,7 +72,7 @@ final class Terminal implements AutoCloseable {
     }
   }
 
-  /** Of the terminal that is the standard input. */
+  /** Runs stty(1) on standard input. */
   private static String stty(String... arguments) {
     var command = new ArrayList<>(List.of("stty"));
     command.addAll(List.of(arguments));

@@ -7,10 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
 
-/** {@code top}: the cluster live, with keys for what operators do most. */
+/** {@code top}: a live view of the cluster, with keys for common actions. */
 @Command(name = "top", description = "Monitor and control the cluster interactively.")
 public final class TopCommand extends ChangeCommand {
-  private static final long LOOK_MILLIS = 200;
+  private static final long POLL_MILLIS = 200;
   private static final String HOME = "\033[H";
   private static final String END_OF_LINE = "\033[K";
 
@@ -40,7 +40,7 @@ public final class TopCommand extends ChangeCommand {
           out().flush();
           last = lines;
         }
-        var key = keys.next(LOOK_MILLIS);
+        var key = keys.next(POLL_MILLIS);
         if (key.filter(it -> it == 'q' || it == Keys.END).isPresent()) {
           return 0;
         }

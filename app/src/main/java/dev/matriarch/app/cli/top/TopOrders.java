@@ -13,9 +13,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** What the keys order. Each order is asked about once more before it is sent. */
+/** The actions bound to keys. Each needs a confirmation before its request is sent. */
 final class TopOrders {
-  private static final Duration PATIENCE = Duration.ofMinutes(10);
+  private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
   private record Order(String question, Supplier<Reply> send) {}
 
@@ -25,20 +25,20 @@ final class TopOrders {
   private volatile boolean working;
 
   /**
-   * Has asked for nothing yet.
+   * Starts with no pending action.
    *
-   * @param agents used by one thread at a time, and by nobody else
+   * @param agents a client for the exclusive use of this object, on one thread at a time
    */
   TopOrders(AgentClient agents) {
     this.agents = agents;
   }
 
-  /** The question that is open, or what has become of the last order. */
+  /** The pending confirmation prompt, or else the result of the last action. */
   Optional<String> shown() {
     return asked.map(it -> it.question() + " [y/N]").or(() -> outcome);
   }
 
-  /** Takes a key; one that means nothing here takes the last message away. */
+  /** Handles a key. An unbound key clears the last message. */
   void press(char key, JsonNode picture, String member) {
     if (working) {
       return;
@@ -80,7 +80,7 @@ final class TopOrders {
 
   private String sent(Order order) {
     try {
-      var _ = agents.cluster(); // whoever answers is the one who gets it
+      var _ = agents.cluster(); // finds a reachable agent for the request
       var reply = order.send().get();
       return reply.status() < 300
           ? "done: " + reply.text().lines().findFirst().orElse("")
@@ -110,7 +110,7 @@ final class TopOrders {
     for (var it : picture.path("cluster").path("members")) {
       if (it.path("name").asText().equals(member) && it.has("api_url")) {
         return agents.post(
-            Connection.address(it.path("api_url").asText()), path, Map.of(), PATIENCE);
+            Connection.address(it.path("api_url").asText()), path, Map.of(), TIMEOUT);
       }
     }
     throw new CliFailure("the REST API address of %s is unknown".formatted(member));

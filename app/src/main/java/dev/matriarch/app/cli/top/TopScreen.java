@@ -15,7 +15,9 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.StreamSupport;
 
-/** The lines of the screen. What matters most comes first, so that a small one still has it. */
+/**
+ * Renders the screen. The most important lines come first, so that they fit on a small terminal.
+ */
 final class TopScreen {
   private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("HH:mm:ss");
   private static final String PLAIN = "\033[0m";
@@ -37,11 +39,11 @@ final class TopScreen {
   }
 
   /**
-   * Draws a picture.
+   * Renders a cluster overview.
    *
-   * @param trouble why it is old, if it is
-   * @param chosen the name of the member that orders are for
-   * @param below a question, or what has become of an order; empty: what the keys do
+   * @param trouble why the overview is out of date, if it is
+   * @param chosen the name of the selected member
+   * @param below a prompt or the result of an action; empty to show the key bindings
    */
   static List<String> lines(
       JsonNode picture,
@@ -206,7 +208,9 @@ final class TopScreen {
     return StreamSupport.stream(array.spliterator(), false).toList();
   }
 
-  /** Cut to the width; what users wrote must not steer the terminal. */
+  /**
+   * Adds a line, cut to the width and without control characters, which user input could contain.
+   */
   private void add(String style, String text) {
     lines.add(styled(style, text));
   }
@@ -215,7 +219,7 @@ final class TopScreen {
     lines.addAll(wrapped(style, text));
   }
 
-  /** Broken at blanks; further lines are indented. */
+  /** Wraps at spaces, and indents continuation lines. */
   private List<String> wrapped(String style, String text) {
     var parts = new ArrayList<String>();
     var rest = text.replaceAll("\\p{Cntrl}", " ");

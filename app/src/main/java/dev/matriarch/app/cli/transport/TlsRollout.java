@@ -24,9 +24,9 @@ record TlsRollout(MemberAgents agents, PrintWriter out) {
   private static final Duration EACH_STEP = Duration.ofMinutes(2);
 
   /**
-   * Leaves a pause that it did not begin.
+   * Executes the plan. A cluster that was already paused stays paused.
    *
-   * @throws CliFailure at the first problem, and then the cluster stays paused
+   * @throws CliFailure at the first problem; the cluster then stays paused
    */
   void run(TlsPlan plan) {
     var pauses = !agents.cluster().paused();
@@ -43,7 +43,7 @@ record TlsRollout(MemberAgents agents, PrintWriter out) {
           .answering()
           .forEach(
               it -> await(it, "to find the leader", status -> !status.has("cluster_unlocked")));
-      // A new agent names the last leader for a moment before it has reached any other.
+      // A restarted agent briefly reports the last known leader before it has reached any member.
       new Waiting(out, Optional.of(EACH_STEP)).until(this::unreachable);
       if (pauses) {
         pause(false);

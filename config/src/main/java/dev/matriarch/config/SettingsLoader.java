@@ -37,11 +37,11 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Reads an agent's configuration: Patroni's keys, and {@code cluster} for the agents among
- * themselves.
+ * Reads an agent's configuration: Patroni's keys, plus the {@code cluster} section for
+ * communication between agents.
  *
- * <p>It is refused with all its problems at once. Keys without an effect, and values that are used
- * otherwise than written, are warnings. Passwords are in neither.
+ * <p>All errors are reported at once. Ignored keys and adjusted values cause warnings. No message
+ * contains a password.
  */
 public final class SettingsLoader {
   private static final String NAME =
@@ -50,7 +50,7 @@ public final class SettingsLoader {
 
   private SettingsLoader() {}
 
-  /** With the variables of this process. */
+  /** Loads a file, with overrides from this process's environment variables. */
   public static SettingsResult load(Path file) {
     return load(ConfigurationSource.of(Optional.of(file)));
   }
@@ -63,7 +63,7 @@ public final class SettingsLoader {
         : result;
   }
 
-  /** As {@link #load}, for the text of a file without variables. */
+  /** As {@link #load}, for YAML text and without environment variables. */
   public static SettingsResult parse(String yaml) {
     var findings = new Findings();
     return result(YamlDocument.parse(yaml, findings), findings);
@@ -77,7 +77,7 @@ public final class SettingsLoader {
         .orElseGet(() -> new Invalid(findings.problems(), findings.warnings()));
   }
 
-  /** What is missing may come from either. */
+  /** For a missing key, also suggests the environment variable that sets it. */
   private static Problem orVariable(Problem problem) {
     return problem.value().equals(Problem.MISSING)
         ? KnownVariables.of(problem.path())
@@ -86,7 +86,7 @@ public final class SettingsLoader {
         : problem;
   }
 
-  /** Spilo writes it below {@code postgresql}. */
+  /** Reads the member name, which Spilo puts under {@code postgresql}. */
   private static Optional<NodeId> name(Section root) {
     var inPostgres = root.value("name").isEmpty() && root.at("postgresql.name").isPresent();
     var place = inPostgres ? root.sectionOrEmpty("postgresql") : root;
@@ -131,7 +131,7 @@ public final class SettingsLoader {
     if (root.at("consul.register_service").flatMap(YamlValue::toJson).equals(Optional.of(true))) {
       findings.unused("consul.register_service", IgnoredKeys.DISCOVERY);
     }
-    // For the commands.
+    // The ctl section configures the command line client.
     root.known("ctl", "section");
     if (root.at("ctl").filter(Mapping.class::isInstance).isPresent()) {
       var ctl = root.sectionOrEmpty("ctl");

@@ -4,7 +4,7 @@ import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.yaml.Problem;
 import java.util.List;
 
-/** What came of reading a file. */
+/** The result of loading a configuration. */
 public sealed interface SettingsResult {
 
   /** Sentences for the operator, the most important first; none keeps the agent from starting. */

@@ -124,7 +124,9 @@ public final class SettingsWarnings {
     settings.postgresql().ifPresent(it -> checkOwnAddress("postgresql", it.connectAddress()));
   }
 
-  /** Members may share a host; then the address says nothing. */
+  /**
+   * Warns if a published address is on another member's host, unless this member shares that host.
+   */
   private void checkOwnAddress(String section, Endpoint published) {
     var host = comparable(published.host());
     if (host.equals(comparable(settings.cluster().connectAddress().host()))) {

@@ -26,7 +26,8 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 
 /**
- * Asks agents, Patroni's ones too, over their REST API. One try, at most {@link #TIMEOUT} in all.
+ * Calls the REST API of Matriarch and Patroni members. A call is not retried, and takes at most
+ * {@link #TIMEOUT}.
  */
 public final class ApiClient implements AutoCloseable {
   public static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -34,15 +35,15 @@ public final class ApiClient implements AutoCloseable {
   private static final long BODY_BYTES_MAX = 4 << 20;
   private static final JsonMapper MAPPER = new JsonMapper();
 
-  /** What came of a call. */
+  /** The result of a call. */
   public sealed interface Reply {
-    /** JSON came, whatever the code: a failed health check has a body too. */
+    /** A JSON response with any status code; a failed health check has a body too. */
     record Answered(int code, JsonNode body) implements Reply {}
 
-    /** Something else came: no agent, or one that could not answer. */
+    /** A response that is not JSON, such as an error text or the response of another service. */
     record NotJson(int code, String text) implements Reply {}
 
-    /** Nothing came in time. */
+    /** The connection failed or timed out. */
     record Unreachable(String reason) implements Reply {}
   }
 
@@ -97,16 +98,15 @@ public final class ApiClient implements AutoCloseable {
   }
 
   /**
-   * What an agent says of itself.
+   * Fetches a member's status.
    *
-   * @param apiUrl as agents publish it, {@code http://host:port/patroni}; any path of the same
-   *     agent will do
+   * @param apiUrl its published URL, {@code http://host:port/patroni}; the path is ignored
    */
   public CompletableFuture<Reply> patroni(URI apiUrl) {
     return send(apiUrl.resolve("/patroni"), HttpRequest.newBuilder().GET());
   }
 
-  /** Sends an order; {@code apiUrl} as in {@link #patroni}. */
+  /** Sends a POST request; {@code apiUrl} as in {@link #patroni}. */
   public CompletableFuture<Reply> post(
       URI apiUrl, String path, String json, Optional<Login> login) {
     var request =
@@ -131,7 +131,7 @@ public final class ApiClient implements AutoCloseable {
     return target
         .thenCompose(it -> http().sendAsync(request.uri(it).timeout(TIMEOUT).build(), body))
         .thenApply(ApiClient::reply)
-        // The client's own time-out ends with the head of the answer.
+        // The HTTP client's own timeout covers only the response headers.
         .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
         .exceptionally(failure -> new Reply.Unreachable(reason(uri, failure)));
   }

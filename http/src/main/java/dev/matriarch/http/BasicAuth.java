@@ -9,9 +9,9 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Who may change something: anybody, unless a login is configured.
+ * HTTP basic authentication for change requests.
  *
- * @param login what has to be shown by HTTP's basic authentication
+ * @param login the required credentials; empty to allow all requests
  */
 record BasicAuth(Optional<Login> login) {
   static final int UNAUTHORIZED = 401;
@@ -20,7 +20,7 @@ record BasicAuth(Optional<Login> login) {
   private static final String SCHEME = "basic ";
 
   /**
-   * What a call is told that may not pass.
+   * The response that rejects a request; empty if it is allowed.
    *
    * @param header the value of {@code Authorization}
    */
@@ -36,13 +36,13 @@ record BasicAuth(Optional<Login> login) {
         : Optional.of(Answer.text(UNAUTHORIZED, "not authenticated"));
   }
 
-  /** As a client shows it. */
+  /** The Authorization header for this login. */
   static String header(Login login) {
     var shown = "%s:%s".formatted(login.username(), login.password());
     return "Basic " + Base64.getEncoder().encodeToString(shown.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** In a time that does not depend on how much of it is right. */
+  /** Compares the credentials in constant time. */
   private static boolean isRight(String header, Login login) {
     if (!header.toLowerCase(Locale.ROOT).startsWith(SCHEME)) {
       return false;

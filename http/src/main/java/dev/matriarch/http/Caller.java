@@ -6,12 +6,12 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLPeerUnverifiedException;
 
 /**
- * The other end of a connection.
+ * The client of a connection.
  *
- * @param tls of an encrypted one
+ * @param tls absent for plain HTTP
  */
 record Caller(InetAddress address, Optional<SSLEngine> tls) {
-  /** Whose certificate was shown; it has been checked. */
+  /** The subject of the verified client certificate, if one was presented. */
   Optional<String> certified() {
     return tls.flatMap(it -> {
       try {

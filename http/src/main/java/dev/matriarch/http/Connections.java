@@ -7,19 +7,19 @@ import org.apache.pekko.stream.KillSwitches;
 import org.apache.pekko.stream.SharedKillSwitch;
 
 /**
- * The open connections. A client that leaks them must not silence the health checks of others: each
- * new one is served, and those that have been idle for long are ended for it.
+ * Tracks idle connections. A client that leaks connections must not block health checks, so a new
+ * connection is always accepted and the longest-idle ones are closed.
  */
 final class Connections {
   private static final Duration IDLE_FOR = Duration.ofSeconds(10);
 
-  /** Since when nothing was asked on them; the first for the longest time. */
+  /** When each connection became idle, oldest first. */
   private final SequencedMap<SharedKillSwitch, Long> idleSinceNanos = new LinkedHashMap<>();
 
   /**
-   * There is one more; its switch ends it.
+   * Registers a new connection, and returns the switch that closes it.
    *
-   * @param idleMax how many may be idle, this one included
+   * @param idleMax the maximum number of idle connections, including this one
    */
   synchronized SharedKillSwitch opened(int idleMax) {
     var now = System.nanoTime();
@@ -41,7 +41,7 @@ final class Connections {
     idleSinceNanos.remove(connection);
   }
 
-  /** The answer is there. */
+  /** Marks a connection as idle once its response is ready. */
   synchronized void idle(SharedKillSwitch connection) {
     idleSinceNanos.put(connection, System.nanoTime());
   }

@@ -14,24 +14,27 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Who may change something: whoever comes from an allowed address, shows a certificate, and knows
- * the login, as far as each is configured.
+ * Authorizes change requests by allowlist, client certificate and login, as far as each is
+ * configured.
  *
- * @param members the hosts of the REST APIs of all members
+ * @param members the hosts of all members' REST APIs
  */
 record Gate(RestApiSettings settings, Supplier<List<String>> members) {
   private static final int FORBIDDEN = 403;
 
   /**
-   * What a call is told that may not pass.
+   * The response that rejects a request; empty if it is allowed.
    *
-   * @param authorization the value of the header of that name
+   * @param authorization the value of the Authorization header
    */
   CompletionStage<Optional<Answer>> denied(Caller caller, Optional<String> authorization) {
     return denied(caller, authorization, settings.allowlist());
   }
 
-  /** The same for a leader, of which nobody may hear any more: that it is a member is not asked. */
+  /**
+   * Authorizes a leader's failsafe call. The member list is not used, because it may no longer
+   * include the leader.
+   */
   CompletionStage<Optional<Answer>> deniedToLeader(Caller caller, Optional<String> authorization) {
     var hosts = settings.allowlist().hosts();
     return denied(caller, authorization, new RestApiSettings.Allowlist(hosts, false));
@@ -55,7 +58,7 @@ record Gate(RestApiSettings settings, Supplier<List<String>> members) {
         && caller.certified().isEmpty();
   }
 
-  /** A name server may take its time: not on a thread that answers others. */
+  /** Checks the allowlist. DNS lookups can block, so they do not run on a request thread. */
   private CompletionStage<Boolean> isAllowed(
       InetAddress caller, RestApiSettings.Allowlist allowlist) {
     if (allowlist.hosts().isEmpty() && !allowlist.members()) {

@@ -6,20 +6,20 @@ import java.util.Locale;
 import org.apache.pekko.util.ByteString;
 
 /**
- * Gives the first request of a connection a {@code Host} header if it has none.
+ * Adds a missing {@code Host} header to the first request of a connection.
  *
- * <p>HTTP/1.1 demands the header and Pekko HTTP refuses a request without it, but HAProxy's {@code
- * http-check send … ver HTTP/1.1} sends none unless told to: it would take every node for broken.
- * Such probes make one request per connection, so later ones are not looked at.
+ * <p>HTTP/1.1 requires the header and Pekko HTTP enforces that, but HAProxy's {@code http-check
+ * send … ver HTTP/1.1} sends none by default, so every health check would fail. Such checks send
+ * one request per connection, so later requests are not inspected.
  */
 final class HostHeaderFix {
-  /** More than the server takes for a head; it refuses the rest by itself. */
+  /** Above the server's own limit for request headers, so the server rejects anything longer. */
   private static final int HEAD_BYTES_MAX = 16 * 1024;
 
   private ByteString head = ByteString.emptyByteString();
   private boolean passed;
 
-  /** What to pass on now that these bytes have come. */
+  /** Consumes incoming bytes, and returns those that can be forwarded. */
   List<ByteString> accept(ByteString bytes) {
     if (passed) {
       return List.of(bytes);

@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
 /** Asks each member for {@code GET /patroni}, all at once. */
 public final class PeerCalls implements MemberCalls {
   private static final Logger LOG = LoggerFactory.getLogger(PeerCalls.class);
-  private static final Duration PATIENCE = Duration.ofSeconds(1);
+  private static final Duration TIMEOUT = Duration.ofSeconds(1);
   private static final Set<String> PRIMARY = Set.of("primary", "master", "promoted");
 
   private final ApiClient client;
@@ -42,13 +42,13 @@ public final class PeerCalls implements MemberCalls {
   /** The last failure of each kind of call to each member, so that it is logged once. */
   private final Map<String, String> failures = new ConcurrentHashMap<>();
 
-  /** Of which nobody wants to see a login. */
+  /** For members that require no authentication. */
   public PeerCalls(ApiClient client) {
     this(client, Optional::empty);
   }
 
   /**
-   * @param login that all members want to see from who changes something
+   * @param login the credentials that the members require for change requests
    */
   public PeerCalls(ApiClient client, Supplier<Optional<Login>> login) {
     this.client = client;
@@ -60,7 +60,7 @@ public final class PeerCalls implements MemberCalls {
     var replies = new HashMap<NodeId, CompletableFuture<ApiClient.Reply>>();
     apis.forEach(
         (node, api) -> replies.put(node, call(node, api, "GET /patroni", client::patroni)));
-    var end = System.nanoTime() + PATIENCE.toNanos();
+    var end = System.nanoTime() + TIMEOUT.toNanos();
     var answers = new HashMap<NodeId, PeerAnswer>();
     replies.forEach((node, reply) -> {
       if (await(reply, end) instanceof ApiClient.Reply.Answered(_, var body)) {
@@ -74,8 +74,8 @@ public final class PeerCalls implements MemberCalls {
   public Set<NodeId> letGoOn(Map<NodeId, String> apis, LeaderNote leader) {
     var note = Json.write(note(leader));
     var replies = new HashMap<NodeId, CompletableFuture<ApiClient.Reply>>();
-    apis.forEach(
-        (node, api) -> replies.put(node, call(node, api, "POST /failsafe", it -> tell(it, note))));
+    apis.forEach((node, api) ->
+        replies.put(node, call(node, api, "POST /failsafe", it -> postFailsafe(it, note))));
     var agreed = new HashSet<NodeId>();
     replies.forEach((node, reply) -> {
       if (reply.join() instanceof ApiClient.Reply.NotJson(var code, var text)
@@ -87,8 +87,8 @@ public final class PeerCalls implements MemberCalls {
     return agreed;
   }
 
-  /** Who was not reached is asked once more. */
-  private CompletableFuture<ApiClient.Reply> tell(URI api, String note) {
+  /** Sends {@code POST /failsafe}, and retries once if the member is unreachable. */
+  private CompletableFuture<ApiClient.Reply> postFailsafe(URI api, String note) {
     return client
         .post(api, "/failsafe", note, login.get())
         .thenCompose(reply ->
@@ -162,7 +162,10 @@ public final class PeerCalls implements MemberCalls {
     }
   }
 
-  /** What an agent of either kind says of itself, as this is told before somebody stands. */
+  /**
+   * Parses the status of a Matriarch or Patroni member, which a candidate checks before it tries to
+   * become the leader.
+   */
   static PeerAnswer answer(JsonNode body) {
     var running = body.path("state").asText().equals("running");
     var tags = new HashMap<String, Object>();
@@ -181,7 +184,7 @@ public final class PeerCalls implements MemberCalls {
         Optional.of(body.path("database_system_identifier").asText()).filter(it -> !it.isEmpty()));
   }
 
-  /** The end that it had measured once no more WAL could come in. */
+  /** The member's final WAL position, measured after it stopped receiving WAL. */
   private static Optional<Position> fencedAt(JsonNode fenced) {
     return fenced.path("location").isIntegralNumber() && fenced.path("timeline").isInt()
         ? Optional.of(

@@ -38,11 +38,13 @@ import org.apache.pekko.http.javadsl.model.headers.Server;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Carries calls of Pekko HTTP to the API and answers back. */
+/** Translates between Pekko HTTP and the API's own request and response types. */
 final class RestHandler {
   private static final Logger LOG = LoggerFactory.getLogger(RestHandler.class);
 
-  /** Headers that belong to the server itself: it would leave them out, or break. */
+  /**
+   * Headers that Pekko HTTP sets itself. As extra headers they would be dropped or cause errors.
+   */
   private static final Set<String> RESERVED =
       Set.of("connection", "content-length", "content-type", "date", "server", "transfer-encoding");
 
@@ -51,7 +53,7 @@ final class RestHandler {
 
   private static final Duration BODY_TIMEOUT = Duration.ofSeconds(5);
 
-  /** An agent has little memory. */
+  /** Limits the request bodies that are read at once, because the agent's heap is small. */
   private static final int BODIES_MAX = 32;
 
   private final ClassicActorSystemProvider system;
@@ -65,7 +67,7 @@ final class RestHandler {
   private final Semaphore bodies = new Semaphore(BODIES_MAX);
   private volatile InForce newest;
 
-  /** What follows from the settings. */
+  /** The current settings and the values derived from them. */
   private record InForce(RestApiSettings settings, Gate gate, List<HttpHeader> headers) {}
 
   RestHandler(ClassicActorSystemProvider system, Supplier<RestPort> port, AgentAccess sources) {

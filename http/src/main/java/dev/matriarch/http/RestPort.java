@@ -5,8 +5,8 @@ import java.util.Optional;
 import javax.net.ssl.SSLContext;
 
 /**
- * How the REST API is served at the moment.
+ * The current configuration of the REST API.
  *
- * @param tls made of the files that the settings name; absent: it speaks HTTP
+ * @param tls built from the configured certificate files; absent for plain HTTP
  */
 public record RestPort(RestApiSettings settings, Optional<SSLContext> tls) {}

@@ -43,11 +43,11 @@ import org.apache.pekko.stream.javadsl.Tcp;
 import org.apache.pekko.util.ByteString;
 
 /**
- * The REST API on its port.
+ * The HTTP server of the REST API.
  *
- * <p>Requests are looked at by hand, without Pekko's routes: those would cost every agent the
- * memory of their classes, for a dozen of paths. Pekko's HTTP layer is put on the port by hand too,
- * because {@link HostHeaderFix} must see the bytes before it.
+ * <p>It does not use Pekko's routing DSL, whose classes would cost memory for only a few paths. It
+ * attaches Pekko's HTTP layer to the TCP stream itself, because {@link HostHeaderFix} must see the
+ * bytes first.
  */
 public final class RestServer {
   private static final BidiFlow<SslTlsOutbound, ByteString, ByteString, SslTlsInbound, NotUsed>
@@ -75,9 +75,8 @@ public final class RestServer {
   /**
    * Listens on {@code restapi.listen}.
    *
-   * @param port how it is served now; only where it listens stays as it was
-   * @return fails with a {@link BindException} that says what to change if the address cannot be
-   *     had
+   * @param port supplies the current settings; a reload can change all but the listen address
+   * @return fails with a {@link BindException} that includes a hint if the address cannot be bound
    */
   public static CompletionStage<RestServer> start(
       ClassicActorSystemProvider system, Supplier<RestPort> port, AgentAccess sources) {
@@ -122,12 +121,11 @@ public final class RestServer {
         });
   }
 
-  /** Where it listens. */
   public InetSocketAddress address() {
     return binding.localAddress();
   }
 
-  /** Takes no more calls and ends the connections. */
+  /** Stops listening and closes all connections. */
   public CompletionStage<Done> stop() {
     return binding
         .unbind()
@@ -144,7 +142,7 @@ public final class RestServer {
     return Http.get(system).serverLayer(settings).atop(WITH_HOST).atop(bytes).reversed();
   }
 
-  /** Encryption takes a hundred kilobytes for each. */
+  /** The limit on idle connections. It is lower with TLS, which takes about 100 kB for each. */
   private static int idleMax(ServerSettings settings, Caller caller) {
     return caller.tls().isPresent()
         ? Math.max(1, settings.getMaxConnections() / 4)
@@ -173,7 +171,7 @@ public final class RestServer {
         : List.of(in);
   }
 
-  /** What Pekko's TLSPlacebo does, which reads all authorities that Java trusts, and keeps them. */
+  /** Replaces Pekko's TLSPlacebo, which loads Java's whole trust store and keeps it in memory. */
   private static BidiFlow<SslTlsOutbound, ByteString, ByteString, SslTlsInbound, NotUsed>
       plainText() {
     var session = noSession();
@@ -202,7 +200,7 @@ public final class RestServer {
               return handler
                   .handle(request, caller)
                   .whenComplete((response, _) -> {
-                    // One that goes on and on keeps its connection busy until its reader leaves.
+                    // A streaming response keeps its connection busy until the client disconnects.
                     if (response == null || !response.entity().isCloseDelimited()) {
                       connections.idle(connection);
                     }
@@ -210,7 +208,7 @@ public final class RestServer {
             });
   }
 
-  /** Java takes the wildcard of IPv4 for both families where the host has both. */
+  /** On a dual-stack host, Java binds 0.0.0.0 for both IPv4 and IPv6. */
   private static String host(Endpoint listen) {
     return ListenAddress.isWildcard(listen.host()) ? "0.0.0.0" : listen.host();
   }

@@ -1,9 +1,8 @@
 /**
- * The REST API in Patroni's form, and its client.
+ * The Patroni-compatible REST API and its client.
  *
- * <p>{@link dev.matriarch.http.status.StatusApi} maps a call to an answer from one immutable
- * picture of the node, so that no answer ever waits; {@link dev.matriarch.http.RestServer} carries
- * it.
+ * <p>{@link dev.matriarch.http.status.StatusApi} computes responses from an immutable snapshot of
+ * the member, without waiting for an actor. {@link dev.matriarch.http.RestServer} serves them.
  */
 @NullMarked
 package dev.matriarch.http;

@@ -37,7 +37,7 @@ class HaproxyTest {
   private static final Path HAPROXY = Path.of("/usr/sbin/haproxy");
   private static final Path SHIPPED = Path.of("../deploy/src/main/dist/haproxy/haproxy.cfg");
   private static final Set<String> TOTALS = Set.of("FRONTEND", "BACKEND");
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   @TempDir private Path folder;
 
@@ -321,7 +321,7 @@ class HaproxyTest {
   }
 
   private void await(Process process, String expected, Callable<String> look) throws Exception {
-    var deadline = System.nanoTime() + PATIENCE.toNanos();
+    var deadline = System.nanoTime() + TIMEOUT.toNanos();
     var seen = "";
     while (!seen.equals(expected)) {
       // Waiting for the end of the process is the pause between two looks.

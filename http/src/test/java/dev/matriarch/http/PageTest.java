@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class PageTest {
   private static final int STREAMS_MAX = 64;
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private final LiveServer server = start();
 
@@ -42,7 +42,7 @@ class PageTest {
 
   /** One that has left counts until the next word to it is lost. */
   private LiveServer.Connection watch() throws IOException {
-    for (var end = System.nanoTime() + PATIENCE.toNanos(); System.nanoTime() < end; ) {
+    for (var end = System.nanoTime() + TIMEOUT.toNanos(); System.nanoTime() < end; ) {
       var reader = server.connect();
       reader.send("GET /events HTTP/1.1\r\nHost: a\r\nOrigin: http://10.0.0.3:8008\r\n\r\n");
       var head = reader.head();

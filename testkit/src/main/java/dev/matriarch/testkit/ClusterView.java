@@ -5,13 +5,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.StreamSupport;
 
-/** What one node says of all: {@code GET /cluster}. */
+/** One node's response to {@code GET /cluster}. */
 public record ClusterView(List<Member> members) {
   /**
    * One member.
    *
-   * @param timeline 0: not known
-   * @param lsn up to where it has WAL; of a leader or one that is not known it is no number
+   * @param timeline 0 if unknown
+   * @param lsn its WAL position; not a valid LSN for the leader, or if unknown
    */
   public record Member(String name, String role, String state, int timeline, String lsn) {
     public boolean leads() {
@@ -41,10 +41,11 @@ public record ClusterView(List<Member> members) {
   }
 
   /**
-   * One leader, and all others that are heard and have PostgreSQL stream from it on its timeline.
+   * Whether there is one leader, and all other reachable members except witnesses stream on its
+   * timeline.
    *
-   * @param size so many are heard
-   * @param witnesses so many of the members have none
+   * @param size the expected number of reachable members
+   * @param witnesses how many of those are witnesses
    */
   public boolean isWhole(int size, int witnesses) {
     return members.stream().filter(it -> !it.state().equals("not heard")).count() == size

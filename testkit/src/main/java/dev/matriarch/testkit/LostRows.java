@@ -74,7 +74,7 @@ public record LostRows(List<AcknowledgedRow> rows, Set<Long> stored) {
         .toList();
   }
 
-  /** From the last surviving row to the last lost one. */
+  /** The amount of WAL between the last surviving row and the last lost one. */
   private long bytes(List<AcknowledgedRow> tail) {
     return tail.isEmpty()
         ? 0

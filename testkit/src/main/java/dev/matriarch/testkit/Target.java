@@ -29,7 +29,7 @@ public interface Target {
       try {
         connection.abort(Runnable::run);
       } catch (SQLException alreadyClosed) {
-        // That was the goal.
+        // The connection is closed either way.
       }
     }
 

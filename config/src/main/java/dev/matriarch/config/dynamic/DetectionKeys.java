@@ -12,7 +12,7 @@ final class DetectionKeys {
   private static final Duration SUSPICION_MIN = Duration.ofMillis(300);
   private static final Duration FENCE_TIMEOUT_MIN = Duration.ofSeconds(2);
 
-  /** What a lease must last beyond four heartbeats: a second for a slow disk or network. */
+  /** The lease must outlast four heartbeats by this much, to allow for a slow disk or network. */
   private static final Duration LEASE_RESERVE = Duration.ofSeconds(1);
 
   private DetectionKeys() {}

@@ -23,19 +23,19 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Gives the dynamic configuration its types.
+ * Parses the dynamic configuration into typed settings.
  *
- * <p>It never fails: a value that cannot be used is corrected, and a warning says so. Names and
- * meanings are Patroni's, the ranges are wider ({@code ttl} from 2 s), and three defaults differ:
+ * <p>It never fails: an invalid value is replaced, with a warning. Names and meanings are
+ * Patroni's, the ranges are wider ({@code ttl} from 2 s), and three defaults differ:
  *
  * <ul>
- *   <li>{@code ttl} 5 s and {@code loop_wait} 1 s, because no external store has to be spared;
- *   <li>{@code postgresql.use_pg_rewind} true, because {@code wal_log_hints} and checksums are on
- *       in every cluster made here, and copying everything again takes longer.
+ *   <li>{@code ttl} 5 s and {@code loop_wait} 1 s, because there is no DCS to overload;
+ *   <li>{@code postgresql.use_pg_rewind} true, because every cluster that Matriarch creates has
+ *       {@code wal_log_hints} and checksums, and a new base backup takes longer.
  * </ul>
  *
- * Our own are {@code heartbeat}, {@code suspicion}, {@code fence_timeout}, {@code commit_timeout},
- * {@code on_disk_full} and {@code disk_full_leads_at_least}.
+ * Matriarch's own keys include {@code heartbeat}, {@code suspicion}, {@code fence_timeout}, {@code
+ * commit_timeout}, {@code on_disk_full} and {@code disk_full_leads_at_least}.
  */
 public final class DynamicSettingsReader {
   private static final String START_TIMEOUT = "3 s in synchronous mode, else 300 s";
@@ -47,7 +47,7 @@ public final class DynamicSettingsReader {
   private static final Duration COMMIT_TIMEOUT_MIN = Duration.ofSeconds(1);
   private static final Duration DISK_FULL_LEADS_AT_LEAST = Duration.ofMinutes(10);
 
-  /** A shorter one would let full members hand over to each other all the time. */
+  /** With a lower value, members with full disks would keep switching over to each other. */
   private static final Duration DISK_FULL_LEADS_AT_LEAST_MIN = Duration.ofSeconds(10);
 
   private static final Duration MEMBER_SLOTS_TTL = Duration.ofMinutes(30);
@@ -171,8 +171,8 @@ public final class DynamicSettingsReader {
   }
 
   /**
-   * Without what is only valid on one member, or secret: addresses, directories, passwords and what
-   * the agent writes itself.
+   * Removes member-specific and secret keys: addresses, directories, passwords, and values that the
+   * agent manages.
    */
   public static Map<String, Object> withoutLocal(Map<String, Object> configuration) {
     var result = new LinkedHashMap<>(configuration);
@@ -216,7 +216,9 @@ public final class DynamicSettingsReader {
     return kept;
   }
 
-  /** Zero switches it off; a shorter one than a second would be reached by a busy disk. */
+  /**
+   * Zero disables the timeout. The minimum is one second, because a busy disk could exceed less.
+   */
   private static Duration commitTimeout(DynamicValues root) {
     var written = root.duration("commit_timeout", COMMIT_TIMEOUT, Duration.ZERO);
     return written.isZero() ? written : root.atLeast(COMMIT_TIMEOUT_MIN, written, "commit_timeout");

@@ -19,8 +19,8 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /**
- * One object of the dynamic configuration, read key by key. What cannot be used is replaced with a
- * warning: a running cluster never stops over its configuration.
+ * One object of the dynamic configuration, read key by key. An invalid value is replaced, with a
+ * warning, so that it cannot stop a running cluster.
  */
 public final class DynamicValues {
   private final String path;
@@ -69,7 +69,7 @@ public final class DynamicValues {
     return values.containsKey(key);
   }
 
-  /** A program and its arguments; an empty text is none. */
+  /** Reads a command as program and arguments. An empty string counts as unset. */
   Optional<List<String>> words(String key) {
     var none = "".equals(String.valueOf(values.get(key)).strip());
     return none
@@ -89,9 +89,9 @@ public final class DynamicValues {
   }
 
   /**
-   * One without a default of its own.
+   * Reads a duration that has no fixed default.
    *
-   * @param otherwise what happens without it, for the warning
+   * @param otherwise describes the fallback, for the warning
    */
   Optional<Duration> duration(String key, String otherwise, Duration min) {
     return read(key, otherwise, "a time", Quantity::duration).map(it -> atLeast(min, it, key));
@@ -161,7 +161,7 @@ public final class DynamicValues {
     return result;
   }
 
-  /** Names the keys that nobody asked for. */
+  /** Reports the keys that were never read. */
   void finish(Map<String, String> withoutEffect, Map<String, String> unused) {
     for (var entry : values.entrySet()) {
       var key = String.valueOf(entry.getKey());

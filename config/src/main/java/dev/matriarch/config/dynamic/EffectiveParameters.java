@@ -17,10 +17,10 @@ import java.util.function.Predicate;
 /**
  * The PostgreSQL parameters of one member.
  *
- * <p>Later ones win: our defaults, the dynamic configuration, the member's own file. Parameters
- * that must be equal on all members, because a standby refuses to start with less than its primary,
- * come from the dynamic configuration alone, with Patroni's defaults and smallest values. {@code
- * synchronous_standby_names} is the user's in asynchronous mode only.
+ * <p>In ascending precedence: Matriarch's defaults, the dynamic configuration, the member's file.
+ * Some parameters must be equal on all members, because a standby refuses to start with a lower
+ * value than its primary. Those come only from the dynamic configuration, with Patroni's defaults
+ * and minimums. The user may set {@code synchronous_standby_names} only in asynchronous mode.
  */
 public final class EffectiveParameters {
   private static final String WAL_KEEP_SEGMENTS = "wal_keep_segments";
@@ -31,7 +31,9 @@ public final class EffectiveParameters {
   private static final int SEGMENT_MB = 16;
 
   /**
-   * @param allowed what the text must be for PostgreSQL and us
+   * A parameter that must be equal on all members.
+   *
+   * @param allowed tests whether both PostgreSQL and the agent accept a value
    */
   private record Shared(
       String name, String otherwise, Predicate<String> allowed, String requirement) {
@@ -67,7 +69,10 @@ public final class EffectiveParameters {
           Shared.atLeast("max_worker_processes", 8, 2),
           Shared.flag("wal_log_hints", true));
 
-  /** Agents have standbys ask a leader that runs more often; this is for when no agent does. */
+  /**
+   * The fallback retry interval. While the leader is running, the agent makes its standby retry
+   * sooner.
+   */
   private static final Map<String, String> DEFAULTS = Map.of("wal_retrieve_retry_interval", "1s");
 
   private final SortedMap<String, String> values = new TreeMap<>(DEFAULTS);
@@ -107,7 +112,9 @@ public final class EffectiveParameters {
     values.put("port", Integer.toString(local.port()));
   }
 
-  /** Everything that the agent writes for PostgreSQL, names in lower case; without replication. */
+  /**
+   * All parameters that the agent writes, except those for replication. Names are in lower case.
+   */
   public static SortedMap<String, String> of(
       DynamicSettings dynamic, PostgresSettings local, String scope) {
     var values = new EffectiveParameters(dynamic, local).values;
@@ -125,7 +132,7 @@ public final class EffectiveParameters {
     return values;
   }
 
-  /** What of the user's values is not used, in sentences that begin with the path. */
+  /** A warning for each configured value that is not used, beginning with the key's path. */
   public static List<String> warnings(DynamicSettings dynamic, PostgresSettings local) {
     return List.copyOf(new EffectiveParameters(dynamic, local).warnings);
   }
@@ -137,12 +144,18 @@ public final class EffectiveParameters {
     return warnings;
   }
 
-  /** The source's archive replaces this cluster's own, but a delayed replica keeps its delay. */
+  /**
+   * Applies a recovery parameter of {@code standby_cluster}. It overrides the member's value,
+   * except for a delayed replica's delay.
+   */
   private void recover(String name, String value) {
     values.merge(name, value, (own, _) -> name.equals(Tags.DELAY) ? own : value);
   }
 
-  /** In asynchronous mode it is the user's, and gives no guarantee for a fail-over. */
+  /**
+   * Drops a parameter that the agent manages in synchronous mode. In asynchronous mode the user may
+   * set it, but failover does not take it into account.
+   */
   private void leaveToTheAgent(String name) {
     if (values.remove(name) != null) {
       warnings.add(
@@ -151,7 +164,10 @@ public final class EffectiveParameters {
     }
   }
 
-  /** The sessions' own choice, and so it is kept; as everybody's default it is surely a slip. */
+  /**
+   * Warns about a weak {@code synchronous_commit}. Sessions may choose one, so it is kept, but as
+   * the server default it is probably a mistake.
+   */
   private void warnOfEarlyCommits() {
     var written = values.getOrDefault(SYNCHRONOUS_COMMIT, "on").strip().toLowerCase(Locale.ROOT);
     if (!written.equals("remote_apply") && !Quantity.truth(written).orElse(false)) {

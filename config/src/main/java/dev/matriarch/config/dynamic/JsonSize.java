@@ -33,7 +33,7 @@ public record JsonSize(int bytes, int values) {
     return new JsonSize(SettingsChange.text(json).getBytes(UTF_8).length, values);
   }
 
-  /** By what this exceeds the limit, as the end of a sentence; empty if it does not. */
+  /** Describes which limit is exceeded, as the end of a sentence; empty if none is. */
   public Optional<String> beyond(JsonSize limit) {
     if (bytes > limit.bytes) {
       return Optional.of("%d bytes as JSON, and the limit is %d".formatted(bytes, limit.bytes));

@@ -68,7 +68,7 @@ public final class ManagedParameters {
         : Optional.of("it is not a valid parameter name");
   }
 
-  /** Without the managed ones, of which the consumer hears in sentences. */
+  /** Removes the managed parameters, and reports them to {@code warnings}. */
   public static SortedMap<String, String> kept(
       String path, Map<String, String> parameters, Consumer<String> warnings) {
     var kept = new TreeMap<String, String>();
@@ -80,12 +80,12 @@ public final class ManagedParameters {
     return kept;
   }
 
-  /** PostgreSQL takes its names in any case; we compare them. */
+  /** Normalizes to lower case, because PostgreSQL's names are case-insensitive. */
   private static String lower(String value) {
     return value.strip().toLowerCase(Locale.ROOT);
   }
 
-  /** What of the old recovery.conf counts as a parameter today. */
+  /** Whether this {@code recovery.conf} setting is passed on as a PostgreSQL parameter. */
   public static boolean isOfRecovery(String name) {
     return KEPT_OF_RECOVERY.contains(name);
   }

@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A dynamic configuration that members of Patroni read as well. They count leases by it, so what is
- * not written has their defaults; and some versions drop all of it for one number with a unit.
+ * Adapts a dynamic configuration that Patroni members read too. They derive lease times from it, so
+ * missing keys must have Patroni's defaults. Some Patroni versions discard the whole configuration
+ * if one number has a unit.
  */
 public final class PatroniNumbers {
   /** In seconds. */
@@ -32,7 +33,7 @@ public final class PatroniNumbers {
 
   private PatroniNumbers() {}
 
-  /** With Patroni's defaults for what is not written. */
+  /** Adds Patroni's defaults for missing keys. */
   public static Map<String, Object> complete(Map<String, Object> configuration) {
     var result = new LinkedHashMap<>(configuration);
     for (var key : TIMES) {

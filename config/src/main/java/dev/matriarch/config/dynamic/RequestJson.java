@@ -33,7 +33,7 @@ public sealed interface RequestJson {
       if (!(LIMITED.readTree(body) instanceof ObjectNode json)) {
         return new Refused("the request body must be a JSON object");
       }
-      // It could not be sent to another agent.
+      // Invalid Unicode could not be serialized for another agent.
       return Limits.isUnicode(json.toString())
           ? new Read(json)
           : new Refused(

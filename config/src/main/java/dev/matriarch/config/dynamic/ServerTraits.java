@@ -9,17 +9,18 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * What a major version of PostgreSQL can do and others cannot. Nobody else compares numbers of
- * versions. Which parameters a server knows is not in here: its own program is asked.
+ * The differences between major versions of PostgreSQL. Version comparisons belong here. Which
+ * parameters exist is not listed: the agent asks the {@code postgres} binary.
  */
 public record ServerTraits(int major) {
-  /** The oldest that can be used: what a server is asked each second, older ones cannot tell. */
+  /** The oldest supported version. Older ones cannot answer the agent's status query. */
   public static final int OLDEST = 13;
 
   /**
-   * The first minor versions whose commits wait for standbys from the start on. In older ones
-   * backends did not until the checkpointer had read the setting (mended in May 2025, {@code
-   * SYNC_STANDBY_INIT} in {@code syncrep.c}); later major versions never had that.
+   * For each major version, the first minor version that enforces synchronous commit right from
+   * startup. In older ones, backends did not wait until the checkpointer had read the setting
+   * (fixed in May 2025, {@code SYNC_STANDBY_INIT} in {@code syncrep.c}). Later major versions never
+   * had the bug.
    */
   private static final SortedMap<Integer, Integer> FIRST_THAT_WAITS =
       new TreeMap<>(Map.of(13, 21, 14, 18, 15, 13, 16, 9, 17, 5));
@@ -28,20 +29,20 @@ public record ServerTraits(int major) {
     return major < OLDEST;
   }
 
-  /** Whether a server that crashed can have whole file systems flushed before it recovers. */
+  /** Whether crash recovery can use syncfs(2), through {@code recovery_init_sync_method}. */
   public boolean canFlushFileSystems() {
     return major >= 14;
   }
 
   /**
-   * Whether a primary could have a {@code backup_label} because it was being copied. Otherwise only
-   * a copy has one that was never started.
+   * Whether exclusive backups exist, during which a primary has a {@code backup_label}. Otherwise
+   * that file marks a base backup that was never started.
    */
   public boolean hasExclusiveBackups() {
     return major < 15;
   }
 
-  /** Whether others than superusers can be allowed to checkpoint, by the role for it. */
+  /** Whether the role {@code pg_checkpoint} exists. */
   public boolean hasCheckpointRole() {
     return major >= 15;
   }
@@ -51,7 +52,7 @@ public record ServerTraits(int major) {
     return major < 16;
   }
 
-  /** Whether a standby can keep logical slots ready; it asks for them in a database. */
+  /** Whether a standby can synchronize logical slots, for which it needs a database connection. */
   public boolean copiesSlots() {
     return major >= 17;
   }
@@ -78,12 +79,18 @@ public record ServerTraits(int major) {
     return List.copyOf(names);
   }
 
-  /** PostgreSQL's own {@code max_locks_per_transaction}; 19 has twice as many in the same room. */
+  /**
+   * The default {@code max_locks_per_transaction}. Version 19 needs twice the value for the same
+   * capacity.
+   */
   public int defaultLocks() {
     return major < 19 ? 64 : 128;
   }
 
-  /** The first minor version whose commits always wait for standbys; empty: none does. */
+  /**
+   * The first minor version that enforces synchronous commit right from startup; empty if there is
+   * none.
+   */
   public Optional<Integer> firstThatWaits() {
     return major > FIRST_THAT_WAITS.lastKey()
         ? Optional.of(0)

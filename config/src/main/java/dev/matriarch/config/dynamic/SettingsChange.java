@@ -17,9 +17,9 @@ import java.util.Map;
 import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
-/** What becomes of the cluster's settings when somebody asks for others. */
+/** The result of validating a request to change the dynamic configuration. */
 public sealed interface SettingsChange {
-  /** Text for the operator, a sentence for each mistake. */
+  /** The change is invalid; {@code why} has one sentence for each error. */
   record Wrong(String why) implements SettingsChange {
     private static final int SHOWN_MAX = 20;
     private static final int LENGTH_MAX = 1000;
@@ -38,13 +38,13 @@ public sealed interface SettingsChange {
     }
   }
 
-  /** Somebody else's change came first. */
+  /** The configuration has changed since the version that the request expects. */
   record Outdated(String why) implements SettingsChange {}
 
   /**
-   * It can be.
+   * The change is valid.
    *
-   * @param config the record's new map
+   * @param config the new configuration for the cluster record
    */
   record Proposed(Map<String, Object> config, DynamicSettings settings) implements SettingsChange {
     public Proposed {
@@ -56,9 +56,10 @@ public sealed interface SettingsChange {
       JsonMapper.builder().enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS).build();
 
   /**
-   * Judges a request.
+   * Validates a request.
    *
-   * @param record the map of the cluster's record; what it has beside the settings stays
+   * @param record the cluster record's configuration map; entries that are not settings, such as a
+   *     scheduled switchover, are preserved
    */
   static SettingsChange of(Map<String, Object> record, SettingsRequest request) {
     var current = ScheduledSwitchover.settings(record);
@@ -102,7 +103,7 @@ public sealed interface SettingsChange {
     return CreatedSlots.marked(after, CreatedSlots.unmarked(slots, created::containsKey));
   }
 
-  /** A name for these settings: others have another one. */
+  /** A checksum of the configuration, used to detect concurrent changes. */
   static String version(Map<String, Object> config) {
     var sum = new CRC32();
     try {
@@ -114,7 +115,7 @@ public sealed interface SettingsChange {
     return Long.toHexString(sum.getValue());
   }
 
-  /** As JSON, for whoever asked. */
+  /** Serializes the configuration as JSON. */
   static String text(Map<String, Object> config) {
     try {
       return JSON.writeValueAsString(config);

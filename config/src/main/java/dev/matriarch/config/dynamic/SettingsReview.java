@@ -13,11 +13,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Compares a dynamic configuration with the one before it. Only what the change brings is reported:
- * an old mistake must not block the change of something else.
+ * Validates a change of the dynamic configuration. Only new problems are reported, so that an
+ * existing error does not block an unrelated change.
  */
 public final class SettingsReview {
-  /** The end of a reader's warning, which does not hold for a change that is refused. */
+  /**
+   * The part of a warning that names the fallback value. It does not apply to a rejected change.
+   */
   private static final Pattern FALLBACK = Pattern.compile(": [^:]* is used instead[^:]*$");
 
   private static final Set<String> OF_ETCD = Set.of("failsafe_mode", "retry_timeout");
@@ -39,7 +41,7 @@ public final class SettingsReview {
         .toList();
   }
 
-  /** A cluster can be paused whatever the size of its configuration. */
+  /** The size without {@code pause}, so that a cluster at the size limit can still be paused. */
   private static JsonSize size(Map<String, Object> config) {
     var counted = new LinkedHashMap<>(config);
     counted.remove("pause", true);

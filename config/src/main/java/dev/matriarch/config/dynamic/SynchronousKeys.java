@@ -22,7 +22,7 @@ import java.util.function.Predicate;
  * Patroni's, and so is the default, off.
  */
 public final class SynchronousKeys {
-  /** What to write where synchronous replication cannot take the member's name. */
+  /** The hint for a member name that is not valid for a synchronous standby. */
   public static final String BAD_NAME =
       ("This is not a valid name for a synchronous standby. Use at most %d printable ASCII"
               + " characters, or set synchronous_mode to off.")
@@ -64,15 +64,15 @@ public final class SynchronousKeys {
 
   private SynchronousKeys() {}
 
-  /** What a dynamic configuration, in JSON's types, says of synchronous replication. */
+  /** Reads the synchronous replication settings from a dynamic configuration. */
   public static SyncPolicy policy(Map<String, Object> configuration) {
     var warnings = new ArrayList<String>();
     return read(new DynamicValues("", configuration, warnings), warnings);
   }
 
   /**
-   * What cannot be used is replaced with a warning: a mode by the one that loses nothing, for
-   * whoever wrote one meant commits to wait; the rest by the defaults.
+   * Replaces invalid values, with a warning. An invalid mode becomes a synchronous one, since the
+   * user evidently wanted to prevent data loss. Other keys get their defaults.
    */
   static SyncPolicy read(DynamicValues root, List<String> warnings) {
     root.known(MODE, "off, on or quorum");
@@ -94,8 +94,8 @@ public final class SynchronousKeys {
   }
 
   /**
-   * The keys of a file whose values cannot be used, and what to write. A slip in one of these could
-   * cost acknowledged commits, so nothing is guessed where somebody can still correct it.
+   * The invalid keys of a configuration file, each with a hint. A typo here could lose acknowledged
+   * commits, so it is rejected while the user can still correct it.
    */
   public static SequencedMap<String, String> problems(Map<String, Object> written) {
     var problems = new LinkedHashMap<String, String>();

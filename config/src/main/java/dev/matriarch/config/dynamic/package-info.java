@@ -1,4 +1,4 @@
-/** Reads the settings of the whole cluster, and the parameters of PostgreSQL. */
+/** Reads the dynamic configuration and the PostgreSQL parameters. */
 @NullMarked
 package dev.matriarch.config.dynamic;
 

@@ -13,7 +13,8 @@ final class Der {
   private Der() {}
 
   /**
-   * PKCS#8 is an older form of key with the kind of key before it, which a public key has as well.
+   * Wraps a key in a traditional format as PKCS#8, by adding the algorithm identifier of the public
+   * key.
    */
   static byte[] pkcs8(PublicKey ofSameKind, byte[] key) {
     var whole = ByteBuffer.wrap(ofSameKind.getEncoded());
@@ -24,7 +25,7 @@ final class Der {
     return value(SEQUENCE, value(INTEGER, new byte[1]), algorithm, value(OCTETS, key));
   }
 
-  /** Goes on to the content of a value, and tells its length. */
+  /** Skips the tag and length of a value, and returns the length. */
   private static int enter(ByteBuffer from) {
     from.get();
     var length = from.get() & 0xff;

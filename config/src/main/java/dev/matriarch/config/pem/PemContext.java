@@ -17,20 +17,20 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
 
-/** TLS with what is in PEM files: for the REST API, and for the commands that ask it. */
+/** Builds TLS contexts from PEM files, for the REST API and its clients. */
 public final class PemContext {
-  /** The stores are in memory only. */
+  /** The key stores exist only in memory, and need no password. */
   private static final char[] NO_PASSWORD = {};
 
   private PemContext() {}
 
-  /** A file, and the key that names it to its operator. */
+  /** A file, and its configuration key for error messages. */
   public record Named(String key, Path file) {}
 
   /**
-   * The own certificate with its private key.
+   * The certificate to present, with its private key.
    *
-   * @param password of the key, if it has one
+   * @param password the key's passphrase, if any
    */
   public record Own(Named certificate, Named key, Optional<String> password) {
     @Override
@@ -39,7 +39,7 @@ public final class PemContext {
     }
   }
 
-  /** What came of reading them. */
+  /** The result of reading the files. */
   public sealed interface Reading {}
 
   public record Usable(SSLContext context) implements Reading {}
@@ -49,8 +49,8 @@ public final class PemContext {
   /**
    * Reads the files.
    *
-   * @param own absent: none is shown
-   * @param authorities who signs the certificates of others; absent: {@code otherwise} tells
+   * @param own absent to present no certificate
+   * @param authorities the trusted CAs; if absent, {@code otherwise} verifies the peer
    */
   public static Reading read(
       Optional<Own> own, Optional<Named> authorities, TrustManager... otherwise) {
@@ -74,7 +74,7 @@ public final class PemContext {
             trusted.map(it -> new TrustManager[] {trust(it)}).orElse(otherwise)));
   }
 
-  /** A part of a file. */
+  /** Extracts certificates or a key from a PEM file. */
   public interface Part<T> {
     T of(PemFile file) throws PemFile.Unusable;
   }
@@ -110,7 +110,7 @@ public final class PemContext {
     }
   }
 
-  /** The authorities that every program in Java trusts. */
+  /** Trusts the CAs in Java's default trust store. */
   public static TrustManager trustOfJava() {
     try {
       var factory = TrustManagerFactory.getInstance("PKIX");
@@ -121,7 +121,7 @@ public final class PemContext {
     }
   }
 
-  /** Takes what one of them has signed. */
+  /** Trusts certificates signed by one of these CAs. */
   public static X509TrustManager trust(List<X509Certificate> authorities) {
     try {
       var store = emptyStore();

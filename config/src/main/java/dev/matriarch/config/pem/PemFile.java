@@ -38,10 +38,10 @@ public record PemFile(List<Block> blocks) {
           + " key.";
 
   /**
-   * A part between the two lines that name its kind.
+   * One PEM block.
    *
-   * @param kind {@code CERTIFICATE}
-   * @param text between the two lines that name the kind
+   * @param kind its label, such as {@code CERTIFICATE}
+   * @param text the content between the BEGIN and END lines
    */
   public record Block(String kind, String text) {
     byte[] bytes() {
@@ -49,11 +49,11 @@ public record PemFile(List<Block> blocks) {
     }
   }
 
-  /** Whoever wrote the file can mend it. */
+  /** The file is unreadable or invalid. */
   public static final class Unusable extends Exception {
     private static final long serialVersionUID = 1;
 
-    /** Says how. */
+    /** The explanation for the operator. */
     final String sentence;
 
     Unusable(String sentence) {
@@ -64,7 +64,7 @@ public record PemFile(List<Block> blocks) {
 
   public static PemFile read(Path file) throws Unusable {
     try {
-      // Beside the blocks may be any text.
+      // Latin-1 accepts any bytes outside the blocks.
       var text = Files.readString(file, StandardCharsets.ISO_8859_1);
       return new PemFile(
           BLOCK.matcher(text).results().map(it -> new Block(it.group(1), it.group(2))).toList());
@@ -100,11 +100,11 @@ public record PemFile(List<Block> blocks) {
   }
 
   /**
-   * The private key.
+   * Reads the private key.
    *
-   * @param certified what a certificate says of it; forms older than PKCS#8 leave out what kind it
-   *     is
-   * @param password without which it cannot be read, if it has one
+   * @param certified the certificate's public key; it supplies the algorithm, which formats older
+   *     than PKCS#8 omit
+   * @param password the passphrase, if the key is encrypted
    */
   public PrivateKey keyOf(PublicKey certified, Optional<String> password) throws Unusable {
     var block =
@@ -113,7 +113,7 @@ public record PemFile(List<Block> blocks) {
             .findFirst()
             .orElseThrow(
                 () -> new Unusable("The file contains no private key in PEM format. " + REWRITE));
-    // The older form says it in its text, and is opened by nobody here.
+    // The traditional format marks encryption inside the block. Decrypting it is not supported.
     var isSealed = block.kind().startsWith("ENCRYPTED");
     if (block.text().contains("ENCRYPTED") || (isSealed && password.isEmpty())) {
       throw new Unusable(
@@ -137,7 +137,7 @@ public record PemFile(List<Block> blocks) {
         return key;
       }
     } catch (GeneralSecurityException | RuntimeException e) {
-      // Of another kind, or damaged.
+      // The key uses another algorithm, or is corrupt.
     }
     throw new Unusable(OTHER_KEY);
   }

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** What must hold between the addresses of different sections. */
+/** Checks that the addresses of different sections are consistent. */
 public record AddressRules(
     RestApiSection restApi,
     Optional<PostgresSection> postgres,
@@ -33,7 +33,7 @@ public record AddressRules(
     }
   }
 
-  /** Loopback addresses reach only this host: fine for a whole cluster on it, and for no other. */
+  /** Rejects loopback addresses unless the whole cluster runs on this host. */
   private void refuseLoopbackAmongHosts() {
     var published = new LinkedHashMap<String, Endpoint>();
     restApi.connectAddress.ifPresent(at -> published.put("restapi.connect_address", at));

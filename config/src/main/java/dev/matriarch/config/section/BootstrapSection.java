@@ -28,7 +28,7 @@ public final class BootstrapSection {
   private static final Set<String> INITDB_OF_AGENT =
       Set.of("pgdata", "nosync", "pwfile", "sync-only", "version");
 
-  /** As files for an external store have it. */
+  /** A {@code ttl} this long is typical of files written for an external DCS. */
   private static final Duration LONG_TTL = Duration.ofSeconds(10);
 
   private static final int SYNCHRONOUS_TTL_SECONDS = 15;
@@ -37,8 +37,10 @@ public final class BootstrapSection {
   private final DynamicSettings dynamic;
 
   /**
-   * @param dataDir of PostgreSQL: where it holds data no cluster is made
-   * @param withPatroni members of Patroni may go by the same dynamic configuration
+   * Reads the section.
+   *
+   * @param dataDir PostgreSQL's data directory; if it contains data, no cluster is bootstrapped
+   * @param withPatroni whether Patroni members may share the dynamic configuration
    */
   public BootstrapSection(
       Section root, Optional<Path> dataDir, boolean withPatroni, Findings findings) {
@@ -49,7 +51,7 @@ public final class BootstrapSection {
     var path = section.pathOf("dcs") + ".";
     reading.warnings().forEach(warning -> findings.warn(path + warning));
     reading.unused().entrySet().stream()
-        // Patroni's members need them yet.
+        // Patroni members still need these keys.
         .filter(it -> !withPatroni || !it.getValue().equals(IgnoredKeys.NEEDLESS))
         .forEach(it -> findings.unused(path + it.getKey(), it.getValue()));
     dynamic = reading.settings();
@@ -87,7 +89,7 @@ public final class BootstrapSection {
                     findings)
                 .read());
     roles(section, findings);
-    // Of ScriptKeys.
+    // ScriptKeys reads these.
     List.of("post_bootstrap", "post_init").forEach(section::mentions);
     section.finish(IgnoredKeys.BOOTSTRAP);
   }
@@ -134,7 +136,7 @@ public final class BootstrapSection {
             .anyMatch(it -> root.at("postgresql.%s.restore_command".formatted(it)).isPresent());
   }
 
-  /** Those that lost their indentation below 'users'. */
+  /** Detects roles that belong under {@code users} but are not indented. */
   private static void roles(Section section, Findings findings) {
     var values = section.object();
     for (var key : section.keys()) {

@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Reads {@code cluster}: the agents among themselves. */
+/** Reads {@code cluster}: the members, and the communication between their agents. */
 public final class ClusterSection {
   static final int PORT = 7400;
 
@@ -32,10 +32,12 @@ public final class ClusterSection {
   private final Optional<Tls> tls;
 
   /**
-   * @param scope with the name it tells whose the voter's file is
-   * @param restApi an agent alone listens on the host of its REST API
+   * Reads the section.
+   *
+   * @param scope with the member name, identifies the owner of the voter state file
+   * @param restApi a single agent listens on the host of its REST API by default
    * @param postgres absent on a witness
-   * @param byEtcd etcd keeps the lease: no members have to be named
+   * @param byEtcd whether etcd holds the lease, in which case no member list is required
    */
   public ClusterSection(
       Section root,
@@ -64,19 +66,19 @@ public final class ClusterSection {
       findings.hasRunBefore();
     }
     if (!namesMembers() && !byEtcd) {
-      refuseLoneliness(name, voters, findings);
+      requireMembers(name, voters, findings);
     }
     tls = tls();
     section.finish(Map.of());
   }
 
-  /** Only after a reading without problems. */
+  /** The settings. Call it only if no problems were found. */
   public ClusterSettings settings() {
     return new ClusterSettings(
         listen.orElseThrow(), connectAddress.orElseThrow(), members, dataDir.orElseThrow(), tls);
   }
 
-  /** A wrong value does: it is a problem of its own. */
+  /** Whether {@code members} is set. An invalid value counts as set, and is reported separately. */
   private boolean namesMembers() {
     return section
         .value("members")
@@ -85,12 +87,13 @@ public final class ClusterSection {
   }
 
   /**
-   * An agent without members is a cluster of its own, which promotes its PostgreSQL: that must
-   * never come about by leaving something out. One that is such a cluster already goes on.
+   * Rejects a missing member list. The agent would form a single-member cluster and promote its
+   * PostgreSQL, which must never happen by omission. An existing single-member cluster keeps
+   * running.
    *
-   * @param voters of the cluster that this member belongs to; empty if there is none yet
+   * @param voters the voters of this member's cluster; empty if it has not joined one
    */
-  private void refuseLoneliness(Optional<NodeId> name, Set<String> voters, Findings findings) {
+  private void requireMembers(Optional<NodeId> name, Set<String> voters, Findings findings) {
     var own = name.map(NodeId::value).orElse("node1");
     var address = connectAddress.map(Endpoint::format).orElse("10.0.0.1:7400");
     var alone = "'members: {%s: %s}'".formatted(own, address);

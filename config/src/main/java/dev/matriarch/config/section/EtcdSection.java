@@ -41,8 +41,8 @@ public final class EtcdSection {
   }
 
   /**
-   * Whether the file leaves the lease to etcd: it names one, and no members that elect among
-   * themselves.
+   * Whether the configuration uses etcd for leader election: it has {@code etcd3} and no {@code
+   * cluster.members}.
    */
   public static boolean rules(Section root) {
     return root.at("etcd3").filter(Mapping.class::isInstance).isPresent()
@@ -54,7 +54,7 @@ public final class EtcdSection {
   /**
    * Reads the section.
    *
-   * @param scope absent: it is missing, which is a problem of its own
+   * @param scope absent if it is missing, which is reported elsewhere
    */
   public static Optional<EtcdSettings> read(Section root, Optional<String> scope) {
     refuse(
@@ -114,7 +114,7 @@ public final class EtcdSection {
   }
 
   private List<URI> url(String written, String key) {
-    // With a user, whom the login names.
+    // Strip the credentials; login() reads them.
     var address = written.replaceFirst("^(https?://)[^/]*@", "$1");
     return member(address)
         .map(List::of)
@@ -124,7 +124,7 @@ public final class EtcdSection {
         });
   }
 
-  /** A list, or a text with commas as Patroni's variables have it. */
+  /** Accepts a list, or a comma-separated string as in Patroni's environment variables. */
   private List<URI> hosts() {
     var key = section.value("hosts").isPresent() ? "hosts" : "host";
     var written =
@@ -166,7 +166,7 @@ public final class EtcdSection {
     }
   }
 
-  /** A user in the address counts before those beside it, as in Patroni. */
+  /** Credentials in the URL override {@code username} and {@code password}, as in Patroni. */
   private Optional<Login> login(Optional<String> url) {
     var name = section.word("username");
     var password = section.word("password");

@@ -18,9 +18,10 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * Reads how a new cluster is made: {@code bootstrap.method}, and the section that it names.
+ * Reads {@code bootstrap.method} and the section that it names.
  *
- * @param hasData no cluster is made here, and what is wrong hurts nobody
+ * @param hasData whether the data directory is initialized; the method then does not run, and
+ *     errors in it are harmless
  * @param hasArchive whether PostgreSQL gets a {@code restore_command} from elsewhere
  */
 record FoundingMethodKeys(
@@ -31,7 +32,9 @@ record FoundingMethodKeys(
   private static final String TIME = "recovery_target_time";
   private static final String ACTION = "recovery_target_action";
 
-  /** Debian's program calls initdb, and puts the configuration elsewhere. */
+  /**
+   * Methods treated as initdb. Debian's wrapper differs only in where it puts the configuration.
+   */
   private static final Set<String> INITDB = Set.of("initdb", "pg_createcluster");
 
   private static final Set<String> OF_METHOD =
@@ -47,7 +50,7 @@ record FoundingMethodKeys(
           "recovery_target_timeline",
           RESTORE_COMMAND);
 
-  /** Of standbys, which the first member of a new cluster is not. */
+  /** Standby settings, which do not apply to the first member of a new cluster. */
   private static final Set<String> OF_STANDBYS =
       Set.of(
           "primary_conninfo",
@@ -56,7 +59,7 @@ record FoundingMethodKeys(
           "standby_mode",
           "trigger_file");
 
-  /** At the end of a time of day; a date alone has none. */
+  /** Matches the time zone after a time of day. A plain date has none. */
   private static final Pattern ZONE = Pattern.compile(":[0-9.]+ *([+-][0-9:]+|[A-Za-z][\\w/+-]*)$");
 
   FoundingMethod read() {
@@ -75,7 +78,10 @@ record FoundingMethodKeys(
         .orElseGet(FoundingMethod.InitDb::new);
   }
 
-  /** One that is not run would leave an empty cluster in place of a restored one. */
+  /**
+   * Reads a custom method. Ignoring an invalid one would create an empty cluster instead of a
+   * restored one.
+   */
   private FoundingMethod.Command command(String name) {
     var section = bootstrap.sectionOrEmpty(name);
     var words = section.text("command").flatMap(CommandWords::of);
@@ -103,7 +109,10 @@ record FoundingMethodKeys(
             .orElseGet(() -> keeps ? new Recovery.LeftByCommand() : new Recovery.WithoutArchive()));
   }
 
-  /** A word that PostgreSQL does not get may be the one that says where to stop. */
+  /**
+   * Reads {@code recovery_conf} strictly, because an ignored key might be a misspelled recovery
+   * target.
+   */
   private SortedMap<String, String> recovery(Section method, Section section) {
     var settings = method.parameters(RECOVERY);
     var all = new TreeSet<>(OF_RECOVERY);

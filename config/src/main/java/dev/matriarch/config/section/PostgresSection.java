@@ -86,7 +86,7 @@ public final class PostgresSection {
     finish(section, findings);
   }
 
-  /** Empty if something is missing that it cannot do without. */
+  /** The settings; empty if a required key is missing. */
   public Optional<PostgresSettings> settings(Path agentDir) {
     if (listen.isEmpty()
         || connectAddress.isEmpty()
@@ -165,7 +165,7 @@ public final class PostgresSection {
   private static void finish(Section section, Findings findings) {
     // Spilo names the member here.
     section.mentions("name");
-    // Of ScriptKeys.
+    // ScriptKeys reads these.
     List.of("callbacks", "pre_promote", "before_stop").forEach(section::mentions);
     var methods = ReplicaMethodKeys.names(section);
     section.mentions(ReplicaMethodKeys.METHODS);

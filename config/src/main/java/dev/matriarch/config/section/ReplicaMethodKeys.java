@@ -15,10 +15,16 @@ final class ReplicaMethodKeys {
   static final String METHODS = "create_replica_methods";
   static final String OLDER = "create_replica_method";
 
-  /** Debian's program copies with pg_basebackup, and puts the configuration elsewhere. */
+  /**
+   * Methods treated as pg_basebackup. Debian's wrapper differs only in where it puts the
+   * configuration.
+   */
   private static final Set<String> COPIES = Set.of("basebackup", "pg_clonecluster");
 
-  /** They say how to call the program. The data of before are moved aside, whatever they say. */
+  /**
+   * Keys that are not passed to the script. Existing data is moved aside regardless of {@code
+   * keep_data}.
+   */
   private static final Set<String> OF_METHOD =
       Set.of("command", "no_params", "no_leader", "no_master", "keep_data");
 
@@ -55,7 +61,7 @@ final class ReplicaMethodKeys {
     return names.isEmpty() ? older : names;
   }
 
-  /** A single one may stand without a list. */
+  /** Reads the method names from a list or a string. */
   private static List<String> names(Section postgresql, String key) {
     return postgresql.at(key).orElse(null) instanceof Scalar(_, var text, _)
         ? List.of(text.strip().split("[\\s,]+", -1))

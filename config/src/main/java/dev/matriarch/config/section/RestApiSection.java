@@ -75,7 +75,7 @@ public final class RestApiSection {
     section.finish(IgnoredKeys.RESTAPI);
   }
 
-  /** Only after a reading without problems. */
+  /** The settings. Call it only if no problems were found. */
   public RestApiSettings settings() {
     return new RestApiSettings(
         listen.orElseThrow(),

@@ -23,9 +23,9 @@ final class RoleSection {
   private RoleSection() {}
 
   /**
-   * Empty if it has no name.
+   * Reads the role; empty if it has no user name.
    *
-   * @param otherwise its name, if the file has none
+   * @param otherwise the default user name
    */
   static Optional<Credentials> read(Section role, Optional<String> otherwise) {
     var username =
@@ -57,7 +57,7 @@ final class RoleSection {
     return username.map(name -> new Credentials(name, password, tls));
   }
 
-  /** Rare: the manual names them together. */
+  /** Reads a rarely used key that has no row of its own in the manual. */
   private static Optional<String> text(Section role, String key) {
     return role.mentions(key) ? role.textAt(key).filter(it -> !it.isBlank()) : Optional.empty();
   }

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Reads the keys that name programs of the operator. */
+/** Reads the keys that name callbacks and other user scripts. */
 public final class ScriptKeys {
   static final String WORDS =
       "Specify a command with balanced quotes, such as '/usr/local/bin/script arg'.";
@@ -48,7 +48,7 @@ public final class ScriptKeys {
     return words;
   }
 
-  /** The single values of a section as {@code --key=value}, for a script. */
+  /** The scalar values of a section as {@code --key=value} arguments for a script. */
   static List<String> arguments(Section section, Set<String> except) {
     return section.keys().stream()
         .filter(key -> !except.contains(key))

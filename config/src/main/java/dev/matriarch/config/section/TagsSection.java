@@ -21,7 +21,7 @@ public final class TagsSection {
   public static final Set<String> FLAGS =
       Set.of("nofailover", "noloadbalance", "clonefrom", "nosync", "nostream");
 
-  /** Flags, and the numbers of which 0 says the same. */
+  /** Maps each flag to the priority tag whose value 0 means the same. */
   public static final SortedMap<String, String> TWINS =
       new TreeMap<>(Map.of("nofailover", "failover_priority", "nosync", "sync_priority"));
 
@@ -69,9 +69,9 @@ public final class TagsSection {
   }
 
   /**
-   * A wrong source is no reason to keep a member down.
+   * Warns about an invalid {@code replicatefrom}, which must not prevent startup.
    *
-   * @param members empty with etcd, where the file names none
+   * @param members empty with etcd, where the file lists none
    */
   public static void checkSource(Tags tags, NodeId self, Set<NodeId> members, Findings findings) {
     tags.replicateFrom()

@@ -16,7 +16,10 @@ public final class VirtualIpKey {
 
   private VirtualIpKey() {}
 
-  /** The addresses as they are written, because each names its keeper. */
+  /**
+   * Returns the addresses without normalizing them, because the text identifies the service that
+   * manages each.
+   */
   public static List<String> read(
       Section root,
       RestApiSection restApi,
@@ -64,7 +67,10 @@ public final class VirtualIpKey {
     return texts;
   }
 
-  /** Naming the address itself does not help: the host does not have it when PostgreSQL starts. */
+  /**
+   * Whether PostgreSQL listens on the matching wildcard. Listing the virtual IP does not work: it
+   * is not assigned when PostgreSQL starts.
+   */
   private static boolean covers(List<String> hosts, String address) {
     return hosts.contains(address.contains(":") ? "::" : "0.0.0.0");
   }

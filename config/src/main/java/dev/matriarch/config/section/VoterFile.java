@@ -8,15 +8,15 @@ import java.nio.file.Path;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** What the file of this member's voter tells of its past; looked at, never held or changed. */
+/** Reads the voter state file for validation, without locking or changing it. */
 final class VoterFile {
   private static final JsonMapper MAPPER = new JsonMapper();
 
   private VoterFile() {}
 
   /**
-   * Who votes in the cluster that this member belongs to already. Empty if it belongs to none yet,
-   * and if the file is another member's or cannot be read: the agent itself says so when it starts.
+   * The voters of the cluster that this member has joined. Empty if it has joined none, or if the
+   * file is unreadable or another member's; the agent reports that at startup.
    *
    * @param agentDir {@code cluster.data_dir}
    */

@@ -13,7 +13,10 @@ import java.util.Map;
 public final class WatchdogSection {
   private static final Path DEVICE = Path.of("/dev/watchdog");
 
-  /** Half of the ttl: five seconds, as elsewhere, would leave nothing of our shorter ttl. */
+  /**
+   * Negative means half of {@code ttl}. Patroni's default of five seconds would use up the shorter
+   * default {@code ttl}.
+   */
   private static final Duration SAFETY_MARGIN = Duration.ofSeconds(-1);
 
   private WatchdogSection() {}

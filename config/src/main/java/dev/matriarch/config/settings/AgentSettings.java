@@ -11,13 +11,13 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Everything that one agent's file says.
+ * An agent's local configuration.
  *
- * @param scope the cluster's name
- * @param store keeps the cluster's lease; absent: the members elect among themselves
- * @param postgresql absent on a witness: a voter without PostgreSQL
- * @param bootstrap used once, by the node that makes the cluster
- * @param unused paths of keys that are accepted and have no effect, {@code etcd3}, and why
+ * @param scope the cluster name
+ * @param store the etcd that holds the leader lease; absent with the built-in election
+ * @param postgresql absent on a witness, a voter without PostgreSQL
+ * @param bootstrap used once, by the member that creates the cluster
+ * @param unused the paths of ignored keys, each with the reason
  */
 public record AgentSettings(
     NodeId name,
@@ -36,10 +36,10 @@ public record AgentSettings(
     Map<String, String> unused) {
 
   /**
-   * In a cluster that leaves its store, or has left it.
+   * These settings during or after {@code leave-etcd}.
    *
-   * @param members as the agents know them in place of the file
-   * @param left the store has no say any more
+   * @param members replaces the file's member list
+   * @param left whether the switch is complete, so that etcd is no longer used
    */
   public AgentSettings leavingStore(Map<NodeId, Endpoint> members, boolean left) {
     return new AgentSettings(

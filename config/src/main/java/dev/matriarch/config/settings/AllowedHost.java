@@ -5,14 +5,14 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** From where orders are taken: an address, a network, or a host by its name. */
+/** An entry of {@code restapi.allowlist}: an address, a network or a host name. */
 public sealed interface AllowedHost {
   Pattern NAME = Pattern.compile("(?=.*[A-Za-z])[A-Za-z0-9_-]+([.][A-Za-z0-9_-]+)*[.]?");
 
   /**
-   * All addresses that begin like one of them.
+   * A network in CIDR notation.
    *
-   * @param bits how many of them count; all of them: it is the address alone
+   * @param bits the prefix length; the full length for a single address
    */
   record Network(InetAddress address, int bits) implements AllowedHost {
     public boolean contains(InetAddress other) {
@@ -29,7 +29,7 @@ public sealed interface AllowedHost {
     }
   }
 
-  /** Its addresses are looked up at each order, as they may change. */
+  /** A host name. It is resolved for each request, because its addresses may change. */
   record Named(String name) implements AllowedHost {}
 
   /** Reads {@code 10.0.0.5}, {@code 10.0.0.0/24} or {@code admin.example.com}. */

@@ -8,11 +8,11 @@ import java.util.Optional;
 import java.util.SortedMap;
 
 /**
- * The agents among themselves.
+ * The {@code cluster} section.
  *
- * @param members all configured members, this one included, with the address of their transport
- * @param dataDir the agent's own files: voter state, guardian, password file; never inside the
- *     PostgreSQL data directory
+ * @param members all configured members, including this one, with their agents' addresses
+ * @param dataDir the directory for the voter state, the guardian's files and the password file;
+ *     never inside the PostgreSQL data directory
  */
 public record ClusterSettings(
     Endpoint listen,
@@ -22,10 +22,10 @@ public record ClusterSettings(
     Optional<Tls> tls) {
 
   /**
-   * PEM files of this member.
+   * This member's PEM files.
    *
-   * @param names of which the certificate of each member has one, {@code *.example.com} meaning all
-   *     hosts below; empty: the authorities' word is enough
+   * @param names each member's certificate must have one of them, where {@code *.example.com}
+   *     matches a whole domain; empty to accept any certificate from the CAs
    */
   public record Tls(Path certFile, Path keyFile, Path caFile, List<String> names) {
     public Tls {

@@ -6,17 +6,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The etcd that keeps the cluster's lease, and how it is reached.
+ * How to connect to the etcd that holds the leader lease.
  *
- * @param prefix of the cluster's keys, {@code /service/main/}
- * @param members where etcd listens for clients, {@code http://10.0.0.1:2379}, in the order in
- *     which they are asked; may be empty if there is a domain
- * @param domain whose DNS records name the members; absent: they are written here
- * @param throughProxies whether the members are gateways or balancers, and no other address is
- *     asked
- * @param login absent: etcd asks for none
- * @param caFile authorities that have signed etcd's certificates; absent: those that Java trusts
- * @param certificate what is shown to etcd; absent: none
+ * @param prefix the prefix of the cluster's keys, such as {@code /service/main/}
+ * @param members etcd's client URLs, in the order in which they are tried; may be empty if there is
+ *     a domain
+ * @param domain for discovery through DNS SRV records
+ * @param throughProxies whether the URLs are gateways or load balancers, so that no other address
+ *     may be used
+ * @param login absent without authentication
+ * @param caFile the CAs of etcd's certificates; absent for Java's default trust store
+ * @param certificate the client certificate, if any
  */
 public record EtcdSettings(
     String prefix,
@@ -32,9 +32,9 @@ public record EtcdSettings(
   }
 
   /**
-   * Where DNS records are looked for.
+   * The domain of the SRV records.
    *
-   * @param suffix that several clusters in one domain differ by
+   * @param suffix distinguishes several etcd clusters in one domain
    */
   public record Domain(String name, Optional<String> suffix) {}
 

@@ -4,19 +4,19 @@ import dev.matriarch.protocol.model.OrderedCopy;
 import java.util.List;
 import java.util.Map;
 
-/** How the data of a new cluster come about. */
+/** How the data directory of a new cluster is created. */
 public sealed interface FoundingMethod {
 
   record InitDb() implements FoundingMethod {}
 
   /**
-   * By a program of the operator, which fills the data directory from a backup, say. PostgreSQL
-   * recovers them then, and so begins a timeline that nobody else has.
+   * A user script fills the data directory, for example from a backup. PostgreSQL then recovers it
+   * and starts a new timeline.
    *
-   * @param name in the configuration
-   * @param words the program and its own arguments; none: the section does not say
-   * @param takesParameters whether it is told the cluster's name and where the data go
-   * @param parameters further ones, {@code --stanza=main}
+   * @param name the method's name in the configuration
+   * @param words the program and its arguments; empty if no command is configured
+   * @param takesParameters whether the cluster name and the data directory are passed to it
+   * @param parameters additional arguments, such as {@code --stanza=main}
    */
   record Command(
       String name,
@@ -31,20 +31,20 @@ public sealed interface FoundingMethod {
     }
   }
 
-  /** How far PostgreSQL recovers what the program has left. */
+  /** How PostgreSQL recovers the data that the script has restored. */
   sealed interface Recovery {
 
-    /** With these parameters, among them at most one target. */
+    /** Uses these recovery parameters, which include at most one target. */
     record Configured(Map<String, String> parameters) implements Recovery {
       public Configured {
         parameters = OrderedCopy.map(parameters);
       }
     }
 
-    /** As the program has written it into the data directory. */
+    /** Uses the recovery settings that the script wrote into the data directory. */
     record LeftByCommand() implements Recovery {}
 
-    /** With the log that came along. */
+    /** Replays only the WAL that is in the data directory. */
     record WithoutArchive() implements Recovery {}
   }
 }

@@ -12,27 +12,28 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The local PostgreSQL, as the {@code postgresql} section of the file describes it.
+ * The {@code postgresql} section.
  *
- * @param listenAddresses the value of PostgreSQL's {@code listen_addresses}, {@code
+ * @param listenAddresses PostgreSQL's {@code listen_addresses}, such as {@code
  *     "127.0.0.1,10.0.0.1"}
  * @param connectAddress published to the other members
- * @param configDir of {@code postgresql.conf}, {@code pg_hba.conf} and {@code pg_ident.conf};
- *     mostly the data directory
- * @param customConf the operator's own {@code postgresql.conf}, which the generated one includes;
- *     absent: the one that was there first
- * @param binDir absent: the programs are looked up in PATH and in the usual places of packages
- * @param pgpass the password file that the agent writes for PostgreSQL's programs
- * @param rewind absent: the superuser rewinds
- * @param parameters local values of PostgreSQL parameters; override the dynamic ones
- * @param pgHba lines of {@code pg_hba.conf}; empty: the file is left alone, or for a new cluster a
- *     safe default is written
- * @param useUnixSocket whether the superuser comes in by the socket, if the server lets it
- * @param useUnixSocketRepl the same for the agent's replication connection to its own server
- * @param usePgRewind of this member; see {@link #rewinds}
- * @param basebackup further options of pg_basebackup, without the leading dashes; an empty value is
+ * @param configDir contains {@code postgresql.conf}, {@code pg_hba.conf} and {@code pg_ident.conf};
+ *     usually the data directory
+ * @param customConf the base configuration that the generated {@code postgresql.conf} includes;
+ *     absent to use the original file
+ * @param binDir absent to search PATH and the usual package directories
+ * @param pgpass the password file that the agent writes for PostgreSQL's tools
+ * @param rewind the role for pg_rewind; absent to use the superuser
+ * @param parameters local PostgreSQL parameters, which override the dynamic ones
+ * @param pgHba the lines of {@code pg_hba.conf}; if empty, the file is left alone, and a new
+ *     cluster gets a safe default
+ * @param useUnixSocket whether the superuser connects through the Unix socket, if the server allows
+ *     it
+ * @param useUnixSocketRepl the same for the agent's local replication connection
+ * @param usePgRewind the local override; see {@link #rewinds}
+ * @param basebackup additional pg_basebackup options without the leading dashes; an empty value is
  *     a flag
- * @param pgCtlTimeout how long starting and stopping may take
+ * @param pgCtlTimeout the timeout for starting and stopping
  */
 public record PostgresSettings(
     String listenAddresses,
@@ -69,12 +70,15 @@ public record PostgresSettings(
           "username",
           "password");
 
-  /** Whether diverged data are rewound, and not copied anew: the member's own file wins. */
+  /**
+   * Whether a diverged member uses pg_rewind instead of a new base backup. The local setting
+   * overrides the dynamic one.
+   */
   public boolean rewinds(DynamicSettings dynamic) {
     return usePgRewind.orElse(dynamic.usePgRewind());
   }
 
-  /** What somebody has to know whose superuser has no password, in sentences. */
+  /** The warnings for a superuser without a password. */
   public List<String> withoutPassword() {
     if (superuser.password().isPresent()) {
       return List.of();
@@ -97,7 +101,7 @@ public record PostgresSettings(
   /**
    * A database role of the agent. The password never appears in logs.
    *
-   * @param tls how it connects, in the words of libpq: {@code sslmode}, {@code sslcert}
+   * @param tls libpq options such as {@code sslmode} and {@code sslcert}
    */
   public record Credentials(
       String username, Optional<String> password, SortedMap<String, String> tls) {

@@ -5,11 +5,11 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * What becomes of a file that changed while its agent runs. Part of it counts at once. The rest
- * names the member and its places, on which others rely, and stays until the agent's next start.
+ * The result of a reload. Most settings take effect at once. The member's identity, addresses and
+ * directories change only when the agent restarts, because others depend on them.
  *
- * @param inForce all that the agent goes by now
- * @param forNextStart keys whose new value is not in there
+ * @param inForce the settings now in effect
+ * @param forNextStart the changed keys that require a restart
  */
 public record ReloadedSettings(AgentSettings inForce, List<String> forNextStart) {
 
@@ -50,10 +50,10 @@ public record ReloadedSettings(AgentSettings inForce, List<String> forNextStart)
   }
 
   /**
-   * Puts them together.
+   * Merges a reloaded file into the running configuration.
    *
-   * @param before in force until now
-   * @param file what the file says
+   * @param before the settings in effect until now
+   * @param file the settings just read
    */
   public static ReloadedSettings of(AgentSettings before, AgentSettings file) {
     var different =
@@ -79,7 +79,7 @@ public record ReloadedSettings(AgentSettings inForce, List<String> forNextStart)
             before.virtualIps(),
             log(before.log(), file.log()),
             file.unused());
-    // A section that came or went says it all.
+    // If the whole section was added or removed, do not list its keys.
     return new ReloadedSettings(
         inForce,
         different.contains("postgresql")
@@ -123,7 +123,7 @@ public record ReloadedSettings(AgentSettings inForce, List<String> forNextStart)
         file.pgCtlTimeout());
   }
 
-  /** A password is that of its role. */
+  /** Takes the new credentials only if the user name is unchanged. */
   private static Credentials role(Credentials before, Credentials file) {
     return before.username().equals(file.username()) ? file : before;
   }

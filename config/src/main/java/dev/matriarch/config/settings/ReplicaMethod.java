@@ -2,20 +2,20 @@ package dev.matriarch.config.settings;
 
 import java.util.List;
 
-/** A way to make a replica. */
+/** An entry of {@code create_replica_methods}. */
 public sealed interface ReplicaMethod {
 
-  /** By pg_basebackup, from the leader. */
+  /** Clones with pg_basebackup. */
   record Copy() implements ReplicaMethod {}
 
   /**
-   * By a program of the operator, which fills the data directory from a backup, say.
+   * A user script fills the data directory, for example from a backup.
    *
-   * @param name in the configuration
-   * @param words the program and its own arguments
-   * @param takesParameters whether it is told where the data go and where the leader is
+   * @param name the method's name in the configuration
+   * @param words the program and its arguments
+   * @param takesParameters whether the data directory and the leader's address are passed to it
    * @param needsLeader false with {@code no_leader}
-   * @param parameters further ones, {@code --retries=2}
+   * @param parameters additional arguments, such as {@code --retries=2}
    */
   record Script(
       String name,

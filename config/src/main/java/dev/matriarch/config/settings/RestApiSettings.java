@@ -8,15 +8,15 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The REST API.
+ * The {@code restapi} section.
  *
- * @param authentication what a call that changes something has to show; absent: nothing
- * @param allowlist from where such calls are taken
- * @param tls absent: it speaks HTTP
- * @param httpExtraHeaders added to every answer that has headers
- * @param serverTokens what the {@code Server} header tells
- * @param ui whether there is a page for people at {@code /ui}
- * @param client how the REST APIs of other members are called
+ * @param authentication the login that change requests require, if any
+ * @param allowlist the hosts that may send change requests
+ * @param tls absent for plain HTTP
+ * @param httpExtraHeaders added to every response that has headers
+ * @param serverTokens how much the {@code Server} header reveals
+ * @param ui whether the web UI is served at {@code /ui}
+ * @param client the TLS settings for calls to other members
  */
 public record RestApiSettings(
     Endpoint listen,
@@ -29,7 +29,7 @@ public record RestApiSettings(
     boolean ui,
     ClientTls client) {
 
-  /** Where the others find it. */
+  /** The URL that is published to the other members. */
   public String url() {
     return "%s://%s/patroni".formatted(tls.isPresent() ? "https" : "http", connectAddress.format());
   }
@@ -43,12 +43,12 @@ public record RestApiSettings(
   }
 
   /**
-   * From where something may be changed.
+   * The hosts that may send change requests.
    *
-   * @param members whether from the hosts of the members, too
+   * @param members whether the members' hosts are included
    */
   public record Allowlist(List<AllowedHost> hosts, boolean members) {
-    /** From anywhere. */
+    /** No restriction. */
     public static final Allowlist ANYWHERE = new Allowlist(List.of(), false);
 
     public Allowlist {
@@ -57,10 +57,10 @@ public record RestApiSettings(
   }
 
   /**
-   * PEM files of the port.
+   * The PEM files of the REST API.
    *
    * @param keyFile may be the same as {@code certFile}
-   * @param caFile authorities that have signed the certificates of callers
+   * @param caFile the CAs for client certificates
    */
   public record Tls(
       Path certFile,
@@ -75,7 +75,7 @@ public record RestApiSettings(
     }
   }
 
-  /** Who has to show a certificate: nobody, whoever changes something, or everybody. */
+  /** Which requests need a client certificate: none, change requests, or all. */
   public enum VerifyClient {
     NONE,
     OPTIONAL,

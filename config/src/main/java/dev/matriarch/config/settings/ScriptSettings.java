@@ -9,14 +9,15 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Programs of the operator, each with its first arguments.
+ * The user's scripts, each as a program with its leading arguments.
  *
- * @param callbacks hear what becomes of PostgreSQL
- * @param prePromote is asked before a promotion; without its consent another member is to lead
- * @param beforeStop runs before PostgreSQL is stopped in order
- * @param postBootstrap runs once, after a new cluster has been made
- * @param replicaMethods tried in this order until one works; never empty
- * @param definedMethods by name, listed or not; {@code standby_cluster} has a list of its own
+ * @param callbacks run when PostgreSQL's state or role changes
+ * @param prePromote runs before a promotion; if it fails, the member gives up the leadership
+ * @param beforeStop runs before a clean shutdown of PostgreSQL
+ * @param postBootstrap runs once, after the cluster is bootstrapped
+ * @param replicaMethods tried in this order until one succeeds; never empty
+ * @param definedMethods all methods by name, including unlisted ones, which {@code standby_cluster}
+ *     may use
  */
 public record ScriptSettings(
     Map<Hook, List<String>> callbacks,
@@ -55,7 +56,10 @@ public record ScriptSettings(
         .toList();
   }
 
-  /** With the cluster's where this member's file names none; callbacks are taken together. */
+  /**
+   * Falls back to the scripts of the dynamic configuration where the member's file has none.
+   * Callbacks fall back as a group, not one by one.
+   */
   public ScriptSettings over(DynamicSettings cluster) {
     var theirs = cluster.scripts();
     var hooks = new EnumMap<Hook, List<String>>(Hook.class);

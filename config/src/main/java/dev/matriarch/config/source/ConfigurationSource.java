@@ -10,18 +10,17 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Where an agent's configuration is. Variables win over files.
+ * The source of an agent's configuration. Environment variables override files.
  *
- * @param path of a file, or of a directory whose files count together; absent: the variables say
- *     all
- * @param environment with all other variables of the process, too
+ * @param path a file, or a directory whose files are merged; absent to use only the environment
+ * @param environment the whole environment of the process
  */
 public record ConfigurationSource(Optional<Path> path, Map<String, String> environment) {
   public ConfigurationSource {
     environment = Map.copyOf(environment);
   }
 
-  /** With the variables of this process. */
+  /** Uses the environment of this process. */
   public static ConfigurationSource of(Optional<Path> path) {
     return new ConfigurationSource(path, System.getenv());
   }
@@ -34,12 +33,17 @@ public record ConfigurationSource(Optional<Path> path, Map<String, String> envir
         || !variables.known().isEmpty();
   }
 
-  /** Whether a variable for a key would count. */
+  /**
+   * Whether environment variables for single keys apply. They do not if {@code
+   * PATRONI_CONFIGURATION} is used.
+   */
   public boolean hasVariables() {
     return path.isPresent() || new Environment(environment).configuration().isEmpty();
   }
 
-  /** What all of it says together; empty if it cannot be read, and then the findings say why. */
+  /**
+   * Reads and merges all sources. On failure, returns empty and adds the reason to the findings.
+   */
   public Optional<Mapping> read(Findings findings) {
     var variables = new Environment(environment);
     var configuration = variables.configuration();
@@ -79,7 +83,7 @@ public record ConfigurationSource(Optional<Path> path, Map<String, String> envir
     return document;
   }
 
-  /** As messages name it. */
+  /** The name of the source in messages. */
   @Override
   public String toString() {
     return path.map(Path::toString)

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** The variables of a process that belong to the configuration. One that is empty says nothing. */
+/** The environment variables that configure the agent. An empty variable counts as unset. */
 final class Environment {
   private final Map<String, String> set = new TreeMap<>();
 
@@ -24,17 +24,17 @@ final class Environment {
     });
   }
 
-  /** What stands for a whole file. */
+  /** The value of {@code PATRONI_CONFIGURATION}, which replaces the file. */
   Optional<String> configuration() {
     return Optional.ofNullable(set.get(KnownVariables.CONFIGURATION));
   }
 
-  /** Names of the variables that say something, each for one key. */
+  /** The names of the variables that are set and correspond to a key. */
   List<String> known() {
     return set.keySet().stream().filter(KnownVariables.byName()::containsKey).toList();
   }
 
-  /** The file with the variables over it. */
+  /** Applies the variables on top of the file. */
   Mapping over(Mapping file, Findings findings) {
     warnOfUnknown(findings);
     var result = file;
@@ -46,7 +46,7 @@ final class Environment {
         var value = variable.read(text, findings);
         findings.reading(Optional.empty());
         if (value.isPresent()) {
-          tellOrigin(variable, value.get(), file, findings.origins());
+          recordOrigin(variable, value.get(), file, findings.origins());
           result = Layers.over(result, nested(variable.keys(), value.get()));
         }
       }
@@ -54,8 +54,11 @@ final class Environment {
     return result;
   }
 
-  /** A whole section that only variables make is known by them. */
-  private void tellOrigin(Variable variable, YamlValue value, Mapping file, Origins origins) {
+  /**
+   * Records the variable as the origin of its key, and of an ignored section that is not in the
+   * file.
+   */
+  private void recordOrigin(Variable variable, YamlValue value, Mapping file, Origins origins) {
     origins.put(variable.path(), value, Origin.variable(variable.name()));
     var section = variable.keys().getFirst();
     if (IgnoredKeys.ROOT.containsKey(section) && !file.entries().containsKey(section)) {
@@ -91,7 +94,7 @@ final class Environment {
     }
   }
 
-  /** Another place has the whole configuration, and these are not read. */
+  /** Warns that these variables are ignored because another source has the whole configuration. */
   static void warnOfUseless(List<String> names, String why, Findings findings) {
     names.forEach(it -> findings.unused(it, why));
   }

@@ -10,14 +10,17 @@ import java.util.SequencedMap;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** The variables that count. Names and forms are Patroni's, but for the agents' own sections. */
+/**
+ * The supported environment variables. Names and formats are Patroni's, except for Matriarch's own
+ * sections.
+ */
 public final class KnownVariables {
   static final String PREFIX = "PATRONI_";
 
-  /** A whole file, in place of all other variables. */
+  /** Holds a whole configuration, and replaces all other variables. */
   public static final String CONFIGURATION = PREFIX + "CONFIGURATION";
 
-  /** What the key of a role may have besides its name and password. */
+  /** The connection options of a role, besides its name and password. */
   private static final List<String> CONNECTION =
       List.of(
           "sslmode",
@@ -31,7 +34,7 @@ public final class KnownVariables {
           "channel_binding",
           "sslnegotiation");
 
-  /** Sections that Patroni has for its store; each may have any of the keys below. */
+  /** Patroni's DCS sections; each may have any of the keys below. */
   private static final List<String> STORES =
       List.of("etcd", "etcd3", "consul", "zookeeper", "exhibitor", "kubernetes");
 
@@ -80,12 +83,12 @@ public final class KnownVariables {
 
   private KnownVariables() {}
 
-  /** By name. Of two for one key the later counts. */
+  /** All variables by name. If two set the same key, the later one wins. */
   public static SequencedMap<String, Variable> byName() {
     return ALL;
   }
 
-  /** The one for a key, or the first for what a section needs. */
+  /** The variable for a key or, for a section, its first variable. */
   public static Optional<Variable> of(String path) {
     return ALL.values().stream()
         .filter(it -> (it.path() + ".").startsWith(path + "."))
@@ -153,7 +156,7 @@ public final class KnownVariables {
   private static final class Table {
     private final SequencedMap<String, Variable> variables = new LinkedHashMap<>();
 
-    /** Named as their path. */
+    /** Adds variables whose names are derived from the keys' paths. */
     void add(String section, Form form, String... keys) {
       add(section.replace('.', '_'), section, form, keys);
     }

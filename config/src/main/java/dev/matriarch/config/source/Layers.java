@@ -5,13 +5,13 @@ import dev.matriarch.config.yaml.YamlValue.Mapping;
 import dev.matriarch.config.yaml.YamlValue.Nothing;
 import java.util.LinkedHashMap;
 
-/** Puts one part of a configuration over another. */
+/** Merges configuration sources. */
 final class Layers {
   private Layers() {}
 
   /**
-   * Sections become one, any other value of {@code upper} replaces that of {@code lower}, and a key
-   * without a value takes it away.
+   * Merges sections recursively. Any other value in {@code upper} replaces that in {@code lower},
+   * and null removes the key.
    */
   static Mapping over(Mapping lower, Mapping upper) {
     var result = new LinkedHashMap<String, YamlValue>(lower.entries());

@@ -24,7 +24,7 @@ import org.yaml.snakeyaml.nodes.ScalarNode;
 import org.yaml.snakeyaml.nodes.SequenceNode;
 import org.yaml.snakeyaml.nodes.Tag;
 
-/** What files and variables say together, as YAML without secrets. */
+/** Prints the merged configuration as YAML, with secrets hidden. */
 public final class PrintedConfiguration {
   private final Origins origins;
 
@@ -32,7 +32,10 @@ public final class PrintedConfiguration {
     this.origins = origins;
   }
 
-  /** Each value that is not in the one file has a comment that says where it is from. */
+  /**
+   * Returns the YAML. A value from a variable or from one of several files has a comment with its
+   * origin.
+   */
   public static Optional<String> of(ConfigurationSource source) {
     var findings = new Findings();
     return source

@@ -9,7 +9,7 @@ final class Secrets {
   private static final Pattern KEY =
       Pattern.compile("(?i).*(pass(?!word_encryption)|secret|token|auth_data).*");
 
-  /** A password file is no secret, and names of programs are none. */
+  /** Keys that name a password file, whose path is not secret. */
   private static final Pattern HARMLESS = Pattern.compile("(?i)pgpass|passfile");
 
   /** {@code password=…}, {@code --password …}, and those of URLs. */

@@ -8,20 +8,22 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** What to say of a variable that nobody reads, though its name begins as theirs. */
+/** Builds the warning for an unknown {@code PATRONI_*} environment variable. */
 final class UnknownVariable {
-  /** What Kubernetes tells each container of services, and images of themselves. */
+  /**
+   * Variables that Kubernetes sets for services, or that container images set for their version.
+   */
   private static final Pattern OF_OTHERS =
       Pattern.compile(
           "PATRONI_(\\w+_)?(SERVICE_HOST|SERVICE_PORT(_\\w+)?|PORT(_\\d+_\\w+)?|VERSION)");
 
-  /** Of old versions: a role to be made with the cluster. */
+  /** Variables with which old Patroni versions created roles at bootstrap. */
   private static final Pattern OF_ROLE = Pattern.compile("PATRONI_\\w+_(PASSWORD|OPTIONS)");
 
-  /** Sections with keys that anybody may choose. */
+  /** Sections that accept arbitrary keys. */
   private static final List<String> OPEN_SECTIONS = List.of("postgresql.parameters", "tags");
 
-  private static final int SLIPS_MAX = 2;
+  private static final int TYPOS_MAX = 2;
 
   private UnknownVariable() {}
 
@@ -33,7 +35,7 @@ final class UnknownVariable {
     return OF_ROLE.matcher(name).matches() && meant(name).isEmpty() && key(name).isEmpty();
   }
 
-  /** A sentence that names it. */
+  /** The warning for this variable. */
   static String sentence(String name) {
     var advice =
         key(name)
@@ -51,10 +53,10 @@ final class UnknownVariable {
   }
 
   private static Optional<String> meant(String name) {
-    return NearestKey.of(name, KnownVariables.byName().keySet(), SLIPS_MAX);
+    return NearestKey.of(name, KnownVariables.byName().keySet(), TYPOS_MAX);
   }
 
-  /** The key of the file that somebody had in mind: its whole path, or the end of only one. */
+  /** The key that was probably meant: the name matches its full path, or an unambiguous suffix. */
   private static Optional<String> key(String name) {
     var bare = name.substring(KnownVariables.PREFIX.length()).replaceAll("_+", "_");
     var wholes =

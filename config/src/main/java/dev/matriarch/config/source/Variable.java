@@ -12,18 +12,18 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A variable that stands for a key of the file.
+ * An environment variable that sets a configuration key.
  *
- * @param path of the key, {@code restapi.listen}
+ * @param path the key's path, such as {@code restapi.listen}
  */
 public record Variable(String name, String path, Form form) {
 
   /** How a value is written. */
   public enum Form {
     TEXT("a string"),
-    /** Elements in YAML's short form; the brackets may be left out. */
+    /** A YAML flow sequence; the brackets are optional. */
     LIST("a list, such as 'one','two'"),
-    /** Names with values in YAML's short form; the braces may be left out. */
+    /** A YAML flow mapping; the braces are optional. */
     MAP("name-value pairs, such as 'one: 1, two: 2'"),
     /** As a list, or one element on each line: commas belong to the elements. */
     LINES("a list with one element per line"),
@@ -41,7 +41,7 @@ public record Variable(String name, String path, Form form) {
     }
   }
 
-  /** What the variable says; empty if it has another form, and then the findings tell it. */
+  /** Parses the value. If it is malformed, returns empty and adds a finding. */
   Optional<YamlValue> read(String text, Findings findings) {
     Optional<YamlValue> value =
         switch (form) {
@@ -70,7 +70,7 @@ public record Variable(String name, String path, Form form) {
     return YamlDocument.value(text, path, findings);
   }
 
-  /** Whole lines do as well, as a file has them. */
+  /** Parses a mapping in YAML's flow style or block style. */
   private Optional<YamlValue> map(String text, Findings findings) {
     return text.strip().startsWith("{")
         ? yaml(text, findings)

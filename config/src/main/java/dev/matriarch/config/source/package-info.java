@@ -1,4 +1,4 @@
-/** Where an agent's configuration is written: files, a directory of them, and variables. */
+/** The sources of an agent's configuration: a file, a directory, and environment variables. */
 @NullMarked
 package dev.matriarch.config.source;
 

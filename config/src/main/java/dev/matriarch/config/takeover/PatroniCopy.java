@@ -32,7 +32,7 @@ record PatroniCopy(Path file, String day, Map<String, @Nullable Object> json) {
 
   private static final int SHOWN_MAX = 80;
 
-  /** Puts it in the place of {@code bootstrap.dcs}. */
+  /** Replaces {@code bootstrap.dcs} with this configuration. */
   Takeover over(AgentSettings settings) {
     var copy = section(json);
     var paused = Optional.ofNullable(copy.remove(PAUSE)).flatMap(Quantity::truth).orElse(false);
@@ -44,7 +44,7 @@ record PatroniCopy(Path file, String day, Map<String, @Nullable Object> json) {
               .formatted(file, problem.get()));
     }
     var bootstrap = settings.bootstrap();
-    // Beside members of Patroni all go by its defaults.
+    // With etcd, Patroni members may share the cluster, so Patroni's defaults apply.
     var inForce =
         DynamicSettingsReader.withoutLocal(
             settings.store().isPresent() ? PatroniNumbers.plain(copy) : copy);
@@ -70,7 +70,7 @@ record PatroniCopy(Path file, String day, Map<String, @Nullable Object> json) {
         notes);
   }
 
-  /** What would cost data, or make a second primary, if it were read otherwise than meant. */
+  /** Finds a setting that could cause data loss or split brain if it were misinterpreted. */
   private static Optional<String> problem(
       Map<String, Object> copy, AgentSettings settings, DynamicSettings read) {
 
@@ -97,7 +97,7 @@ record PatroniCopy(Path file, String day, Map<String, @Nullable Object> json) {
   }
 
   /**
-   * @param unused without any effect here, so that a difference is none
+   * @param unused ignored keys, whose differences are not reported
    */
   private static List<String> differences(
       Map<String, Object> inForce, Map<String, Object> file, Set<String> unused) {
@@ -151,7 +151,7 @@ record PatroniCopy(Path file, String day, Map<String, @Nullable Object> json) {
     return "'" + (text.length() > SHOWN_MAX ? text.substring(0, SHOWN_MAX) + "…" : text) + "'";
   }
 
-  /** Without keys and lines that have no value: to Patroni they are not there. */
+  /** Drops null keys and list entries, which Patroni treats as absent. */
   private static Map<String, Object> section(Map<?, ? extends @Nullable Object> json) {
     var section = new LinkedHashMap<String, Object>();
     json.forEach(

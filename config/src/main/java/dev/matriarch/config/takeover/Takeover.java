@@ -18,23 +18,23 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What becomes of the settings of a cluster that Patroni has run.
+ * Takes over the dynamic configuration of a cluster that Patroni has managed.
  *
- * <p>Patroni reads {@code bootstrap.dcs} once. What holds is what {@code patronictl edit-config}
- * wrote since, and Patroni keeps a copy of that in each data directory. A cluster that is founded
- * with such data begins with the copy: with {@code bootstrap.dcs} it would lose its archive, say,
- * or start with less than its WAL needs.
+ * <p>Patroni reads {@code bootstrap.dcs} only once. Later changes by {@code patronictl edit-config}
+ * go to the DCS, and Patroni keeps a copy in each data directory. A cluster bootstrapped from such
+ * a directory starts with that copy. The outdated {@code bootstrap.dcs} could, for example, turn
+ * off archiving, or set limits too low to replay the WAL.
  */
 public sealed interface Takeover {
   /** The copy in the data directory. */
   String FILE = "patroni.dynamic.json";
 
   /**
-   * What a node begins with.
+   * The settings to start with.
    *
-   * @param settings with the copy in place of {@code bootstrap.dcs}, if there is one
-   * @param notes sentences for the operator: where the settings are from, what differs from {@code
-   *     bootstrap.dcs} and from what PostgreSQL ran with, and what is not used as written
+   * @param settings with Patroni's copy in place of {@code bootstrap.dcs}, if there is one
+   * @param notes sentences for the operator: the source of the settings, their differences from
+   *     {@code bootstrap.dcs} and from what PostgreSQL ran with, and any adjusted values
    */
   record Begin(AgentSettings settings, List<String> notes) implements Takeover {
     public Begin {
@@ -42,13 +42,15 @@ public sealed interface Takeover {
     }
   }
 
-  /** Nobody knows whether there is one; {@code reason} says why. */
+  /** It could not be determined whether a copy exists; {@code reason} says why. */
   record Unreadable(String reason) implements Takeover {}
 
   /** The copy cannot be used, and nothing is guessed; {@code reason} says what to do. */
   record Unusable(String reason) implements Takeover {}
 
-  /** Looks into the data directory. Only a node that knows of no cluster yet has to. */
+  /**
+   * Looks for the copy in the data directory. Needed only until the member has joined a cluster.
+   */
   static Takeover of(AgentSettings settings) {
     return settings
         .postgresql()
@@ -56,7 +58,10 @@ public sealed interface Takeover {
         .orElseGet(() -> new Begin(settings, List.of()));
   }
 
-  /** The copy may be old, or gone: what PostgreSQL ran with must not be lost without a word. */
+  /**
+   * Adds a note for each PostgreSQL parameter that would change, because the copy may be outdated
+   * or missing.
+   */
   private static Takeover with(Takeover found, PostgresSettings local) {
     if (!(found instanceof Begin(var settings, var notes))) {
       return found;

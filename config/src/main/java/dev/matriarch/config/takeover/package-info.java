@@ -1,4 +1,4 @@
-/** What becomes of the settings of a cluster that Patroni has run. */
+/** Takes over the dynamic configuration of a cluster that Patroni has managed. */
 @NullMarked
 package dev.matriarch.config.takeover;
 

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A command line of the file as program and arguments, by the quoting rules of a shell and without
- * one: nothing else in it has a meaning.
+ * Splits a command into program and arguments by the shell's quoting rules. No other shell syntax
+ * is interpreted.
  */
 public final class CommandWords {
   private CommandWords() {}

@@ -13,7 +13,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** What is found while a file is read: nothing stops at the first problem. */
+/** Collects the errors and warnings of a configuration, so that all are reported at once. */
 public final class Findings {
   private final List<Problem> problems = new ArrayList<>();
   private final List<Problem> doubts = new ArrayList<>();
@@ -26,7 +26,7 @@ public final class Findings {
   private Optional<Origin> reading = Optional.empty();
   private boolean hasRunBefore;
 
-  /** Where the values stand; whoever puts them together tells it. */
+  /** The origin of each value, recorded by the code that merges the sources. */
   public Origins origins() {
     return origins;
   }
@@ -35,7 +35,7 @@ public final class Findings {
     return budget;
   }
 
-  /** What is found from now on is in that text. */
+  /** Attributes subsequent findings to this source. */
   public void reading(Optional<Origin> text) {
     reading = text;
   }
@@ -45,9 +45,9 @@ public final class Findings {
   }
 
   /**
-   * A value that surely means something else to whoever wrote it. A new member does not begin with
-   * it; one that has run before goes on as it did, with a warning, or an upgrade would keep it
-   * down.
+   * Reports a value that almost certainly does not mean what its author intended. It is an error
+   * for a new member, but only a warning for an existing one, which must still start after an
+   * upgrade.
    */
   public void doubt(String path, String value, String allowed, int line) {
     doubts.add(problemOf(path, value, allowed, line));
@@ -73,12 +73,12 @@ public final class Findings {
     warnings.add(reading.map(it -> it.name() + ": ").orElse("") + sentence);
   }
 
-  /** As {@link #warn}, for what hurts if nobody reads it: it stands before all others. */
+  /** As {@link #warn}, for a serious warning that is listed first. */
   public void warnFirst(String sentence) {
     urgent.add(sentence);
   }
 
-  /** The key is known and accepted; the operator hears why nothing comes of it. */
+  /** Reports a known key that has no effect, with the reason. */
   public void unused(String path, String why) {
     unused.put(path, why);
   }
@@ -99,8 +99,8 @@ public final class Findings {
   }
 
   /**
-   * From the top of the file to its end; those without a line last. Of one value the doubt is told,
-   * which names the cause, and not what follows from it.
+   * The errors in line order, with those that have no line last. If a value also has a {@link
+   * #doubt}, only that is reported, because it names the cause.
    */
   public List<Problem> problems() {
     var told = new HashSet<List<String>>();
@@ -120,8 +120,8 @@ public final class Findings {
   }
 
   /**
-   * What hurts first, and what asks for nothing in one line at the end. Keys without an effect
-   * stand together if the reason is the same.
+   * The warnings: serious ones first, and those that need no action on one line at the end. Ignored
+   * keys are grouped by reason.
    */
   public List<String> warnings() {
     var keys = new LinkedHashMap<String, List<String>>();
@@ -150,7 +150,7 @@ public final class Findings {
     return result.stream().distinct().toList();
   }
 
-  /** A key as whoever wrote it knows it: the variable, if its value is from one. */
+  /** The name of a key in messages: the environment variable that set it, or else its path. */
   public String nameOf(String path) {
     return origins.exactly(path).filter(it -> !it.hasLines()).map(Origin::name).orElse(path);
   }
@@ -161,15 +161,15 @@ public final class Findings {
   }
 
   /**
-   * A reader asks for this key.
+   * Records that a key was read.
    *
-   * @param kind of its value; empty if it is only looked at
+   * @param kind the type of its value; empty if the caller does not specify one
    */
   void asked(String path, String kind) {
     kinds.merge(path, kind, (before, latest) -> latest.isEmpty() ? before : latest);
   }
 
-  /** All keys that the readers asked for, with the kinds of their values: the manual's table. */
+  /** All keys that were read, with their types, for the manual's table of keys. */
   public SortedMap<String, String> kinds() {
     return Collections.unmodifiableSortedMap(kinds);
   }

@@ -4,12 +4,12 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 
-/** Keys of patroni.yml that are accepted without an effect, and why nothing comes of them. */
+/** The keys of patroni.yml that are accepted but ignored, each with the reason. */
 public final class IgnoredKeys {
-  /** Nobody has to do anything about it. */
+  /** The reason for keys that need no action from the operator. */
   public static final String NEEDLESS = "it is not needed";
 
-  /** How clients find the primary, if not by health checks. */
+  /** The reason for service discovery keys, on which clients may rely to find the primary. */
   public static final String DISCOVERY =
       "the primary is not published to service discovery; route clients with the health checks"
           + " of the REST API, for example through HAProxy";
@@ -21,10 +21,10 @@ public final class IgnoredKeys {
   public static final String IS_PARAMETER =
       "PostgreSQL parameters belong in the 'parameters' subsection";
 
-  /** Reasons that hurt if nobody reads them; and see {@link #misplaced}. */
+  /** The reasons whose warnings are listed first; see also {@link #misplaced}. */
   private static final Set<String> URGENT = Set.of(DISCOVERY, IS_PARAMETER);
 
-  /** Sections of stores. */
+  /** Patroni's DCS sections. */
   static final Set<String> STORES =
       Set.of("etcd", "etcd3", "consul", "zookeeper", "exhibitor", "kubernetes", "raft");
 
@@ -94,7 +94,7 @@ public final class IgnoredKeys {
     keys.put("post_init", misplaced("bootstrap"));
     keys.put("post_bootstrap", misplaced("bootstrap"));
     keys.put("rewind", "the agent sets the options of pg_rewind");
-    // One that cannot be used is moved aside, whatever they say.
+    // An unusable data directory is moved aside regardless of these keys.
     keys.put("remove_data_directory_on_rewind_failure", NEEDLESS);
     keys.put("remove_data_directory_on_diverged_timelines", NEEDLESS);
     keys.put(

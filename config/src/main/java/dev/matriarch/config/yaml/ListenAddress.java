@@ -25,13 +25,14 @@ public record ListenAddress(List<String> hosts, int port) {
 
   private static final Set<String> WILDCARDS = Set.of("*", "0.0.0.0", "::");
 
-  /** The port stands after the last host only; empty if the text has another form. */
+  /** Parses a list in which only the last host may have a port; empty if it is malformed. */
   static Optional<ListenAddress> parse(String text, int defaultPort) {
     var items = text.strip().split(",", -1);
     var last = items[items.length - 1].strip();
     var colon = last.lastIndexOf(':');
     var before = last.substring(0, Math.max(colon, 0));
-    // An IPv6 address without brackets has a port after it only if it is none with it, as :::8008.
+    // Without brackets, an IPv6 address has a port only if the whole text is not a valid address,
+    // as in :::8008.
     var hasPort =
         colon >= 0
             && (before.indexOf(':') < 0
@@ -57,8 +58,8 @@ public record ListenAddress(List<String> hosts, int port) {
   }
 
   /**
-   * Whether the end of an IPv6 address without brackets looks like a port, {@code ::1:5432}. It is
-   * read as a part of the address; whoever wrote it may have meant the port, as Patroni does.
+   * Whether an IPv6 address without brackets ends in what looks like a port, as in {@code
+   * ::1:5432}. It is read as part of the address, whereas Patroni reads it as the port.
    */
   static boolean isAmbiguous(String text) {
     var last = text.substring(text.lastIndexOf(',') + 1).strip();

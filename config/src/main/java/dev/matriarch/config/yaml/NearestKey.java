@@ -5,16 +5,16 @@ import java.util.Comparator;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/** Finds what somebody meant to write. */
+/** Suggests a correction for a misspelled key. */
 public final class NearestKey {
   private NearestKey() {}
 
-  /** The known key with the fewest letters to change, if not too many. */
+  /** The known key with the smallest edit distance, if it is close enough. */
   public static Optional<String> of(String written, Collection<String> known) {
     return of(written, known, Math.max(2, written.length() / 3));
   }
 
-  /** As above, with so many letters to change at most. */
+  /** As above, with an explicit maximum edit distance. */
   public static Optional<String> of(String written, Collection<String> known, int most) {
     return new TreeSet<>(known)
         .stream()

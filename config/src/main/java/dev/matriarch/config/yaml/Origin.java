@@ -1,10 +1,10 @@
 package dev.matriarch.config.yaml;
 
 /**
- * Where a value stands that is not in the one file that everybody knows.
+ * The source of a value, if it is not the single configuration file.
  *
- * @param name of a variable, or of a file among others
- * @param hasLines whether its lines are worth telling
+ * @param name an environment variable, or one of several files
+ * @param hasLines whether messages include line numbers
  */
 public record Origin(String name, boolean hasLines) {
   public static Origin file(String name) {

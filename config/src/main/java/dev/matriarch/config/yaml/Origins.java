@@ -5,11 +5,11 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** Where each value of a configuration stands that was put together from more than one place. */
+/** The origin of each value in a configuration that was merged from several sources. */
 public final class Origins {
   private final Map<String, Origin> byPath = new HashMap<>();
 
-  /** The value, and all below it, is from there; a section that exists keeps its own origin. */
+  /** Records the origin of a value and its children. An existing section keeps its origin. */
   public void put(String path, YamlValue value, Origin origin) {
     if (value instanceof Mapping(var entries, _)) {
       if (!path.isEmpty()) {
@@ -25,12 +25,12 @@ public final class Origins {
     return path.isEmpty() ? key : path + "." + key;
   }
 
-  /** Of this very value. */
+  /** The origin recorded for exactly this path. */
   public Optional<Origin> exactly(String path) {
     return Optional.ofNullable(byPath.get(path));
   }
 
-  /** Of the value, or of the section in which it is missing. */
+  /** The origin of the value, or else of the nearest enclosing section. */
   Optional<Origin> of(String path) {
     for (var at = path; !at.isEmpty(); at = at.substring(0, Math.max(0, at.lastIndexOf('.')))) {
       if (byPath.containsKey(at)) {

@@ -4,13 +4,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Something in the file that keeps the agent from starting.
+ * A configuration error that prevents the agent from starting.
  *
- * @param path of the key, {@code postgresql.listen}; empty for the file as a whole
- * @param value what the file says, never a password; {@link #MISSING} if nothing
+ * @param path the key, such as {@code postgresql.listen}; empty for the whole file
+ * @param value the configured value, never a password; {@link #MISSING} if there is none
  * @param allowed a sentence that says what to write instead
  * @param line counted from 1; 0 if unknown
- * @param origin the variable, or the file among others, that says it; empty for the one file
+ * @param origin the environment variable, or one of several files; empty for a single file
  */
 public record Problem(String path, String value, String allowed, int line, String origin) {
   public static final String MISSING = "(missing)";
@@ -20,7 +20,7 @@ public record Problem(String path, String value, String allowed, int line, Strin
     this(path, value, allowed, line, "");
   }
 
-  /** With one more way to put it right. */
+  /** Appends another hint. */
   public Problem or(String sentence) {
     return new Problem(path, value, allowed + " " + sentence, line, origin);
   }

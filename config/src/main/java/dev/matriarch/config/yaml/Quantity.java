@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  * 128MB}, {@code on}.
  */
 public final class Quantity {
-  /** Longer spans are surely a mistake, and would overflow nanoseconds in the end. */
+  /** Longer durations are certainly mistakes, and could overflow when counted in nanoseconds. */
   static final Duration LONGEST = Duration.ofDays(3660);
 
   private static final Pattern FORM =
@@ -40,7 +40,7 @@ public final class Quantity {
     return switch (json) {
       case Integer number -> Optional.of(number.longValue());
       case Long number -> Optional.of(number);
-      // What a template computes is often 200.0, and PostgreSQL takes it.
+      // Templates often produce values such as 200.0, which PostgreSQL accepts.
       case Double number when number % 1 == 0 && Math.abs(number) < 1e15 ->
           Optional.of(number.longValue());
       case String text when text.strip().matches("[-+]?\\d{1,18}(\\.0*)?") ->
@@ -69,7 +69,7 @@ public final class Quantity {
     };
   }
 
-  /** As Python writes what its YAML reader made of a value. */
+  /** Formats a parsed YAML value as Python, and therefore Patroni, would. */
   static String python(Object json) {
     return json instanceof Boolean truth ? (truth ? "True" : "False") : parameter(json).orElse("");
   }

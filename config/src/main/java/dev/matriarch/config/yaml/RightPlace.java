@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
-/** Where a key belongs that somebody wrote one level too high, or beside its section. */
+/** Finds the correct section for a misplaced key. */
 public final class RightPlace {
   public static final List<String> KEYS =
       List.of(
@@ -49,10 +49,9 @@ public final class RightPlace {
   private RightPlace() {}
 
   /**
-   * The section of the known key with this name that is nearest to where it was written; empty if
-   * there is none, or more than one as near.
+   * The nearest section that has a key of this name; empty if there is none, or a tie.
    *
-   * @param path of the key as written, {@code restapi.username}
+   * @param path the key as written, such as {@code restapi.username}
    */
   static Optional<String> of(String path) {
     var name = path.substring(path.lastIndexOf('.') + 1);

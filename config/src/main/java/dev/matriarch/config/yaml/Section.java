@@ -22,18 +22,18 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /**
- * One section of the file, read key by key. A wrong value is a finding and reads as absent, so that
- * all problems come out at once.
+ * One section of the file, read key by key. An invalid value is recorded as a finding and treated
+ * as absent, so that all errors are reported at once.
  *
- * <p>A key that was asked for is a known key; {@link #finish} reports the others.
+ * <p>Reading a key marks it as known; {@link #finish} reports the others.
  */
 public final class Section {
 
-  /** As shells, Python and templates write them. */
+  /** An unexpanded placeholder in shell, Python or template syntax. */
   private static final Pattern VARIABLE =
       Pattern.compile("\\$\\{.{0,200}}|%\\(\\w+\\)s|\\{\\{.{0,200}}}");
 
-  /** A password may look like this one. */
+  /** A placeholder such as {@code $NAME}. A valid password may look the same. */
   private static final Pattern BARE_VARIABLE = Pattern.compile("(^|/)\\$[A-Z][A-Z0-9_]+($|[/:])");
 
   private final String path;
@@ -55,7 +55,7 @@ public final class Section {
     return mapping.line();
   }
 
-  /** The key stands in the file, with or without a value. */
+  /** Marks the key as known, and returns whether it is present, with or without a value. */
   public boolean mentions(String key) {
     known.add(key);
     return mapping.entries().containsKey(key);
@@ -94,13 +94,13 @@ public final class Section {
   }
 
   /**
-   * A name or a password that others must know. What only looks like a text to whoever wrote it,
-   * 010 or yes, is 8 or True to Patroni, and so to the roles that it made.
+   * Reads a name or password, and reports an ambiguous one. Patroni reads an unquoted 010 or yes as
+   * 8 or True, and has created its roles with those values.
    */
   public Optional<String> word(String key) {
     if (value(key).orElse(null) instanceof Scalar(var json, var text, _)
         && !(json instanceof String)
-        // 12e4 is a number to our reader, and a text to Patroni's.
+        // 12e4 is a number for SnakeYAML, but a string for Patroni.
         && !(json instanceof Double && !text.contains("."))
         && !Quantity.python(json).equals(text)) {
       doubt(
@@ -111,7 +111,7 @@ public final class Section {
     return text(key);
   }
 
-  /** A text that must be there. */
+  /** Reads a required string. */
   public Optional<String> required(String key, String allowed) {
     known(key, "text");
     if (value(key).isEmpty()) {
@@ -160,7 +160,10 @@ public final class Section {
         .orElse(otherwise);
   }
 
-  /** Absolute; a leading {@code ~/} is the home of the agent's user. An empty text is none. */
+  /**
+   * Reads a path as an absolute one, expanding {@code ~/} to the agent's home. An empty string
+   * counts as unset.
+   */
   public Optional<Path> path(String key) {
     if (value(key).orElse(null) instanceof Scalar(_, var text, _) && text.isBlank()) {
       return Optional.empty();
@@ -185,8 +188,8 @@ public final class Section {
   }
 
   /**
-   * {@code *}, or no host at all, becomes {@code 0.0.0.0}, which in Java means IPv6 too where there
-   * is any.
+   * Reads a listen address. {@code *} or a missing host becomes {@code 0.0.0.0}, which in Java
+   * includes IPv6.
    */
   public Optional<Endpoint> listen(String key, int defaultPort) {
     return read(
@@ -209,7 +212,7 @@ public final class Section {
     return ListenAddress.parse(text, defaultPort);
   }
 
-  /** A list of texts. */
+  /** Reads a list of strings. */
   public List<String> lines(String key) {
     return readAny(
             key,
@@ -219,7 +222,7 @@ public final class Section {
         .orElse(List.of());
   }
 
-  /** A text, or a list of texts. */
+  /** Reads a string or a list of strings. */
   public List<String> oneOrMore(String key) {
     return readAny(
             key,
@@ -241,7 +244,7 @@ public final class Section {
     return result;
   }
 
-  /** Names with texts. */
+  /** Reads a mapping of strings. */
   public Map<String, String> texts(String key) {
     var result = new LinkedHashMap<String, String>();
     var section = sectionOrEmpty(key);
@@ -317,7 +320,7 @@ public final class Section {
         .flatMap(it -> it instanceof Scalar scalar ? Optional.of(scalar.text()) : Optional.empty());
   }
 
-  /** Reports the keys that nobody asked for. */
+  /** Reports the keys that were never read. */
   public void finish(Map<String, String> withoutEffect) {
     for (var key : keys()) {
       if (known.contains(key)) {

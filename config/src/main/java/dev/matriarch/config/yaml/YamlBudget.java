@@ -31,7 +31,7 @@ final class YamlBudget {
     }
   }
 
-  /** A key or a value, before the parser's tree takes memory for it. */
+  /** Counts a key or value before the parser allocates a node for it. */
   void parsed(int depth, int line) {
     nested(depth, line);
     if (++parsed > 2L * Limits.VALUES) {
@@ -39,7 +39,7 @@ final class YamlBudget {
     }
   }
 
-  /** A value, once for each alias that leads to it. */
+  /** Counts a value, once for each alias that refers to it. */
   void expanded(String path, int depth, int line) {
     nested(depth, line);
     if (path.length() > Limits.KEY_LENGTH) {
@@ -53,7 +53,7 @@ final class YamlBudget {
     }
   }
 
-  /** The text of a key or a value, once for each alias that leads to it. */
+  /** Counts the length of a key or value, once for each alias that refers to it. */
   void expanded(String text, int line) {
     expanded += text.length();
     if (expanded > Limits.YAML_BYTES) {

@@ -35,14 +35,13 @@ import org.yaml.snakeyaml.reader.StreamReader;
 import org.yaml.snakeyaml.resolver.Resolver;
 
 /**
- * Reads YAML 1.1 with anchors and merge keys, as Patroni's own reader does, into values that know
- * their line.
+ * Parses YAML 1.1 with anchors and merge keys, as Patroni does, and keeps line numbers.
  *
- * <p>Jackson's YAML reader is not used here: it takes an alias for a text, has no merge keys, and
- * knows no line once the tree is built.
+ * <p>Jackson's YAML reader is not used: it reads an alias as a string, has no merge keys, and drops
+ * line numbers from the tree.
  */
 public final class YamlDocument {
-  /** No-break spaces, those of typography, and those without a width. */
+  /** No-break, typographic and zero-width spaces. */
   private static final Pattern ODD_SPACE =
       Pattern.compile("[\\u00a0\\u1680\\u2000-\\u200b\\u202f\\u205f\\u2060\\u3000]");
 
@@ -87,7 +86,7 @@ public final class YamlDocument {
     }
   }
 
-  /** One value in YAML's forms, as variables have it; empty if it cannot be read. */
+  /** Parses a single YAML value from an environment variable; empty if it is invalid. */
   public static Optional<YamlValue> value(String text, String path, Findings findings) {
     try {
       var root = compose(text, findings.budget());
@@ -144,7 +143,10 @@ public final class YamlDocument {
         .formatted(where, reason.strip());
   }
 
-  /** The last line before the error with a space that YAML does not take for one. */
+  /**
+   * Finds the last line before the error with a Unicode space that YAML does not treat as
+   * whitespace.
+   */
   private static Optional<String> oddSpace(String text, MarkedYAMLException error) {
     var mark = Optional.ofNullable(error.getProblemMark()).or(() -> context(error));
     var lines = text.lines().limit(mark.map(at -> at.getLine() + 1L).orElse(0L)).toList();

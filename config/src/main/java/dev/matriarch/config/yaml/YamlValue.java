@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** A value of a YAML document, and the line where it stands, counted from 1. */
+/** A YAML value with its line number, counted from 1. */
 public sealed interface YamlValue {
   int line();
 

@@ -1,4 +1,4 @@
-/** Reads YAML, and names what is wrong in it. */
+/** Parses YAML and reports its errors. */
 @NullMarked
 package dev.matriarch.config.yaml;
 

@@ -33,7 +33,7 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Answers calls that change something, in Patroni's form. */
+/** Handles the change requests of the REST API, compatibly with Patroni. */
 public record ControlApi(AgentAccess sources) {
   private static final Logger LOG = LoggerFactory.getLogger(ControlApi.class);
 
@@ -54,14 +54,14 @@ public record ControlApi(AgentAccess sources) {
   private static final String CHECK_SOURCE = "/check-source";
   private static final String LEAVE_STORE = "/leave-store";
 
-  /** Whether a call is one of these; all others change nothing. */
+  /** Whether this class handles the request. All other requests are read-only. */
   public boolean takes(String method, String path) {
     return switch (path) {
       case ACCEPT_DATA, RESTORE, UPGRADE -> method.equals("POST");
       case SWITCHOVER, RESTART -> method.equals("POST") || method.equals("DELETE");
       case FAILOVER, REINITIALIZE, RELOAD, REMOVE, RESTART_AGENT, LEAVE_STORE ->
           method.equals("POST");
-      // They change nothing, but name weaknesses of the host, or connect to another.
+      // Read-only, but protected: they reveal weaknesses of the host, or connect to another host.
       case DOCTOR, CHECK_SOURCE -> method.equals("POST");
       case BACKUP -> method.equals("POST");
       case FAILSAFE -> method.equals("POST") && sources.store().isPresent();
@@ -80,9 +80,9 @@ public record ControlApi(AgentAccess sources) {
   }
 
   /**
-   * What becomes of a call that is taken.
+   * Executes a request for which {@link #takes} is true.
    *
-   * @param rawQuery what follows the question mark, still encoded
+   * @param rawQuery the query string, still encoded
    */
   public CompletionStage<Answer> answer(String method, String path, String rawQuery, String body) {
     if (method.equals("DELETE")) {
@@ -172,7 +172,7 @@ public record ControlApi(AgentAccess sources) {
     };
   }
 
-  /** In words that members of Patroni compare. */
+  /** The response to {@code POST /failsafe}, with the exact texts that Patroni expects. */
   private Answer toLeader(FailsafeAnswer answer) {
     return switch (answer) {
       case ACCEPTED ->
@@ -190,7 +190,7 @@ public record ControlApi(AgentAccess sources) {
     };
   }
 
-  /** The answer to a change is all of the new settings. */
+  /** Changes the dynamic configuration, and responds with all of it. */
   private CompletionStage<Answer> configure(boolean replaces, JsonNode json, Query query) {
     if (!replaces && json.isEmpty()) {
       return now(Answer.text(400, "the request body contains no settings to change"));
@@ -263,7 +263,7 @@ public record ControlApi(AgentAccess sources) {
     return sources.views().get().filter(NodeView::pause).isPresent();
   }
 
-  /** It is accepted, and happens later. */
+  /** Responds with 202 if the request was scheduled. */
   private static Answer scheduled(OperatorAnswer answer) {
     var done = answer.result() == OperatorAnswer.Result.DONE;
     return Answer.text(done ? 202 : status(answer.result()), answer.text());
@@ -274,7 +274,7 @@ public record ControlApi(AgentAccess sources) {
     return Answer.text(none ? 404 : status(answer.result()), answer.text());
   }
 
-  /** As Patroni says that a restart or a new copy was refused. */
+  /** Responds with 503 to any refused restart or reinitialization, as Patroni does. */
   private static Answer doneOr503(OperatorAnswer answer) {
     return Answer.text(answer.result() == OperatorAnswer.Result.DONE ? 200 : 503, answer.text());
   }

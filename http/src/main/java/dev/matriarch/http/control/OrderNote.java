@@ -6,18 +6,18 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * What the log tells of an order.
+ * The audit log entry of a change request.
  *
- * @param who a name that was proved, if one was
- * @param from an address
+ * @param who the authenticated user, if any
+ * @param from the client's address
  */
 public record OrderNote(String order, Optional<String> who, String from, Optional<String> reason) {
 
   private static final int LENGTH_MAX = 300;
 
   /**
-   * The reason that came with an order: a parameter, or a field of the body. In that of {@code
-   * /config} it would be a setting.
+   * The request's reason, from the query string or the body. The body of {@code /config} is not
+   * used, because its fields are settings.
    */
   public static Optional<String> reason(String path, String rawQuery, String body) {
     return Query.parse(rawQuery)
@@ -33,7 +33,7 @@ public record OrderNote(String order, Optional<String> who, String from, Optiona
         : Optional.empty();
   }
 
-  /** On one line, and in the order in which it was written. */
+  /** Truncates the text, and replaces characters that could break or reorder the log line. */
   private static String plain(String text) {
     return text.codePoints()
         .limit(LENGTH_MAX)

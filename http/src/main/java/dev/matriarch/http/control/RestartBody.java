@@ -14,7 +14,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
-/** What {@code POST /restart} says, with Patroni's keys. */
+/** The body of {@code POST /restart}, with Patroni's keys. */
 sealed interface RestartBody {
   record Wrong(int status, String why) implements RestartBody {}
 
@@ -55,7 +55,7 @@ sealed interface RestartBody {
             return new Wrong(400, "timeout must be a positive duration, such as 30 or 2min");
           }
         }
-        case "restart_pending" -> {} // its presence counts, whatever it says
+        case "restart_pending" -> {} // only its presence matters
         case "reason" -> {} // for the log
         default -> {
           return new Wrong(400, "unknown restart condition: '%s'".formatted(entry.getKey()));

@@ -16,20 +16,18 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Where the answers come from. All of it is called by the threads that answer, so it must return at
- * once.
+ * The REST API's access to the agent. Request threads call these functions, so none may block.
  *
- * @param views the newest picture of this node; empty until there is one
- * @param clock of the host since boot, as in {@link NodeView#leaseUntil}
- * @param progress how far this node's standby is right now, which takes a moment; empty: it does
- *     not say
- * @param dynamic the dynamic configuration in force
- * @param operator carries a request out; its answer comes within minutes
- * @param reload has the member's file read again
- * @param restart restarts the agent; answers just before that, or with the reason why not
- * @param store what speaks to the store that keeps the lease; empty: the members elect their leader
- * @param certificates when the loaded certificates expire, by the key that names their file
- * @param doctor checks this host, which takes some seconds
+ * @param views the latest view of this member; empty during startup
+ * @param clock the time since the host's boot, as in {@link NodeView#leaseUntil}
+ * @param progress queries the local standby's current WAL positions; empty if that fails
+ * @param dynamic the dynamic configuration in effect
+ * @param operator executes a request, which may take minutes
+ * @param reload triggers a reload of the configuration file
+ * @param restart restarts the agent; completes just before that, or with the reason for refusing
+ * @param store the link to the etcd election; empty with the built-in election
+ * @param certificates the expiry of each loaded certificate, by its configuration key
+ * @param doctor checks this host, which takes a few seconds
  */
 public record AgentAccess(
     Identity identity,
@@ -44,7 +42,7 @@ public record AgentAccess(
     Supplier<Map<String, Instant>> certificates,
     Supplier<CompletionStage<Answer>> doctor) {
 
-  /** What others may ask of a node whose lease a store keeps. */
+  /** The etcd-related status that other members query; empty with the built-in election. */
   public Optional<StoreFacts> storeFacts() {
     return store.flatMap(FailsafeEndpoint::facts);
   }

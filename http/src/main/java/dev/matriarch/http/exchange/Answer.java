@@ -4,10 +4,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What a call gets.
+ * An HTTP response.
  *
- * @param content empty: the status line is all, without the configured extra headers
- * @param headers of its own
+ * @param content empty for a bare status line, without the configured extra headers
+ * @param headers the headers specific to this response
  */
 public record Answer(int status, Optional<Content> content, Map<String, String> headers) {
   public Answer(int status, Optional<Content> content) {

@@ -5,10 +5,10 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * Who answers; known before there is anything to tell.
+ * Identifies the responding agent. It is available before the first observation of PostgreSQL.
  *
- * @param version of the agent, {@code 1.2.3}
- * @param scope the cluster's name
+ * @param version the agent's version, such as {@code 1.2.3}
+ * @param scope the cluster name
  * @param started when this agent process started
  */
 public record Identity(String version, String scope, NodeId name, Optional<Instant> started) {

@@ -9,13 +9,13 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The parameters of a call, decoded; those without a value are left out.
+ * The decoded query parameters. Those without a value are omitted.
  *
- * @param values of each name in the order given
+ * @param values the values of each name, in request order
  */
 public record Query(Map<String, List<String>> values) {
 
-  /** Reads what follows the question mark; never fails. */
+  /** Parses a query string; never fails. */
   public static Query parse(String raw) {
     var values = new LinkedHashMap<String, List<String>>();
     for (var pair : raw.split("&", -1)) {
@@ -37,7 +37,7 @@ public record Query(Map<String, List<String>> values) {
     try {
       return URLDecoder.decode(text, StandardCharsets.UTF_8);
     } catch (IllegalArgumentException _) {
-      // A stray percent sign: taken as it is, as clients that write one mean it.
+      // A stray percent sign is taken literally.
       return text;
     }
   }

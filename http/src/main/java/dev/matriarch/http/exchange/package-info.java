@@ -1,4 +1,4 @@
-/** What each endpoint gets and gives. */
+/** The request and response types that all endpoints share. */
 @NullMarked
 package dev.matriarch.http.exchange;
 

@@ -24,20 +24,22 @@ import org.apache.pekko.stream.javadsl.SourceQueueWithComplete;
 import org.apache.pekko.util.ByteString;
 
 /**
- * Server-sent events for all that watch the cluster. Each has the whole picture, so that a reader
- * who is slow gets the newest only, and one who comes back has missed nothing.
+ * The server-sent events of {@code /events}. Each event is a complete cluster overview, so a slow
+ * client gets only the latest, and one that reconnects has missed nothing.
  *
- * <p>One thread looks for all of them, as long as there are some; without any there is none.
+ * <p>One thread polls for all clients, and exits some time after the last has left.
  */
 final class EventStreams {
   static final int STREAMS_MAX = 64;
 
-  private static final Duration LOOK_EVERY = Duration.ofMillis(200);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
-  /** A reader who hears nothing for some of these asks another agent. */
-  private static final Duration BEAT = Duration.ofSeconds(1);
+  /**
+   * The longest interval between events. A client that misses several switches to another agent.
+   */
+  private static final Duration HEARTBEAT = Duration.ofSeconds(1);
 
-  /** What has happened is kept for a page that is loaded again. */
+  /** How long recent events are kept without a client, so that they survive a page reload. */
   private static final Duration LINGER = Duration.ofMinutes(1);
 
   private static final int HAPPENED_MAX = 40;
@@ -51,7 +53,7 @@ final class EventStreams {
     this.sources = sources;
   }
 
-  /** The bytes for one reader; empty: there are too many. */
+  /** Opens a stream for one client; empty if there are too many. */
   Optional<Source<ByteString, NotUsed>> open() {
     return readers.size() >= STREAMS_MAX
         ? Optional.empty()
@@ -87,7 +89,7 @@ final class EventStreams {
     readers.forEach(it -> it.offer(event));
   }
 
-  /** From the first reader to the last. */
+  /** The state of the polling thread. */
   private final class Watch {
     private final Deque<Map<String, Object>> happened = new ArrayDeque<>();
     private Optional<NodeView> shown = Optional.empty();
@@ -101,14 +103,17 @@ final class EventStreams {
           readAt = now();
           look();
         }
-        LockSupport.parkNanos(LOOK_EVERY.toNanos());
+        LockSupport.parkNanos(POLL_INTERVAL.toNanos());
       }
     }
 
-    /** A lease may also end without a new view. */
+    /**
+     * Publishes on every change, and also periodically, because a lease can expire without a new
+     * view.
+     */
     private void look() {
       var view = sources.views().get();
-      var isDue = now().minus(shownAt).compareTo(BEAT) >= 0;
+      var isDue = now().minus(shownAt).compareTo(HEARTBEAT) >= 0;
       if (view.isEmpty() || (view.equals(shown) && !isDue)) {
         if (isDue) {
           shownAt = now();

@@ -11,7 +11,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.MediaTypes;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 
-/** Answers what a browser asks for: the page itself, its events, and whether it may order. */
+/** Serves the web UI: its files, its event stream, and CORS preflight requests. */
 public final class PageApi {
   private static final String PAGE = "/ui";
   private static final String EVENTS = "/events";
@@ -20,9 +20,9 @@ public final class PageApi {
   private final PageOrigins origins;
 
   /**
-   * One for each port.
+   * Creates the handler for one server.
    *
-   * @param origins of the pages that may read and order here
+   * @param origins the origins that may read from and send change requests to this agent
    */
   public PageApi(AgentAccess sources, PageOrigins origins) {
     events = new EventStreams(sources);
@@ -30,9 +30,9 @@ public final class PageApi {
   }
 
   /**
-   * The answer to a call that is for the page; empty: it is for others.
+   * The response to a request for the web UI; empty for other requests.
    *
-   * @param served whether there is a page here
+   * @param served whether the web UI is enabled
    */
   public Optional<HttpResponse> answer(HttpRequest request, boolean served) {
     var path = request.getUri().path();
@@ -42,7 +42,7 @@ public final class PageApi {
           request
               .getHeader("Access-Control-Request-Method")
               .flatMap(_ -> origins.ofMember(request))
-              .map(PageApi::mayOrder);
+              .map(PageApi::preflight);
       default -> Optional.empty();
     };
   }
@@ -58,7 +58,7 @@ public final class PageApi {
         served ? file(path) : text(404, "the web UI is disabled (restapi.ui is false)"));
   }
 
-  /** The same answer, readable for the page of another member. */
+  /** Adds CORS headers if the request comes from a member's web UI. */
   public HttpResponse readable(HttpRequest request, HttpResponse response) {
     return origins.ofMember(request).map(it -> allowing(response, it)).orElse(response);
   }
@@ -70,8 +70,8 @@ public final class PageApi {
         .addHeader(RawHeader.create("Vary", "Origin"));
   }
 
-  /** What a browser asks before it sends an order from the page of another member. */
-  private static HttpResponse mayOrder(String origin) {
+  /** The response to a CORS preflight request from another member's web UI. */
+  private static HttpResponse preflight(String origin) {
     return allowing(HttpResponse.create().withStatus(204), origin)
         .addHeader(RawHeader.create("Access-Control-Allow-Methods", "POST, PUT, PATCH, DELETE"))
         .addHeader(
@@ -103,7 +103,7 @@ public final class PageApi {
 
   private HttpResponse file(String path) {
     if (path.equals(PAGE)) {
-      // Its files have names relative to it, so that a proxy may put it anywhere.
+      // The UI uses relative URLs, so that a proxy can serve it under any path.
       return HttpResponse.create().withStatus(308).addHeader(RawHeader.create("Location", "ui/"));
     }
     var name = path.substring(PAGE.length() + 1);
@@ -115,9 +115,9 @@ public final class PageApi {
         .orElseGet(() -> text(404, "no such file in the web UI"));
   }
 
-  /** Nothing comes from elsewhere, no text becomes markup, and no other page may frame it. */
+  /** The security headers: no external resources, no markup from strings, and no framing. */
   private List<HttpHeader> headers() {
-    // A policy has no syntax for an IPv6 address, so only the port restricts such a member.
+    // CSP has no syntax for an IPv6 address, so only the port restricts such a member.
     var members =
         origins.all().stream()
             .map(it -> " " + it.replaceFirst("\\[.*]", "*"))

@@ -9,7 +9,7 @@ import org.apache.pekko.http.javadsl.model.HttpCharsets;
 import org.apache.pekko.http.javadsl.model.MediaTypes;
 import org.apache.pekko.util.ByteString;
 
-/** A file of the page. They are few and seldom asked for, so none is kept in memory. */
+/** A static file of the web UI. The files are rarely requested, so they are not cached. */
 record PageFile(ContentType type, ByteString bytes) {
   static final String INDEX = "index.html";
 

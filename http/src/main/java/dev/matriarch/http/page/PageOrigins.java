@@ -10,17 +10,18 @@ import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 
 /**
- * From whose web pages orders are taken: those that members serve.
+ * Protects against cross-site request forgery: only the members' own web UIs may send change
+ * requests.
  *
- * <p>Any page that an operator looks at could have the browser send an order here, with the login
- * that the browser remembers. But browsers say where such a page comes from, and no page can change
- * that. Programs say nothing, and are not concerned.
+ * <p>Any website could make an operator's browser send a request with its remembered credentials.
+ * Browsers add an Origin header that a page cannot forge. Other clients send none, and are not
+ * affected.
  */
 public record PageOrigins(Supplier<Optional<NodeView>> views) {
-  /** A header that the page sends: it asks for name and password itself. */
+  /** Marks requests from the web UI, which shows its own login prompt. */
   public static final String MARK = "X-Matriarch-Page";
 
-  /** Where the members serve theirs, {@code http://10.0.0.1:8008}. */
+  /** The origins of all members, such as {@code http://10.0.0.1:8008}. */
   List<String> all() {
     return views.get().stream()
         .flatMap(it -> it.members().values().stream())
@@ -30,16 +31,16 @@ public record PageOrigins(Supplier<Optional<NodeView>> views) {
         .toList();
   }
 
-  /** The origin of a call from the page of a member, this one or another. */
+  /** The request's origin, if it is that of any member. */
   Optional<String> ofMember(HttpRequest request) {
     return header(request, "Origin").filter(all()::contains);
   }
 
   /**
-   * Why an order is not taken from the page that it comes from; empty: it is.
+   * Why a change request is rejected because of its origin; empty if it is allowed.
    *
-   * @param hasLogin whether it takes a login; a foreign page under a name that leads here, of which
-   *     the browser believes that it is this agent, knows none
+   * @param hasLogin whether authentication is required. That defeats DNS rebinding, because the
+   *     browser has no credentials for the foreign host name
    */
   public Optional<String> refused(HttpRequest request, boolean hasLogin) {
     var origin = header(request, "Origin");
@@ -64,7 +65,7 @@ public record PageOrigins(Supplier<Optional<NodeView>> views) {
                 .formatted(here));
   }
 
-  /** An address, or the name of a member's host. */
+  /** Whether the host is an IP address, localhost, or a member's host name. */
   private boolean isKnown(String authority) {
     var host = authority.replaceFirst(":\\d+$", "").toLowerCase(Locale.ROOT);
     return host.equals("localhost")

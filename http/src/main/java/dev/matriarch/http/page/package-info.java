@@ -1,4 +1,4 @@
-/** The page for people, and the events that keep it up to date. */
+/** The web UI and its event stream. */
 @NullMarked
 package dev.matriarch.http.page;
 

@@ -31,31 +31,31 @@ final class ClusterJson {
 
   private ClusterJson() {}
 
-  /** All members by name, those too that are not heard. */
-  static Map<String, Object> cluster(NodeSnapshot picture) {
+  /** The body of {@code /cluster}, with all members sorted by name, including unreachable ones. */
+  static Map<String, Object> cluster(NodeSnapshot snapshot) {
     var cluster = new LinkedHashMap<String, Object>();
     cluster.put(
         "members",
-        picture.view().everybody().stream()
+        snapshot.view().everybody().stream()
             .map(node ->
-                picture
+                snapshot
                     .view()
                     .heard(node)
-                    .map(it -> member(picture, it))
-                    .orElseGet(() -> silent(picture, node)))
+                    .map(it -> member(snapshot, it))
+                    .orElseGet(() -> unreachable(snapshot, node)))
             .toList());
-    if (picture.view().pause()) {
+    if (snapshot.view().pause()) {
       cluster.put("pause", true);
     }
-    picture
+    snapshot
         .view()
         .record()
         .flatMap(it -> ScheduledSwitchover.in(it.config()))
         .ifPresent(it -> cluster.put(ScheduledSwitchover.KEY, it.json()));
-    picture.leaderLoss().ifPresent(it -> cluster.put("if_leader_lost", lossOf(it)));
-    SiteReasons.commits(picture.view(), picture.limits())
+    snapshot.leaderLoss().ifPresent(it -> cluster.put("if_leader_lost", lossOf(it)));
+    SiteReasons.commits(snapshot.view(), snapshot.limits())
         .ifPresent(it -> cluster.put("cross_site", ExplanationText.json(it)));
-    cluster.put("scope", picture.view().scope());
+    cluster.put("scope", snapshot.view().scope());
     return cluster;
   }
 
@@ -77,7 +77,7 @@ final class ClusterJson {
     var rows = new ArrayList<List<Object>>();
     var ended = 0;
     for (var entry : record.wholeHistory()) {
-      // Rows may have been trimmed off: then the number before is the best guess.
+      // If older entries were trimmed, assume that the parent is the previous timeline.
       var parent = ended > 0 ? ended : entry.timeline() - 1;
       if (entry.reason().equals(HistoryEntry.PROMOTION)) {
         parent = entry.parent().orElse(parent);
@@ -94,7 +94,9 @@ final class ClusterJson {
     return new TreeMap<>(ScheduledSwitchover.settings(record.config()));
   }
 
-  /** Without a time the row ends early: what follows is known by its place. */
+  /**
+   * One history row. The fields are positional, so without a timestamp the leader is omitted too.
+   */
   private static List<Object> historyRow(int ended, HistoryEntry next) {
     var fork = next.fork().bytes();
     return next.at()
@@ -102,13 +104,13 @@ final class ClusterJson {
         .orElseGet(() -> List.of(ended, fork, next.reason()));
   }
 
-  /** What was true when it was heard last is left out. */
-  private static Map<String, Object> silent(NodeSnapshot picture, NodeId node) {
-    var leads = picture.leads(node);
-    var silence = Optional.ofNullable(picture.view().silent().get(node));
+  /** The entry of an unreachable member, without its outdated status. */
+  private static Map<String, Object> unreachable(NodeSnapshot snapshot, NodeId node) {
+    var leads = snapshot.leads(node);
+    var silence = Optional.ofNullable(snapshot.view().silent().get(node));
     var row = new LinkedHashMap<String, Object>();
     row.put("name", node.value());
-    row.put("role", leads ? roleOfLeader(picture) : "replica");
+    row.put("role", leads ? roleOfLeader(snapshot) : "replica");
     row.put("state", "not heard");
     silence.ifPresent(it -> row.put("since", it.since().truncatedTo(SECONDS).toString()));
     silence
@@ -123,11 +125,11 @@ final class ClusterJson {
     return row;
   }
 
-  private static Map<String, Object> member(NodeSnapshot picture, MemberStatus member) {
-    var leads = picture.leads(member.node());
+  private static Map<String, Object> member(NodeSnapshot snapshot, MemberStatus member) {
+    var leads = snapshot.leads(member.node());
     var row = new LinkedHashMap<String, Object>();
     row.put("name", member.node().value());
-    row.put("role", leads ? roleOfLeader(picture) : roleOfFollower(picture, member));
+    row.put("role", leads ? roleOfLeader(snapshot) : roleOfFollower(snapshot, member));
     row.put(
         "state",
         leads && member.role() != PgRole.STANDBY_LEADER
@@ -155,9 +157,9 @@ final class ClusterJson {
           .flatMap(_ -> member.upstream())
           .ifPresent(it -> row.put("upstream", it.value()));
       member.rehearsal().ifPresent(it -> row.put("rehearsal", stateOf(it)));
-      putLag(row, "receive_lsn", "receive_lag", picture, member, member.received());
-      putLag(row, "replay_lsn", "replay_lag", picture, member, member.replayed());
-      putLag(row, "lsn", "lag", picture, member, member.newest());
+      putLag(row, "receive_lsn", "receive_lag", snapshot, member, member.received());
+      putLag(row, "replay_lsn", "replay_lag", snapshot, member, member.replayed());
+      putLag(row, "lsn", "lag", snapshot, member, member.newest());
     }
     return row;
   }
@@ -186,14 +188,14 @@ final class ClusterJson {
     }
   }
 
-  private static String roleOfLeader(NodeSnapshot picture) {
-    return picture.view().record().filter(ClusterRecord::followsSource).isPresent()
+  private static String roleOfLeader(NodeSnapshot snapshot) {
+    return snapshot.view().record().filter(ClusterRecord::followsSource).isPresent()
         ? "standby_leader"
         : "leader";
   }
 
-  private static String roleOfFollower(NodeSnapshot picture, MemberStatus member) {
-    return switch (picture.syncPart(member)) {
+  private static String roleOfFollower(NodeSnapshot snapshot, MemberStatus member) {
+    return switch (snapshot.syncPart(member)) {
       case SYNC -> "sync_standby";
       case QUORUM -> "quorum_standby";
       case NONE -> "replica";
@@ -211,15 +213,15 @@ final class ClusterJson {
       Map<String, Object> row,
       String lsnKey,
       String lagKey,
-      NodeSnapshot picture,
+      NodeSnapshot snapshot,
       MemberStatus member,
       Optional<Lsn> held) {
     row.put(lsnKey, held.map(Lsn::format).orElse(UNKNOWN));
-    var lag = held.flatMap(lsn -> picture.lag(member, lsn));
+    var lag = held.flatMap(lsn -> snapshot.lag(member, lsn));
     row.put(lagKey, lag.<Object>map(bytes -> bytes).orElse(UNKNOWN));
   }
 
-  /** How far a copy or rewind is, and what is wrong, as far as the member says. */
+  /** Adds the progress of a clone or rewind, and any problem that the member reports. */
   static void putWork(Map<String, Object> row, MemberStatus member) {
     member
         .rebuilding()
@@ -244,7 +246,7 @@ final class ClusterJson {
         .ifPresent(it -> row.put("rehearsal_failure", it));
   }
 
-  /** Which parameters wait for a restart, as far as the member says. */
+  /** Adds the parameters that are pending a restart, if the member reports them. */
   static void putReason(Map<String, Object> row, MemberStatus member) {
     member
         .pendingParameters()

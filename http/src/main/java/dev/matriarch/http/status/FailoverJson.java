@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The last fail-overs, oldest first, as the cluster record tells them; one that this node has just
- * won is not in it yet with its phases.
+ * The body of {@code /failovers}: recent failovers from the cluster record, oldest first. For those
+ * that this member won, it adds local timings, which the record may not have yet.
  */
 final class FailoverJson {
   private FailoverJson() {}
@@ -60,17 +60,20 @@ final class FailoverJson {
     return row;
   }
 
-  /** A voter's file sorts them by name. */
+  /** Restores the chronological order of the phases; the voter state file sorts them by name. */
   private static Map<String, Long> inOrder(Map<String, Long> phasesMs) {
     var sorted = new LinkedHashMap<String, Long>();
     for (var phase : FailoverPhase.values()) {
       Optional.ofNullable(phasesMs.get(phase.text())).ifPresent(it -> sorted.put(phase.text(), it));
     }
-    sorted.putAll(phasesMs); // those that this version does not know
+    sorted.putAll(phasesMs); // adds phases that this version does not know
     return sorted;
   }
 
-  /** From the stop, or the last sign, of the old leader until writes were taken; empty before. */
+  /**
+   * The time from the old leader's stop or last contact until writes were accepted; empty before
+   * the promotion.
+   */
   private static Optional<Long> untilWritableMs(FailoverSummary course) {
     var phases = course.phasesMs();
     var all = phases.values().stream().reduce(0L, Long::sum);

@@ -2,10 +2,7 @@ package dev.matriarch.http.status;
 
 import java.util.Optional;
 
-/**
- * What a health check asks for. Paths are matched by what they contain, in the order of {@link
- * #of}.
- */
+/** The kinds of health check. Paths are matched by substring, in the order of {@link #of}. */
 enum HealthCheck {
   STANDBY_LEADER,
   LEADER,

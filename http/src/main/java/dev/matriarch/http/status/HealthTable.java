@@ -14,9 +14,10 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Whether a node is healthy in the sense of a path; load balancers send connections by it.
+ * Decides the health checks by which load balancers route connections.
  *
- * <p>Without a picture nothing is: a node that knows nothing of itself must get no connections.
+ * <p>They fail until the first snapshot exists: a member in an unknown state must get no
+ * connections.
  */
 final class HealthTable {
   private static final String TAG_PREFIX = "tag_";
@@ -24,72 +25,75 @@ final class HealthTable {
   /** With {@code http-check disable-on-404}, HAProxy keeps a server's sessions but adds none. */
   private static final int DRAIN = 404;
 
-  /** A failed check may end all sessions, so a short {@code suspicion} does not bring it sooner. */
+  /**
+   * The minimum time without a lease renewal before a check fails, even with a shorter {@code
+   * suspicion}: a failed check may end all sessions.
+   */
   private static final Duration UNCONFIRMED_MIN = Duration.ofSeconds(2);
 
   private HealthTable() {}
 
   /** The HTTP status of a health check. */
-  static int status(String path, Query query, Optional<NodeSnapshot> picture) {
-    var healthy = isHealthy(path, query, picture);
+  static int status(String path, Query query, Optional<NodeSnapshot> snapshot) {
+    var healthy = isHealthy(path, query, snapshot);
     if (query.first("drain").filter("true"::equals).isPresent()) {
-      var drains = picture.filter(it -> it.mayBeReplaced(Duration.ZERO)).isPresent();
+      var drains = snapshot.filter(it -> it.mayBeReplaced(Duration.ZERO)).isPresent();
       return healthy && drains ? DRAIN : Answer.code(healthy);
     }
-    var isUnconfirmed = picture.filter(it -> it.mayBeReplaced(UNCONFIRMED_MIN)).isPresent();
+    var isUnconfirmed = snapshot.filter(it -> it.mayBeReplaced(UNCONFIRMED_MIN)).isPresent();
     return Answer.code(healthy && !isUnconfirmed);
   }
 
   /** Whether a health check passes; any path, known or not. */
-  static boolean isHealthy(String path, Query query, Optional<NodeSnapshot> picture) {
+  static boolean isHealthy(String path, Query query, Optional<NodeSnapshot> snapshot) {
     return HealthCheck.of(path)
-        .flatMap(check -> picture.map(now -> passes(check, query, now)))
+        .flatMap(check -> snapshot.map(now -> passes(check, query, now)))
         .orElse(false);
   }
 
   /**
-   * Whether decisions still follow each other in time.
+   * The liveness check: whether the agent's decision loop is running on time.
    *
-   * @param started when this agent began to answer; counts until there is a first picture
+   * @param started when the REST API started; used until the first snapshot exists
    */
   static boolean isLive(
-      Optional<NodeSnapshot> picture, Duration started, Duration now, Duration ttl) {
-    var nextDecisionBy = picture.map(known -> known.view().nextDecisionBy()).orElse(started);
+      Optional<NodeSnapshot> snapshot, Duration started, Duration now, Duration ttl) {
+    var nextDecisionBy = snapshot.map(known -> known.view().nextDecisionBy()).orElse(started);
     var onPrimary =
-        picture.filter(NodeSnapshot::running).filter(HealthTable::isPrimary).isPresent();
+        snapshot.filter(NodeSnapshot::running).filter(HealthTable::isPrimary).isPresent();
     var patience = onPrimary ? ttl : ttl.multipliedBy(2);
-    var paused = picture.map(known -> known.view().pause()).orElse(false);
+    var paused = snapshot.map(known -> known.view().pause()).orElse(false);
     return paused || nextDecisionBy.plus(patience).compareTo(now) > 0;
   }
 
   /**
-   * Whether the node may be counted as one that can take over: the leader, or a replica that
-   * streams and is close.
+   * The readiness check: passes for the leader, and for a streaming replica within the lag limit.
    *
-   * @param lagMaxBytes the limit if the call does not say one
+   * @param lagMaxBytes the limit if the request specifies none
    */
-  static boolean isReady(Query query, Optional<NodeSnapshot> picture, long lagMaxBytes) {
-    return picture
+  static boolean isReady(Query query, Optional<NodeSnapshot> snapshot, long lagMaxBytes) {
+    return snapshot
         .filter(known ->
             (known.holdsLock() && !isBootstrapping(known)) || isClose(query, known, lagMaxBytes))
         .isPresent();
   }
 
-  private static boolean passes(HealthCheck check, Query query, NodeSnapshot picture) {
+  private static boolean passes(HealthCheck check, Query query, NodeSnapshot snapshot) {
     return switch (check) {
       case STANDBY_LEADER ->
-          leads(picture) && picture.view().self().role() == PgRole.STANDBY_LEADER;
-      case LEADER -> leads(picture);
-      case PRIMARY -> leads(picture) && picture.view().settings().standbyCluster().isEmpty();
-      case REPLICA -> isReplica(query, picture) && tagsMatch(query, picture);
-      case READ_ONLY -> (leads(picture) || isReplica(query, picture)) && tagsMatch(query, picture);
-      case HEALTH -> picture.running() && tagsMatch(query, picture);
-      case SYNC -> inPart(SyncPart.SYNC, query, picture) && tagsMatch(query, picture);
-      case QUORUM -> inPart(SyncPart.QUORUM, query, picture) && tagsMatch(query, picture);
-      case ASYNC -> inPart(SyncPart.NONE, query, picture) && tagsMatch(query, picture);
-      case READ_ONLY_QUORUM -> readOnlyIn(SyncPart.QUORUM, query, picture);
-      case READ_ONLY_SYNC -> readOnlyIn(SyncPart.SYNC, query, picture);
-      case PGBOUNCER -> poolersRoute(picture.view()) && tagsMatch(query, picture);
+          leads(snapshot) && snapshot.view().self().role() == PgRole.STANDBY_LEADER;
+      case LEADER -> leads(snapshot);
+      case PRIMARY -> leads(snapshot) && snapshot.view().settings().standbyCluster().isEmpty();
+      case REPLICA -> isReplica(query, snapshot) && tagsMatch(query, snapshot);
+      case READ_ONLY ->
+          (leads(snapshot) || isReplica(query, snapshot)) && tagsMatch(query, snapshot);
+      case HEALTH -> snapshot.running() && tagsMatch(query, snapshot);
+      case SYNC -> inPart(SyncPart.SYNC, query, snapshot) && tagsMatch(query, snapshot);
+      case QUORUM -> inPart(SyncPart.QUORUM, query, snapshot) && tagsMatch(query, snapshot);
+      case ASYNC -> inPart(SyncPart.NONE, query, snapshot) && tagsMatch(query, snapshot);
+      case READ_ONLY_QUORUM -> readOnlyIn(SyncPart.QUORUM, query, snapshot);
+      case READ_ONLY_SYNC -> readOnlyIn(SyncPart.SYNC, query, snapshot);
+      case PGBOUNCER -> poolersRoute(snapshot.view()) && tagsMatch(query, snapshot);
     };
   }
 
@@ -102,46 +106,49 @@ final class HealthTable {
         && view.settings().standbyCluster().isEmpty();
   }
 
-  /** In maintenance with nothing known of the cluster, the local role is all there is to go by. */
-  private static boolean leads(NodeSnapshot picture) {
-    if (picture.view().pause() && picture.view().record().isEmpty()) {
-      return picture.running() && isPrimary(picture);
+  /**
+   * Whether this member is the leader. When paused and without a cluster record, PostgreSQL's role
+   * decides.
+   */
+  private static boolean leads(NodeSnapshot snapshot) {
+    if (snapshot.view().pause() && snapshot.view().record().isEmpty()) {
+      return snapshot.running() && isPrimary(snapshot);
     }
-    return picture.holdsLock() && !isBootstrapping(picture);
+    return snapshot.holdsLock() && !isBootstrapping(snapshot);
   }
 
   /** Clients must not be sent to a new cluster before {@code post_bootstrap} has prepared it. */
-  private static boolean isBootstrapping(NodeSnapshot picture) {
-    var self = picture.view().self();
+  private static boolean isBootstrapping(NodeSnapshot snapshot) {
+    var self = snapshot.view().self();
     return self.role() == PgRole.UNINITIALIZED
         || self.state() == PgState.INITIALIZING
         || self.state() == PgState.RUNNING_CUSTOM_BOOTSTRAP;
   }
 
-  private static boolean readOnlyIn(SyncPart part, Query query, NodeSnapshot picture) {
-    var knowsCluster = picture.view().record().isPresent();
+  private static boolean readOnlyIn(SyncPart part, Query query, NodeSnapshot snapshot) {
+    var knowsCluster = snapshot.view().record().isPresent();
     return knowsCluster
-        && (leads(picture) || inPart(part, query, picture))
-        && tagsMatch(query, picture);
+        && (leads(snapshot) || inPart(part, query, snapshot))
+        && tagsMatch(query, snapshot);
   }
 
-  private static boolean inPart(SyncPart part, Query query, NodeSnapshot picture) {
-    return picture.view().record().isPresent()
-        && isReplica(query, picture)
-        && picture.ownSyncPart() == part;
+  private static boolean inPart(SyncPart part, Query query, NodeSnapshot snapshot) {
+    return snapshot.view().record().isPresent()
+        && isReplica(query, snapshot)
+        && snapshot.ownSyncPart() == part;
   }
 
-  private static boolean isPrimary(NodeSnapshot picture) {
-    return picture.view().self().role() == PgRole.PRIMARY;
+  private static boolean isPrimary(NodeSnapshot snapshot) {
+    return snapshot.view().self().role() == PgRole.PRIMARY;
   }
 
-  private static boolean isReplica(Query query, NodeSnapshot picture) {
-    var self = picture.view().self();
+  private static boolean isReplica(Query query, NodeSnapshot snapshot) {
+    var self = snapshot.view().self();
     return self.role() == PgRole.REPLICA
-        && picture.running()
-        && !isForeign(picture)
+        && snapshot.running()
+        && !isForeign(snapshot)
         && !self.tags().noLoadBalance()
-        && !isLagging(query, picture)
+        && !isLagging(query, snapshot)
         && query
             .first("replication_state")
             .map(wanted -> self.replicationState().filter(wanted::equals).isPresent())
@@ -149,46 +156,46 @@ final class HealthTable {
   }
 
   /** A standby of another cluster, or with data that has been replaced, must not be read from. */
-  private static boolean isForeign(NodeSnapshot picture) {
-    var ours = picture.view().record().flatMap(record -> record.systemIdentifier());
-    var its = picture.view().self().systemIdentifier();
-    var timeline = picture.view().self().timeline();
+  private static boolean isForeign(NodeSnapshot snapshot) {
+    var ours = snapshot.view().record().flatMap(record -> record.systemIdentifier());
+    var its = snapshot.view().self().systemIdentifier();
+    var timeline = snapshot.view().self().timeline();
     return (ours.isPresent() && its.isPresent() && !ours.equals(its))
-        || picture
+        || snapshot
             .view()
             .record()
             .flatMap(it -> timeline.filter(on -> !it.isInGeneration(on)))
             .isPresent();
   }
 
-  private static boolean isLagging(Query query, NodeSnapshot picture) {
-    // A limit that cannot be read is no limit, as in Patroni.
+  private static boolean isLagging(Query query, NodeSnapshot snapshot) {
+    // An invalid limit is ignored, as in Patroni.
     var limit = query.first("lag").flatMap(LagLimit::parse);
     return limit.isPresent()
-        && picture
+        && snapshot
             .sourceLsn()
-            .map(source -> lag(picture.own().replayed(), source) > limit.get())
+            .map(source -> lag(snapshot.own().replayed(), source) > limit.get())
             .orElse(false);
   }
 
-  private static boolean isClose(Query query, NodeSnapshot picture, long lagMaxBytes) {
-    var self = picture.view().self();
+  private static boolean isClose(Query query, NodeSnapshot snapshot, long lagMaxBytes) {
+    var self = snapshot.view().self();
     var streams = self.replicationState().filter("streaming"::equals).isPresent();
     var limit = query.first("lag").flatMap(LagLimit::parse).orElse(lagMaxBytes);
     var received = query.first("mode").filter("write"::equals).isPresent();
-    var own = picture.own();
+    var own = snapshot.own();
     var held = received ? own.received().or(own::replayed) : own.replayed();
-    return picture.running()
+    return snapshot.running()
         && streams
-        && picture.sourceLsn().map(source -> lag(held, source) <= limit).orElse(false);
+        && snapshot.sourceLsn().map(source -> lag(held, source) <= limit).orElse(false);
   }
 
   private static long lag(Optional<Lsn> own, Lsn source) {
     return own.orElse(Lsn.ZERO).bytesBehind(source);
   }
 
-  private static boolean tagsMatch(Query query, NodeSnapshot picture) {
-    var tags = picture.view().self().tags().values();
+  private static boolean tagsMatch(Query query, NodeSnapshot snapshot) {
+    var tags = snapshot.view().self().tags().values();
     return query.values().entrySet().stream()
         .filter(parameter -> parameter.getKey().startsWith(TAG_PREFIX))
         .allMatch(parameter -> {

@@ -14,7 +14,7 @@ final class LagLimit {
 
   private LagLimit() {}
 
-  /** The bytes, at most {@link Long#MAX_VALUE}; empty if the text is no size. */
+  /** The size in bytes, at most {@link Long#MAX_VALUE}; empty if the text is not a size. */
   static Optional<Long> parse(String text) {
     var matcher = FORM.matcher(text);
     if (!matcher.matches()) {

@@ -32,30 +32,32 @@ import java.util.stream.IntStream;
 
 /** The agent's metrics, made from a snapshot at each call. */
 final class Metrics {
-  private final Optional<NodeSnapshot> picture;
+  private final Optional<NodeSnapshot> snapshot;
   private final PrometheusText text;
   private final Optional<StoreFacts> store;
 
-  private Metrics(Identity identity, Optional<NodeSnapshot> picture, Optional<StoreFacts> store) {
+  private Metrics(Identity identity, Optional<NodeSnapshot> snapshot, Optional<StoreFacts> store) {
     text = new PrometheusText(identity);
-    this.picture = picture;
+    this.snapshot = snapshot;
     this.store = store;
   }
 
-  static String page(Identity identity, Optional<NodeSnapshot> picture) {
-    return page(identity, picture, Optional.empty(), Map.of());
+  static String page(Identity identity, Optional<NodeSnapshot> snapshot) {
+    return page(identity, snapshot, Optional.empty(), Map.of());
   }
 
   /**
-   * @param store of a node whose lease a store keeps
-   * @param certificates when they expire, by the key that names their file
+   * Renders the body of {@code /metrics}.
+   *
+   * @param store present only with etcd
+   * @param certificates the expiry of each certificate, by its configuration key
    */
   static String page(
       Identity identity,
-      Optional<NodeSnapshot> picture,
+      Optional<NodeSnapshot> snapshot,
       Optional<StoreFacts> store,
       Map<String, Instant> certificates) {
-    var metrics = new Metrics(identity, picture, store);
+    var metrics = new Metrics(identity, snapshot, store);
     metrics.text.head("patroni_version", "Agent version, with two digits per component", "gauge");
     metrics.text.sample("patroni_version", Map.of(), digits(identity.version()));
     metrics.addInstance();
@@ -65,8 +67,8 @@ final class Metrics {
     metrics.addTopology();
     metrics.addForecast();
     metrics.addFailovers();
-    picture.map(NodeSnapshot::view).ifPresent(metrics::addSlots);
-    picture.map(NodeSnapshot::view).ifPresent(metrics::addBackups);
+    snapshot.map(NodeSnapshot::view).ifPresent(metrics::addSlots);
+    snapshot.map(NodeSnapshot::view).ifPresent(metrics::addBackups);
     metrics.addCertificates(certificates);
     return metrics.text.page();
   }
@@ -119,7 +121,7 @@ final class Metrics {
     text.gauge(
         "patroni_postgres_state",
         "PostgreSQL state as a number, -1 if unknown",
-        picture.flatMap(NodeSnapshot::state).map(Metrics::stateNumber).orElse(-1.0));
+        snapshot.flatMap(NodeSnapshot::state).map(Metrics::stateNumber).orElse(-1.0));
     flag(
         "patroni_pending_restart",
         "1 if a parameter change requires a restart",
@@ -156,7 +158,7 @@ final class Metrics {
     text.gauge(
         "patroni_cluster_unlocked",
         "1 if the cluster has no leader",
-        picture.map(NodeSnapshot::unlocked).orElse(true) ? 1 : 0);
+        snapshot.map(NodeSnapshot::unlocked).orElse(true) ? 1 : 0);
     flag(
         "patroni_failsafe_mode_is_active",
         "1 if failsafe mode is active",
@@ -189,7 +191,7 @@ final class Metrics {
 
   /** A clone that is copying data is making progress, whatever has failed before. */
   private void addStall() {
-    picture
+    snapshot
         .map(NodeSnapshot::view)
         .filter(it -> !it.leader().equals(Optional.of(it.self().node())))
         .map(NodeView::self)
@@ -216,7 +218,7 @@ final class Metrics {
             SiteReasons.commits(it.view(), it.limits())
                 .filter(verdict -> !verdict.holds())
                 .isPresent());
-    picture
+    snapshot
         .map(NodeSnapshot::view)
         .filter(it -> it.settings().standbyCluster().isEmpty())
         .flatMap(it -> it.self().poolers())
@@ -235,11 +237,11 @@ final class Metrics {
     text.gauge(
         "matriarch_lease_remaining_seconds",
         "Remaining time of this member's leader lease, 0 if it holds none",
-        seconds(picture.map(NodeSnapshot::leaseLeft).orElse(Duration.ZERO)));
+        seconds(snapshot.map(NodeSnapshot::leaseLeft).orElse(Duration.ZERO)));
     text.gauge(
         "matriarch_commits_failing_seconds",
         "How long commits have been failing on this primary, 0 if they succeed",
-        seconds(picture.map(it -> it.view().writePath().failingFor()).orElse(Duration.ZERO)));
+        seconds(snapshot.map(it -> it.view().writePath().failingFor()).orElse(Duration.ZERO)));
     value(
         "matriarch_members_heard",
         "Number of reachable members, including this member",
@@ -250,9 +252,9 @@ final class Metrics {
         it -> Optional.of((double) joined(it)));
   }
 
-  /** What the sentence of {@link LeaderLoss} says. */
+  /** Adds the forecast of {@link LeaderLoss}: what would happen if the leader failed now. */
   private void addForecast() {
-    var loss = picture.flatMap(NodeSnapshot::leaderLoss);
+    var loss = snapshot.flatMap(NodeSnapshot::leaderLoss);
     var successor = loss.flatMap(LeaderLoss::successor);
     text.gauge(
         "matriarch_successor",
@@ -275,9 +277,9 @@ final class Metrics {
         it -> it.view().self().rehearsal().flatMap(Rehearsal::failure).isPresent());
   }
 
-  /** Of the last fail-over that this node won; a phase that it did not have is not there. */
+  /** Adds the failovers that this member won, and the phases that occurred in the last one. */
   private void addFailovers() {
-    var log = picture.map(it -> it.view().failovers()).orElse(FailoverLog.EMPTY);
+    var log = snapshot.map(it -> it.view().failovers()).orElse(FailoverLog.EMPTY);
     text.head(
         "matriarch_failovers_total",
         "Failovers and switchovers to this member since its agent started",
@@ -402,21 +404,24 @@ final class Metrics {
     return kind;
   }
 
-  private static long heard(NodeSnapshot picture) {
-    return picture.view().members().keySet().stream()
-        .filter(it -> picture.view().heard(it).isPresent())
+  private static long heard(NodeSnapshot snapshot) {
+    return snapshot.view().members().keySet().stream()
+        .filter(it -> snapshot.view().heard(it).isPresent())
         .count();
   }
 
-  /** By the lives of the agents: a restarted one that has not joined again does not count. */
-  private static long joined(NodeSnapshot picture) {
-    var together = picture.view().self().transportPeers();
-    return picture.view().members().values().stream()
+  /**
+   * Counts the members in this agent's Pekko cluster. A restarted agent counts only after it has
+   * rejoined.
+   */
+  private static long joined(NodeSnapshot snapshot) {
+    var together = snapshot.view().self().transportPeers();
+    return snapshot.view().members().values().stream()
         .filter(member -> together.contains(member.transport()))
         .count();
   }
 
-  @SuppressWarnings("EnumOrdinal") // The order of the states is the vocabulary of monitoring.
+  @SuppressWarnings("EnumOrdinal") // The ordinals are the published metric values.
   private static double stateNumber(PgState state) {
     return state.ordinal();
   }
@@ -425,20 +430,20 @@ final class Metrics {
     return duration.toMillis() / 1e3;
   }
 
-  private static boolean hasRole(NodeSnapshot picture, PgRole role) {
-    return picture.view().self().role() == role;
+  private static boolean hasRole(NodeSnapshot snapshot, PgRole role) {
+    return snapshot.view().self().role() == role;
   }
 
-  private static boolean isReplicating(NodeSnapshot picture, String state) {
-    return picture.view().self().role().isStandby()
-        && picture.running()
-        && picture.view().self().replicationState().filter(state::equals).isPresent();
+  private static boolean isReplicating(NodeSnapshot snapshot, String state) {
+    return snapshot.view().self().role().isStandby()
+        && snapshot.running()
+        && snapshot.view().self().replicationState().filter(state::equals).isPresent();
   }
 
   private void position(
       String name, String help, PgRole role, Function<MemberStatus, Optional<Lsn>> of) {
     var bytes =
-        picture
+        snapshot
             .filter(it ->
                 it.running()
                     && (hasRole(it, role)
@@ -450,10 +455,10 @@ final class Metrics {
   }
 
   private void flag(String name, String help, Predicate<NodeSnapshot> condition) {
-    text.gauge(name, help, picture.filter(condition).isPresent() ? 1 : 0);
+    text.gauge(name, help, snapshot.filter(condition).isPresent() ? 1 : 0);
   }
 
   private void value(String name, String help, Function<NodeSnapshot, Optional<Double>> of) {
-    text.gauge(name, help, picture.flatMap(of).orElse(0.0));
+    text.gauge(name, help, snapshot.flatMap(of).orElse(0.0));
   }
 }

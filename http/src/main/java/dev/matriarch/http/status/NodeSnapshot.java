@@ -18,10 +18,11 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A node's view, judged at a moment: what was true when the view was made may have run out since.
+ * A member's view, evaluated at a given time, because the lease may have expired since the view was
+ * made.
  *
- * @param now on the host's clock since boot
- * @param own how far this node's standby is; may be newer than the view
+ * @param now the time since the host's boot
+ * @param own the local standby's WAL positions; may be newer than the view
  */
 public record NodeSnapshot(NodeView view, Duration now, Progress own) {
 
@@ -29,20 +30,23 @@ public record NodeSnapshot(NodeView view, Duration now, Progress own) {
     this(view, now, view.self().progress());
   }
 
-  /** The same, after the standby was looked at again: what was heard of the leader is older. */
+  /**
+   * This snapshot with fresh WAL positions of the standby. The leader's position is the higher of
+   * the two known values.
+   */
   NodeSnapshot with(Progress newer) {
     var end =
         Stream.of(newer.leaderEnd(), leaderLsn()).flatMap(Optional::stream).max(Lsn::compareTo);
     return new NodeSnapshot(view, now, new Progress(newer.received(), newer.replayed(), end));
   }
 
-  /** The same, if this node's standby had all WAL that there is. */
+  /** This snapshot as if the local standby had no lag. */
   NodeSnapshot caughtUp() {
     var end = sourceLsn();
     return new NodeSnapshot(view, now, new Progress(end, end, end));
   }
 
-  /** Part of a member in synchronous replication. */
+  /** A member's role in synchronous replication. */
   enum SyncPart {
     NONE,
     SYNC,
@@ -83,7 +87,7 @@ public record NodeSnapshot(NodeView view, Duration now, Progress own) {
         .isPresent();
   }
 
-  /** Never this node by a lease that has run out. */
+  /** The leader; empty if that is this member and its lease has expired. */
   Optional<NodeId> leader() {
     return view.leader().filter(node -> !node.equals(view.self().node()) || holdsLock());
   }
@@ -101,33 +105,36 @@ public record NodeSnapshot(NodeView view, Duration now, Progress own) {
     return view.self().state() == PgState.RUNNING && view.self().serverVersion().isPresent();
   }
 
-  /** Empty: PostgreSQL runs, and does not answer. */
+  /** PostgreSQL's state; empty if it is running but not responding. */
   Optional<PgState> state() {
     return Optional.of(view.self().state()).filter(it -> it != PgState.RUNNING || running());
   }
 
-  /** The newest WAL that the leader is known to have, by its own word. */
+  /** The latest WAL position that the leader has reported. */
   Optional<Lsn> leaderLsn() {
     return leader().flatMap(view::heard).flatMap(MemberStatus::newest);
   }
 
-  /** What this node's standby is compared with: of the same age as what is known of it. */
+  /**
+   * The reference position for the local standby's lag, preferably sampled together with the
+   * standby's own.
+   */
   Optional<Lsn> sourceLsn() {
     return own.leaderEnd().or(this::leaderLsn);
   }
 
   /**
-   * How much WAL a member lacks, bytes; empty without a leader.
+   * A member's replication lag in bytes; empty without a leader.
    *
-   * @param held what the member last said to have
+   * @param held the position that the member last reported
    */
   Optional<Long> lag(MemberStatus member, Lsn held) {
     return leaderLsn().map(newest -> held.bytesBehind(member.leaderEnd().orElse(newest)));
   }
 
   /**
-   * By the data that a member has, not by its name: a copy that is still being made is no part of
-   * what its predecessor was a part of.
+   * A member's synchronous role. It belongs to the data directory, not the name, so a reinitialized
+   * member does not inherit it.
    */
   SyncPart syncPart(MemberStatus member) {
     return view.record()
@@ -137,18 +144,20 @@ public record NodeSnapshot(NodeView view, Duration now, Progress own) {
         .orElse(SyncPart.NONE);
   }
 
-  /** Of this node, as long as it replicates. */
+  /** This member's synchronous role; none unless it is running as a replica. */
   SyncPart ownSyncPart() {
     var replicates = running() && view.self().role() == PgRole.REPLICA;
     return replicates ? syncPart(view.self()) : SyncPart.NONE;
   }
 
-  /** Or has lost the lease, and nobody has followed it yet. */
+  /** Whether the member is the leader, or was the last one and has no successor yet. */
   private boolean led(NodeId node, ClusterRecord record) {
     return leader().or(record::elected).filter(node::equals).isPresent();
   }
 
-  /** What explanations go by: the record has it newer than this node's own settings. */
+  /**
+   * The limits used in explanations. The cluster record may be newer than this member's settings.
+   */
   Explanation.Limits limits() {
     return new Explanation.Limits(
         view.settings().maximumLagOnFailoverBytes(),

@@ -18,26 +18,26 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** All that a person wants to see of a cluster at a glance, as JSON. */
+/** The cluster overview for the web UI and {@code top}, as JSON. */
 public final class Overview {
   private static final int FAILOVERS_MAX = 12;
 
   private Overview() {}
 
   /**
-   * Of one view.
+   * Builds the overview from one member's view.
    *
-   * @param now on the host's clock since boot
+   * @param now the time since the host's boot
    */
   public static Map<String, Object> of(Identity seenBy, NodeView view, Duration now) {
-    var picture = new NodeSnapshot(view, now);
+    var snapshot = new NodeSnapshot(view, now);
     var all = new LinkedHashMap<String, Object>();
     all.put("seen_by", seenBy.name().value());
     all.put("version", seenBy.version());
-    all.put("wellbeing", json(Wellbeing.of(view, picture.limits(), now)));
-    all.put("cluster", ClusterJson.cluster(picture));
-    all.put("explain", ExplanationText.members(Explanation.of(view, picture.limits(), now)));
-    all.put("lease", lease(picture));
+    all.put("wellbeing", json(Wellbeing.of(view, snapshot.limits(), now)));
+    all.put("cluster", ClusterJson.cluster(snapshot));
+    all.put("explain", ExplanationText.members(Explanation.of(view, snapshot.limits(), now)));
+    all.put("lease", lease(snapshot));
     view.record().ifPresent(it -> addRecord(all, it));
     var failovers = FailoverJson.of(view);
     // The web UI has no table of causes of its own.
@@ -54,12 +54,12 @@ public final class Overview {
     return all;
   }
 
-  private static Map<String, Object> lease(NodeSnapshot picture) {
+  private static Map<String, Object> lease(NodeSnapshot snapshot) {
     var lease = new LinkedHashMap<String, Object>();
-    picture.leader().map(NodeId::value).ifPresent(it -> lease.put("holder", it));
-    lease.put("ttl_ms", picture.view().settings().ttl().toMillis());
-    if (picture.holdsLock()) {
-      lease.put("left_ms", picture.leaseLeft().toMillis());
+    snapshot.leader().map(NodeId::value).ifPresent(it -> lease.put("holder", it));
+    lease.put("ttl_ms", snapshot.view().settings().ttl().toMillis());
+    if (snapshot.holdsLock()) {
+      lease.put("left_ms", snapshot.leaseLeft().toMillis());
     }
     return lease;
   }

@@ -17,8 +17,8 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Answers calls in Patroni's form: the handler is chosen by the method and the first segment of the
- * path, and a GET of anything unknown is a health check that fails.
+ * Handles read-only requests as Patroni does: the method and the first path segment select the
+ * handler, and a GET of an unknown path is a failing health check.
  */
 public final class StatusApi {
   private static final int NOT_IMPLEMENTED = 501;
@@ -41,58 +41,59 @@ public final class StatusApi {
    */
   public CompletionStage<Answer> answer(String method, String path, String rawQuery) {
     var now = sources.clock().get();
-    var picture = sources.views().get().map(view -> new NodeSnapshot(view, now));
+    var snapshot = sources.views().get().map(view -> new NodeSnapshot(view, now));
     var query = Query.parse(rawQuery);
-    if (picture.filter(known -> failsByLag(method, path, query, known)).isEmpty()) {
-      return CompletableFuture.completedFuture(answer(method, path, query, picture, now));
+    if (snapshot.filter(known -> failsByLag(method, path, query, known)).isEmpty()) {
+      return CompletableFuture.completedFuture(answer(method, path, query, snapshot, now));
     }
     return sources
         .progress()
         .get()
         .thenApply(newer -> {
-          var newest = picture.map(known -> newer.map(known::with).orElse(known));
+          var newest = snapshot.map(known -> newer.map(known::with).orElse(known));
           return answer(method, path, query, newest, now);
         });
   }
 
   /**
-   * Whether the lag alone makes a health check fail. It was measured up to a second ago, and a
-   * standby that keeps up must not be taken out for what it lacked at that moment.
+   * Whether a health check fails only because of lag. The sample is up to a second old, and a
+   * momentary lag must not remove a standby from the load balancer.
    */
-  private boolean failsByLag(String method, String path, Query query, NodeSnapshot picture) {
+  private boolean failsByLag(String method, String path, Query query, NodeSnapshot snapshot) {
     Predicate<NodeSnapshot> passes =
         method.equals("GET") && firstSegment(path).equals("readiness")
             ? it -> isReady(query, Optional.of(it))
             : it -> HealthTable.isHealthy(path, query, Optional.of(it));
-    return !passes.test(picture) && passes.test(picture.caughtUp());
+    return !passes.test(snapshot) && passes.test(snapshot.caughtUp());
   }
 
-  private boolean isReady(Query query, Optional<NodeSnapshot> picture) {
-    return HealthTable.isReady(query, picture, sources.dynamic().get().maximumLagOnFailoverBytes());
+  private boolean isReady(Query query, Optional<NodeSnapshot> snapshot) {
+    return HealthTable.isReady(
+        query, snapshot, sources.dynamic().get().maximumLagOnFailoverBytes());
   }
 
   private Answer answer(
-      String method, String path, Query query, Optional<NodeSnapshot> picture, Duration now) {
+      String method, String path, Query query, Optional<NodeSnapshot> snapshot, Duration now) {
     return switch (method) {
-      case "GET" -> get(path, query, picture, now);
+      case "GET" -> get(path, query, snapshot, now);
       case "HEAD", "OPTIONS" ->
-          new Answer(HealthTable.status(path, query, picture), Optional.empty());
+          new Answer(HealthTable.status(path, query, snapshot), Optional.empty());
       default -> Answer.text(NOT_IMPLEMENTED, "Unsupported method ('%s')".formatted(method));
     };
   }
 
-  private Answer get(String path, Query query, Optional<NodeSnapshot> picture, Duration now) {
+  private Answer get(String path, Query query, Optional<NodeSnapshot> snapshot, Duration now) {
     var settings = sources.dynamic();
     return switch (firstSegment(path)) {
-      case "patroni" -> Answer.json(200, status(picture));
-      case "cluster" -> ifKnown(picture, known -> Answer.json(200, ClusterJson.cluster(known)));
-      case "history" -> ifKnown(picture, known -> Answer.json(200, history(known.view())));
+      case "patroni" -> Answer.json(200, status(snapshot));
+      case "cluster" -> ifKnown(snapshot, known -> Answer.json(200, ClusterJson.cluster(known)));
+      case "history" -> ifKnown(snapshot, known -> Answer.json(200, history(known.view())));
       case "failovers" ->
-          ifKnown(picture, known -> Answer.json(200, FailoverJson.of(known.view())));
-      case "slots" -> ifKnown(picture, known -> Answer.json(200, SlotJson.of(known.view())));
-      case "explain" -> ifKnown(picture, known -> explanation(known, query));
+          ifKnown(snapshot, known -> Answer.json(200, FailoverJson.of(known.view())));
+      case "slots" -> ifKnown(snapshot, known -> Answer.json(200, SlotJson.of(known.view())));
+      case "explain" -> ifKnown(snapshot, known -> explanation(known, query));
       case "config" ->
-          recordIn(picture)
+          recordIn(snapshot)
               .map(record -> Answer.json(200, ClusterJson.config(record)))
               .orElseGet(
                   () -> Answer.text(BAD_GATEWAY, "the dynamic configuration is not available yet"));
@@ -105,29 +106,32 @@ public final class StatusApi {
       case "metrics" ->
           Answer.metrics(
               Metrics.page(
-                  sources.identity(), picture, sources.storeFacts(), sources.certificates().get()));
+                  sources.identity(),
+                  snapshot,
+                  sources.storeFacts(),
+                  sources.certificates().get()));
       case "liveness" ->
-          Answer.statusOnly(HealthTable.isLive(picture, started, now, settings.get().ttl()));
-      case "readiness" -> Answer.statusOnly(isReady(query, picture));
-      default -> Answer.json(HealthTable.status(path, query, picture), status(picture));
+          Answer.statusOnly(HealthTable.isLive(snapshot, started, now, settings.get().ttl()));
+      case "readiness" -> Answer.statusOnly(isReady(query, snapshot));
+      default -> Answer.json(HealthTable.status(path, query, snapshot), status(snapshot));
     };
   }
 
   private static Answer ifKnown(
-      Optional<NodeSnapshot> picture, Function<NodeSnapshot, Answer> answer) {
-    return picture
+      Optional<NodeSnapshot> snapshot, Function<NodeSnapshot, Answer> answer) {
+    return snapshot
         .map(answer)
         .orElseGet(() -> Answer.text(UNAVAILABLE, "the cluster state is not known yet"));
   }
 
-  private Map<String, Object> status(Optional<NodeSnapshot> picture) {
-    var status = StatusJson.of(sources.identity(), picture);
+  private Map<String, Object> status(Optional<NodeSnapshot> snapshot) {
+    var status = StatusJson.of(sources.identity(), snapshot);
     sources.storeFacts().ifPresent(it -> StatusJson.putStore(status, it));
     return status;
   }
 
-  private Answer explanation(NodeSnapshot picture, Query query) {
-    var explanation = Explanation.of(picture.view(), picture.limits(), picture.now());
+  private Answer explanation(NodeSnapshot snapshot, Query query) {
+    var explanation = Explanation.of(snapshot.view(), snapshot.limits(), snapshot.now());
     return query.first("format").filter("text"::equals).isPresent()
         ? Answer.plain(ExplanationText.text(sources.identity(), explanation))
         : Answer.json(200, ExplanationText.json(sources.identity(), explanation));
@@ -137,8 +141,8 @@ public final class StatusApi {
     return view.record().map(ClusterJson::history).orElseGet(List::of);
   }
 
-  private static Optional<ClusterRecord> recordIn(Optional<NodeSnapshot> picture) {
-    return picture.flatMap(known -> known.view().record());
+  private static Optional<ClusterRecord> recordIn(Optional<NodeSnapshot> snapshot) {
+    return snapshot.flatMap(known -> known.view().record());
   }
 
   private static String firstSegment(String path) {

@@ -10,16 +10,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** What a node tells of itself: the body of {@code GET /patroni} and of all health checks. */
+/** A member's own status: the body of {@code GET /patroni} and of all health checks. */
 final class StatusJson {
   private static final String UNKNOWN = "unknown";
 
   private StatusJson() {}
 
-  /** Before there is a picture, only who answers. */
-  static Map<String, Object> of(Identity identity, Optional<NodeSnapshot> picture) {
+  /** Builds the status. Before the first snapshot, it only identifies the agent. */
+  static Map<String, Object> of(Identity identity, Optional<NodeSnapshot> snapshot) {
     var status = new LinkedHashMap<String, Object>();
-    picture.ifPresentOrElse(
+    snapshot.ifPresentOrElse(
         known -> {
           putInstance(status, known);
           putCluster(status, known);
@@ -37,13 +37,13 @@ final class StatusJson {
     return status;
   }
 
-  /** For members that judge whether they may lead. */
+  /** Adds the fields that other members check before they compete for the leader key in etcd. */
   static void putStore(Map<String, Object> status, StoreFacts facts) {
     if (facts.failsafeActive()) {
       status.put("failsafe_mode_is_active", true);
     }
     if (!facts.rival()) {
-      status.put("watchdog_failed", true); // by this word alone Patroni disregards a member
+      status.put("watchdog_failed", true); // makes Patroni ignore this member as a candidate
     }
     var own = new LinkedHashMap<Object, Object>();
     if (status.get("matriarch") instanceof Map<?, ?> said) {
@@ -62,19 +62,19 @@ final class StatusJson {
     return urls;
   }
 
-  private static void putInstance(Map<String, Object> status, NodeSnapshot picture) {
-    var self = picture.view().self();
-    var detail = picture.view().detail();
-    status.put("state", picture.state().map(_ -> self.stateText()).orElse(UNKNOWN));
-    if (!picture.running()) {
+  private static void putInstance(Map<String, Object> status, NodeSnapshot snapshot) {
+    var self = snapshot.view().self();
+    var detail = snapshot.view().detail();
+    status.put("state", snapshot.state().map(_ -> self.stateText()).orElse(UNKNOWN));
+    if (!snapshot.running()) {
       status.put("role", self.role().text());
       return;
     }
     detail.postmasterStart().ifPresent(start -> status.put("postmaster_start_time", start));
     status.put("role", self.role().text());
     self.serverVersion().ifPresent(version -> status.put("server_version", version));
-    xlog(picture).ifPresent(xlog -> status.put("xlog", xlog));
-    switch (picture.ownSyncPart()) {
+    xlog(snapshot).ifPresent(xlog -> status.put("xlog", xlog));
+    switch (snapshot.ownSyncPart()) {
       case SYNC -> status.put("sync_standby", true);
       case QUORUM -> status.put("quorum_standby", true);
       case NONE -> {}
@@ -83,7 +83,7 @@ final class StatusJson {
     if (self.role().isStandby()) {
       self.replicationState().ifPresent(state -> status.put("replication_state", state));
     }
-    // For members that judge whether they may lead; in seconds the end may be another one.
+    // Candidates compare their WAL with this position, which may be outdated within seconds.
     detail
         .fencedAt()
         .ifPresent(it ->
@@ -96,9 +96,9 @@ final class StatusJson {
     }
   }
 
-  private static Optional<Map<String, Object>> xlog(NodeSnapshot picture) {
-    var self = picture.view().self();
-    var detail = picture.view().detail();
+  private static Optional<Map<String, Object>> xlog(NodeSnapshot snapshot) {
+    var self = snapshot.view().self();
+    var detail = snapshot.view().detail();
     return switch (self.role()) {
       case PRIMARY -> self.location().map(location -> Map.of("location", location.bytes()));
       case REPLICA, STANDBY_LEADER ->
@@ -127,19 +127,22 @@ final class StatusJson {
     return row;
   }
 
-  /** In synchronous mode PostgreSQL knows a member by a name that also tells its data apart. */
+  /**
+   * Maps an application_name to the member name. In synchronous mode it also contains the ID of the
+   * data directory.
+   */
   private static String memberOr(String applicationName) {
     return IncarnationName.parse(applicationName)
         .map(data -> data.node().value())
         .orElse(applicationName);
   }
 
-  private static void putCluster(Map<String, Object> status, NodeSnapshot picture) {
-    var view = picture.view();
+  private static void putCluster(Map<String, Object> status, NodeSnapshot snapshot) {
+    var view = snapshot.view();
     if (view.pause()) {
       status.put("pause", true);
     }
-    if (picture.unlocked()) {
+    if (snapshot.unlocked()) {
       status.put("cluster_unlocked", true);
     }
     view.lastQuorumContact().ifPresent(seen -> status.put("dcs_last_seen", seen.getEpochSecond()));

@@ -1,11 +1,11 @@
 /**
- * The distribution as it is installed: agents in processes of their own, with real PostgreSQL, that
- * are killed, frozen, stopped and cut off from each other.
+ * Tests of the installed distribution: agent processes with real PostgreSQL are killed, frozen,
+ * stopped and partitioned.
  *
- * <p>{@link dev.matriarch.multijvm.cluster.TestCluster} starts and ends the agents, {@link
- * dev.matriarch.multijvm.cluster.Network} gives each a host of its own. {@link
+ * <p>{@link dev.matriarch.multijvm.cluster.TestCluster} starts and stops the agents, and {@link
+ * dev.matriarch.multijvm.cluster.Network} gives each its own host. {@link
  * dev.matriarch.multijvm.client.WriteHistory} and {@link dev.matriarch.multijvm.client.RoleWatch}
- * observe it from outside, and {@link dev.matriarch.multijvm.fault.Injector} breaks it.
+ * observe the cluster, and {@link dev.matriarch.multijvm.fault.Injector} injects faults.
  */
 @NullMarked
 package dev.matriarch.multijvm;

@@ -34,7 +34,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The program; {@code multi-jvm-tests/bench} starts it. */
+/** The main class of {@code multi-jvm-tests/bench}. */
 @Command(
     name = "multi-jvm-tests/bench",
     usageHelpWidth = 120,
@@ -236,7 +236,7 @@ final class Benchmark extends Program {
     var before = Machine.load();
     var results = new Results(bench.mode(), bench.timeouts());
     try (var session = new Session(bench, settings)) {
-      // In turns, so that other scenarios use the minute that one has to wait for its next run.
+      // Interleave the scenarios, so that others use the minute that one must wait between runs.
       var due = new ArrayList<>(chosen);
       for (var number = 1; number <= runs; number++) {
         for (var scenario : List.copyOf(due)) {
@@ -256,7 +256,7 @@ final class Benchmark extends Program {
     out.println(machine.text());
     out.printf(
         "mode %s, %d nodes, %s; load before %s, after %s%n%n",
-        bench.mode().option(), bench.nodes(), told(settings), before, Machine.load());
+        bench.mode().option(), bench.nodes(), describe(settings), before, Machine.load());
     out.printf("%s%n%n", results.work());
     out.println(results.table());
     results
@@ -267,7 +267,7 @@ final class Benchmark extends Program {
     return results.good();
   }
 
-  private static String told(ClusterSettings settings) {
+  private static String describe(ClusterSettings settings) {
     var all = new LinkedHashMap<>(settings.dynamic());
     all.remove("synchronous_mode");
     all.putAll(settings.parameters());

@@ -20,10 +20,9 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * How long clients cannot write at the least on this machine, under the same load: agents and
- * guardians are dead, all that can be done before is done, and then PostgreSQL alone does its part.
- * Nobody is asked and nothing is checked, so no program that has to can be as quick. The cluster is
- * of no use afterwards.
+ * Measures the shortest possible write outage on this machine, as a baseline. The agents are
+ * killed, everything is prepared in advance, and only PostgreSQL's own work is timed. There is no
+ * election and no safety check, so no HA system can be faster. The cluster is unusable afterwards.
  */
 final class ByHand {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -46,26 +45,26 @@ final class ByHand {
     cluster.nodes().forEach(JvmNode::killAgent);
     return successor.equals(primary)
         ? restart(primary, postmaster)
-        : handOver(primary, postmaster, successor);
+        : switchOver(primary, postmaster, successor);
   }
 
   Map<String, Double> phases() {
     return phases;
   }
 
-  private Runnable handOver(JvmNode primary, long postmaster, JvmNode successor) {
+  private Runnable switchOver(JvmNode primary, long postmaster, JvmNode successor) {
     cluster.nodes().forEach(it -> it.signalGuardian("KILL"));
     follow(
         successor, cluster.others(primary).stream().filter(it -> !it.equals(successor)).toList());
     primary.execute("CHECKPOINT");
-    // It must not rest between two looks for the old primary when the order comes.
+    // The standby must not be sleeping between reconnection attempts when it is promoted.
     set(successor, "wal_retrieve_retry_interval", "10ms");
     return () -> {
       try (var connection = successor.connect();
           var statement = connection.createStatement()) {
         var began = System.nanoTime();
         OsProcess.signal("INT", postmaster);
-        // A server that shuts down lets a standby go once that has all there is.
+        // A primary that shuts down disconnects a standby once it has received all WAL.
         while (isStreaming(statement)) {
           LockSupport.parkNanos(POLL_NANOS);
         }
@@ -84,12 +83,15 @@ final class ByHand {
     }
   }
 
-  /** The others stream from it before it is the primary, and commits on it will wait for one. */
+  /**
+   * Points the other standbys at the successor before its promotion, so that they can confirm its
+   * first commits.
+   */
   private void follow(JvmNode successor, List<JvmNode> others) {
-    haveCommitsWait(successor);
+    enableSynchronousCommit(successor);
     var place = successor.place().postgres().split(":", -1);
     for (var other : others) {
-      // What a connection string says last counts.
+      // In a connection string, the last value of a keyword wins.
       var conninfo = other.query("SHOW primary_conninfo").getFirst();
       set(other, "primary_conninfo", "%s host=%s port=%s".formatted(conninfo, place[0], place[1]));
       set(other, "primary_slot_name", "");
@@ -103,8 +105,8 @@ final class ByHand {
                 .equals(List.of(Integer.toString(others.size()))));
   }
 
-  /** Has commits there wait for the first standby that has them, if the mode has them wait. */
-  private void haveCommitsWait(JvmNode node) {
+  /** In a synchronous mode, makes commits on the node wait for any one standby. */
+  private void enableSynchronousCommit(JvmNode node) {
     set(node, "synchronous_standby_names", bench.mode().isSynchronous() ? "ANY 1 (*)" : "");
   }
 
@@ -114,12 +116,12 @@ final class ByHand {
   }
 
   /**
-   * By its own command line. Where commits wait for a standby, these look for the server as often
-   * as they do for agents. The guardian, which goes with its postmaster, has to take in its end:
-   * PostgreSQL does not start while there is a zombie of the one before.
+   * Returns the steps that kill PostgreSQL and restart it with the same command line. The standbys
+   * retry as often as they do under an agent. The guardian stays alive to reap the postmaster,
+   * because PostgreSQL does not start while the old one is a zombie.
    */
   private Runnable restart(JvmNode node, long postmaster) {
-    haveCommitsWait(node);
+    enableSynchronousCommit(node);
     cluster.others(node).forEach(it -> set(it, "wal_retrieve_retry_interval", "100ms"));
     var command =
         new ArrayList<>(

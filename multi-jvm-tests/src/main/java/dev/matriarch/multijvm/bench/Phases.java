@@ -12,17 +12,17 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Where the time of a fail-over went, as far as the new primary tells it. */
+/** The phases of a failover, as the new primary reports them. */
 final class Phases {
   private static final Pattern LINE = Pattern.compile("[-0-9]+ [0-9:,]+ [A-Z]+: (.*)");
 
   private Phases() {}
 
   /**
-   * What its log says, in milliseconds since the fault; and, as {@code took_…}, how long each phase
-   * took by the newest of its {@code /failovers}.
+   * The events in the primary's log, in milliseconds since the fault, and the duration of each
+   * phase from {@code /failovers}, as {@code took_…}.
    *
-   * @param mark the length of its log before the fault
+   * @param mark the length of the log before the fault
    */
   static Map<String, Double> toldBy(JvmNode primary, int mark, Instant fault) {
     var phases = logged(primary.logSince(mark), fault);
@@ -30,7 +30,7 @@ final class Phases {
     return phases;
   }
 
-  /** The {@code phases_ms} of the newest; it need not have any. */
+  /** The {@code phases_ms} of the latest failover; may be empty. */
   static Map<String, Double> recorded(JsonNode failovers) {
     var phases = new LinkedHashMap<String, Double>();
     if (!failovers.isEmpty()) {

@@ -121,7 +121,7 @@ final class Round implements AutoCloseable {
     return recovered;
   }
 
-  /** Waits until the cluster is whole and the mode is in effect, and returns the primary. */
+  /** Waits until the cluster is healthy and the mode is in effect, and returns the primary. */
   static JvmNode ready(TestCluster cluster, Mode mode) {
     cluster.startAll();
     awaitWhole(cluster);

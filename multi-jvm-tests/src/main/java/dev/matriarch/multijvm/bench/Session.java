@@ -18,13 +18,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** The runs of one call, on one cluster as long as that stays well. */
+/** The runs of one invocation. They share a cluster as long as it stays healthy. */
 final class Session implements AutoCloseable {
   private static final Duration NEIGHBOURS = Duration.ofMinutes(10);
 
   /**
    * For a minute the agents remember a crash of PostgreSQL, and double their timeouts after a
-   * failover on silence. Either would distort the next run of the same kind.
+   * failover caused by a timeout. Either would distort the next run of the same kind.
    */
   private static final Duration MEMORY = Duration.ofSeconds(61);
 
@@ -62,7 +62,7 @@ final class Session implements AutoCloseable {
     return run;
   }
 
-  /** Returns why no run can begin. */
+  /** Waits until the CPUs are fast enough. Returns the error if that times out. */
   private static Optional<String> awaitQuiet(int workMs) {
     try {
       Await.until(
@@ -118,7 +118,10 @@ final class Session implements AutoCloseable {
     return cluster.get();
   }
 
-  /** Somebody has ended the program: the cluster is being taken away, which is no failure. */
+  /**
+   * Blocks if the JVM is shutting down, so that the cluster's teardown is not reported as a
+   * failure.
+   */
   private void awaitEndIfEnding() {
     if (ended) {
       Await.pause(Duration.ofMinutes(2));
@@ -139,7 +142,7 @@ final class Session implements AutoCloseable {
     return why;
   }
 
-  /** The next run gets a new one. */
+  /** Closes the cluster; the next run creates a new one. */
   private void end(TestCluster used) {
     used.close();
     cluster = Optional.empty();

@@ -1,8 +1,9 @@
 /**
- * The benchmark: a cluster at a switch, one fault at a time, and what clients see of it.
+ * The failover benchmark: it injects one fault at a time into a cluster on a virtual network, and
+ * measures what clients see.
  *
- * <p>{@link dev.matriarch.multijvm.bench.Round} makes one run, and {@link
- * dev.matriarch.multijvm.bench.result.Goals} says what its figures should be.
+ * <p>{@link dev.matriarch.multijvm.bench.Round} performs one run, and {@link
+ * dev.matriarch.multijvm.bench.result.Goals} has the targets.
  */
 @NullMarked
 package dev.matriarch.multijvm.bench;

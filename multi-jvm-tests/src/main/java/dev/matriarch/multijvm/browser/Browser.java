@@ -21,7 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** A Chromium without a window and with one tab, driven by its DevTools protocol. */
+/** A headless Chromium with one tab, controlled through the DevTools protocol. */
 public final class Browser implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -42,9 +42,9 @@ public final class Browser implements AutoCloseable {
   }
 
   /**
-   * Starts one.
+   * Starts the browser.
    *
-   * @param profile an empty folder of its own
+   * @param profile an empty directory for its exclusive use
    */
   public static Browser start(Path profile) {
     var command = new ArrayList<>(List.of(program().orElseThrow().toString()));
@@ -116,7 +116,7 @@ public final class Browser implements AutoCloseable {
     return result.path("result").path("value");
   }
 
-  /** What a reader sees in the element that a selector finds first; empty without one. */
+  /** The visible text of the first element that matches the selector; empty if none does. */
   public String text(String selector) {
     return value(
             "document.querySelector(%s)?.innerText ?? ''".formatted(JSON.valueToTree(selector)))
@@ -141,7 +141,7 @@ public final class Browser implements AutoCloseable {
     tab.call("Input.insertText", Map.of("text", text));
   }
 
-  /** As a phone or a screen of that size. */
+  /** Emulates a screen of this size, or a phone if it is narrow. */
   public void resize(int width, int height) {
     tab.call(
         "Emulation.setDeviceMetricsOverride",

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** The connection to one tab: calls with their answers, and what the tab complains about. */
+/** The DevTools connection to one tab. It sends commands and collects the page's errors. */
 final class DevTools implements WebSocket.Listener {
   private static final int PATIENCE_SECONDS = 30;
   private static final ObjectMapper JSON = new ObjectMapper();

@@ -1,4 +1,4 @@
-/** A browser that looks at the page of the agents. */
+/** A browser for testing the web UI. */
 @NullMarked
 package dev.matriarch.multijvm.browser;
 

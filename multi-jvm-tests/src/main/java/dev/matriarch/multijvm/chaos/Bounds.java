@@ -6,10 +6,10 @@ import dev.matriarch.multijvm.os.Processors;
 import java.time.Duration;
 
 /**
- * How long anything may take before it counts as a failure. They are for a machine with two
- * processors that the whole cluster, its clients and its watchers share: twice what was thought
- * out, and several times what is usual there. All begin when the last fault is healed, except
- * {@link #outage}. Where the processors are slower than those, see {@link #now}.
+ * The time limits of a chaos run. They assume two CPUs shared by the cluster, its clients and its
+ * monitors, and are twice the estimate and several times the usual duration. The recovery limits
+ * count from the healing of the last fault, except {@link #outage}. For slower CPUs, see {@link
+ * #now}.
  */
 public final class Bounds {
   /** The {@code ttl} of the clusters. It is short so that most faults outlast it. */
@@ -24,49 +24,52 @@ public final class Bounds {
   static final Duration AFTERMATH = Duration.ofSeconds(2);
 
   /**
-   * The first cluster: the data directory is made after a whole lease, each other member copies it.
+   * The limit for forming the cluster: the bootstrap waits for one lease, then all other members
+   * clone.
    */
   static final Duration FORMATION = Duration.ofSeconds(90);
 
   /**
-   * Until a client's write is acknowledged: an agent that is started needs 3 s until it takes part;
-   * a voter that may have forgotten a promise is silent for a lease; a lease may have to run out;
-   * recovery after a crash takes 2 s.
+   * The limit until a write is acknowledged. A restarted agent needs 3 s to join, a voter that may
+   * have forgotten a promise abstains for one lease, a lease may have to expire, and crash recovery
+   * takes 2 s.
    */
   static Duration writable(Duration lease) {
     return lease.multipliedBy(2).plusSeconds(20);
   }
 
   /**
-   * Until all members stream from one leader, each vote counts and commits wait for all that they
-   * should: {@link #writable}, and then 30 s to rewind or copy 100 MB, to catch up and to be taken
-   * into the synchronous set, where several do so at a time.
+   * The limit for full recovery: all members stream from one leader and vote, and the synchronous
+   * set is complete. It is {@link #writable} plus 30 s to rewind or clone 100 MB, catch up and
+   * become synchronous, for several members at once.
    */
   public static final Duration WHOLE = Duration.ofSeconds(90);
 
-  /** All agents end in order: the last one has nobody to hand over to, and makes a checkpoint. */
+  /**
+   * The limit for a clean stop of an agent. The last one has no successor, and runs a checkpoint.
+   */
   public static final Duration STOP = Duration.ofSeconds(60);
 
-  /** The clients' last answers, and the replay of the last WAL everywhere. */
+  /** The limit for the clients' last responses, and for all nodes to replay the remaining WAL. */
   public static final Duration REPLAY = Duration.ofSeconds(30);
 
   private Bounds() {}
 
-  /** A bound in proportion to how slow the processors are at the moment. */
+  /** Scales a limit by how slow the CPUs currently are. */
   public static Duration now(Duration bound) {
     return Duration.ofMillis((long) (bound.toMillis() * Processors.slowness()));
   }
 
   /**
-   * How long nobody may be able to write while a fault lasts that leaves a majority: the lease,
-   * which no timeout exceeds even when it is doubled, and an election. A server that answers and
-   * does not commit is first given {@code commit_timeout}, 10 s.
+   * The longest write outage allowed during a fault that leaves a majority: one lease, which even a
+   * doubled timeout does not exceed, plus an election. A server that responds but cannot commit
+   * first gets {@code commit_timeout}, 10 s.
    */
   static Duration outage(FaultKind kind, Duration lease) {
     var usual = lease.plusSeconds(10);
     var slow = lease.plusSeconds(25);
     return switch (kind.fault()) {
-      // Nobody leads before it has replayed what it has.
+      // A standby must replay all its WAL before it becomes the primary.
       case Fault.Disk _, Fault.PowerLossIn _ -> slow;
       case Fault.Signal(var victim, var name) when name == Fault.Name.STOP ->
           victim == Fault.Victim.POSTMASTER || victim == Fault.Victim.BACKEND ? slow : usual;

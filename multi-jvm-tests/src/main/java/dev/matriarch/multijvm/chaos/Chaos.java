@@ -20,7 +20,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** The program; {@code multi-jvm-tests/chaos} starts it. */
+/** The main class of {@code multi-jvm-tests/chaos}. */
 @Command(
     name = "multi-jvm-tests/chaos",
     usageHelpWidth = 120,

@@ -18,18 +18,18 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** A run from an empty cluster to the end of its last process. */
+/** One chaos run, from the creation of the cluster to its shutdown. */
 public final class ChaosRun {
-  /** So long the history of a long run is, before it is judged and another one begins. */
+  /** After this time the history is checked and a new one begins. */
   private static final Duration EPOCH = Duration.ofMinutes(10);
 
   private static final DateTimeFormatter STAMP = DateTimeFormatter.ofPattern("MMdd-HHmmss");
 
   /**
-   * What came of it.
+   * The result of a run.
    *
-   * @param problems what is not as it should be; empty if all is well
-   * @param folder of the report
+   * @param problems empty if the run passed
+   * @param folder the report's directory
    */
   public record Result(List<String> problems, int rounds, String table, Path folder) {
     public Result {
@@ -58,10 +58,10 @@ public final class ChaosRun {
   }
 
   /**
-   * Runs it.
+   * Performs a run.
    *
-   * @param parent of the report's folder
-   * @param say is given a line for each round
+   * @param parent where the report's directory is created
+   * @param say receives one line per round
    */
   public static Result run(Settings settings, Path parent, Consumer<String> say)
       throws IOException {
@@ -80,7 +80,7 @@ public final class ChaosRun {
         var roles = new AgentRoles(cluster)) {
       try {
         var injector = Injector.of(cluster, settings.kinds(), roles::primary);
-        // So that there is something to tell if it never forms.
+        // Set early, so that a report is written even if the cluster never forms.
         epoch = Optional.of(new Epoch(settings, cluster, injector, say));
         RoundRun.form(cluster, new ClusterHealth(cluster, settings.mode()));
         runEpochs(cluster, injector, roles);
@@ -99,7 +99,7 @@ public final class ChaosRun {
   private void runEpochs(TestCluster cluster, Injector injector, AgentRoles roles)
       throws IOException {
     var end = System.nanoTime() + settings.time().toNanos();
-    // In this order: their sum may be too large.
+    // Capped to avoid an overflow.
     var last = settings.first() - 1 + Math.min(settings.rounds(), 1_000_000_000);
     for (var number = 1; problems.isEmpty() && next <= last && System.nanoTime() < end; number++) {
       var current = new Epoch(settings, cluster, injector, say);
@@ -107,7 +107,7 @@ public final class ChaosRun {
       try {
         next = current.run(next, last, Math.min(end, System.nanoTime() + EPOCH.toNanos()));
       } catch (AssertionError | RuntimeException e) {
-        // What clients were told until then is judged all the same: it may be the reason.
+        // The history so far is still checked, because it may reveal the cause.
         problems.add(text(e));
       }
       rounds.addAll(current.rounds());
@@ -122,7 +122,7 @@ public final class ChaosRun {
     }
   }
 
-  /** An exception as a problem. */
+  /** Describes an exception for the list of problems. */
   static String text(Throwable failure) {
     var cause = failure.getCause();
     return cause == null ? failure.toString() : "%s: %s".formatted(failure, cause);

@@ -16,12 +16,12 @@ public final class ClusterHealth {
     this.mode = mode;
   }
 
-  /** Whether commits go on without any one of those that have data. */
+  /** Whether commits can continue after the loss of any one database member. */
   boolean canMissOne() {
     return Members.of(cluster).canMissOne(mode);
   }
 
-  /** The first thing that is not. */
+  /** The first health condition that is not met; empty if the cluster has fully recovered. */
   public Optional<String> missing() {
     var nodes = cluster.nodes();
     var members = Members.of(cluster);
@@ -44,7 +44,7 @@ public final class ClusterHealth {
     return missingConnection().or(this::missingVote);
   }
 
-  /** Members that stream may refuse their clients all the same. */
+  /** Checks that all members accept connections, which streaming does not imply. */
   private Optional<String> missingConnection() {
     return cluster.dataNodes().stream()
         .filter(it -> it.tryQuery("SELECT 1").isEmpty())

@@ -8,7 +8,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.List;
 import picocli.CommandLine.Option;
 
-/** A program that does something to one cluster, while clients work on it. */
+/** The options shared by the programs that test one cluster under client load. */
 public abstract class ClusterProgram extends Program {
   private static final DateTimeFormatter CLOCK = DateTimeFormatter.ofPattern("HH:mm:ss");
 
@@ -28,9 +28,9 @@ public abstract class ClusterProgram extends Program {
   private String modeName = "quorum";
 
   /**
-   * The nodes of the cluster.
+   * The size of the cluster.
    *
-   * @throws picocli.CommandLine.ParameterException if there cannot be so many
+   * @throws picocli.CommandLine.ParameterException if a number is out of range
    */
   public final Members members() {
     require("--nodes", nodes, 3, 7);
@@ -39,7 +39,7 @@ public abstract class ClusterProgram extends Program {
   }
 
   /**
-   * How commits wait.
+   * The replication mode.
    *
    * @throws picocli.CommandLine.ParameterException if there is no such mode
    */
@@ -47,7 +47,7 @@ public abstract class ClusterProgram extends Program {
     return choose("--mode", modeName, List.of(Mode.values()));
   }
 
-  /** A line with the time of day. */
+  /** Prints a line with a timestamp. */
   public final void sayNow(String line) {
     say(LocalTime.now(ZoneId.systemDefault()).format(CLOCK) + " " + line);
   }

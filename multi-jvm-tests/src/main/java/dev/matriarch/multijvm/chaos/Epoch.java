@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Rounds on a whole cluster with one history, which is judged at the end. A long run has several,
- * so that a history stays short enough to be judged and to be read.
+ * A series of rounds with one history, which is checked at the end. A long run has several epochs,
+ * to keep each history short enough to check and to read.
  */
 final class Epoch {
   private final Settings settings;
@@ -35,8 +35,8 @@ final class Epoch {
   }
 
   /**
-   * Runs rounds from a number on until {@code until}, of {@link System#nanoTime}, or {@code last},
-   * or until one is not well.
+   * Runs the rounds from {@code first} to {@code last}. Stops early if one fails or {@link
+   * System#nanoTime} reaches {@code until}.
    *
    * @return the number of the next round
    */
@@ -45,25 +45,25 @@ final class Epoch {
     var schedule = settings.schedule();
     var number = first;
     try (var workloads = Workloads.start(cluster, settings.seed() + first, history)) {
-      while (isWell() && number <= last && System.nanoTime() < until) {
+      while (hasNoProblem() && number <= last && System.nanoTime() < until) {
         var run = new RoundRun(cluster, injector, health, history, settings.lease());
         var report = run.run(schedule.round(number));
         rounds.add(report);
         say.accept(report.text());
         number++;
       }
-      if (isWell()) {
+      if (hasNoProblem()) {
         ends.addAll(workloads.readAll(cluster.awaitPrimary(), Bounds.now(Bounds.REPLAY)));
       }
     }
     return number;
   }
 
-  private boolean isWell() {
+  private boolean hasNoProblem() {
     return rounds.stream().allMatch(it -> it.problem().isEmpty());
   }
 
-  /** Whether what clients were told is so. */
+  /** Checks the history for consistency violations. */
   Verdict verdict() {
     return Checks.judge(history, ends, settings.promises());
   }

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What must not be there when all is over. */
+/** Finds leaked replication slots, files and processes after a run. */
 public final class Leftovers {
   /** All that a node keeps outside its data directory, by its path below the node's folder. */
   private static final Pattern KNOWN =
@@ -28,7 +28,6 @@ public final class Leftovers {
       Pattern.compile(
           "data/(pgsql_tmp\\..*|.*(\\.new|\\.tmp|\\.partial)|backup_label|standby\\.signal\\.old)");
 
-  /** By their command lines. */
   private static final String AGENT = "an agent";
 
   private static final Map<String, Pattern> PROGRAMS =
@@ -38,7 +37,7 @@ public final class Leftovers {
           "a guardian",
           Pattern.compile("^\\S*/bash .*/libexec/guardian "),
           "a postmaster",
-          // The trial start of a rehearsal is no server.
+          // Excludes the trial start of a failover rehearsal.
           Pattern.compile("^\\S*/postgres -D (?!\\S*/matriarch-start)"));
 
   private final TestCluster cluster;
@@ -47,7 +46,7 @@ public final class Leftovers {
     this.cluster = cluster;
   }
 
-  /** What is left in a whole cluster, a line each. */
+  /** The leaks in a healthy, running cluster, one line each. */
   public List<String> inWholeCluster() {
     var found = new ArrayList<String>();
     for (var node : cluster.nodes()) {
@@ -58,7 +57,7 @@ public final class Leftovers {
     return found;
   }
 
-  /** A slot for each other member at the most, and on the primary each in use. */
+  /** Allows only slots for other members, which on the primary must be active. */
   private List<String> slots(JvmNode node) {
     if (node.isWitness()) {
       return List.of();
@@ -104,7 +103,7 @@ public final class Leftovers {
         : !KNOWN.matcher(path).matches();
   }
 
-  /** One agent, and one guardian with its writers and one PostgreSQL where there are data. */
+  /** Expects exactly one agent and, except on a witness, one guardian and one postmaster. */
   private List<String> processes(JvmNode node) {
     var titles =
         Arrays.stream(cluster.processes(node))
@@ -122,7 +121,9 @@ public final class Leftovers {
     return found;
   }
 
-  /** Ends all agents in order, the leader last, and tells what is left then, a line each. */
+  /**
+   * Stops all agents cleanly, the leader last, and reports failed stops and remaining processes.
+   */
   public List<String> afterStop() {
     var found = new TreeSet<String>();
     var leader = cluster.primary(cluster.nodes());

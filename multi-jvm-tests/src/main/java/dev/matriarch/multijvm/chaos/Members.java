@@ -6,10 +6,10 @@ import dev.matriarch.multijvm.cluster.Mode;
 import dev.matriarch.multijvm.cluster.TestCluster;
 
 /**
- * How many a cluster has.
+ * The size of a cluster.
  *
- * @param all with the witnesses
- * @param witnesses those without PostgreSQL
+ * @param all the number of members, including witnesses
+ * @param witnesses the number of members without PostgreSQL
  */
 public record Members(int all, int witnesses) {
   static Members of(TestCluster cluster) {
@@ -18,22 +18,28 @@ public record Members(int all, int witnesses) {
         Math.toIntExact(cluster.nodes().stream().filter(JvmNode::isWitness).count()));
   }
 
-  /** Those with PostgreSQL. */
+  /** The number of members with PostgreSQL. */
   int data() {
     return all - witnesses;
   }
 
-  /** As many standbys as members may be lost at the same moment with a majority left. */
+  /**
+   * The {@code synchronous_node_count}: as many members as can fail at once while a majority
+   * remains.
+   */
   int copies() {
     return Math.min((all - 1) / 2, data() - 1);
   }
 
-  /** Whether commits go on without any one of those that have data. */
+  /** Whether commits can continue after the loss of any one database member. */
   boolean canMissOne(Mode mode) {
     return mode != Mode.STRICT || copies() < data() - 1;
   }
 
-  /** Small servers with room for all clients, and as many copies as these members can afford. */
+  /**
+   * Settings for small servers with enough connections for all clients, and {@link #copies}
+   * synchronous standbys.
+   */
   public ClusterSettings settings(Mode mode) {
     var settings =
         mode.in(ClusterSettings.small(Bounds.LEASE))

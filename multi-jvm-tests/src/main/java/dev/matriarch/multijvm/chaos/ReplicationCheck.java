@@ -5,13 +5,13 @@ import dev.matriarch.multijvm.cluster.TestCluster;
 import dev.matriarch.multijvm.history.History;
 import java.util.Optional;
 
-/** Whether all standbys have on disk what the leader has written: no fail-over can lose that. */
+/** Checks that all standbys have flushed the leader's WAL, so that no failover can lose it. */
 final class ReplicationCheck {
   /** The name of the WAL file, which begins with the timeline, and the position. */
   private static final String WRITTEN =
       "SELECT pg_walfile_name(pg_current_wal_flush_lsn()) || ' ' || pg_current_wal_flush_lsn()";
 
-  /** The end of the leader's WAL, which is no less than what it has acknowledged. */
+  /** The leader's flush position, which covers all acknowledged commits. */
   private record Written(int timeline, String position) {}
 
   private final TestCluster cluster;
@@ -22,7 +22,10 @@ final class ReplicationCheck {
     this.history = history;
   }
 
-  /** The first thing that is not copied; if all is, the history is told. */
+  /**
+   * The first unmet condition. If everything is replicated, records that in the history and returns
+   * empty.
+   */
   Optional<String> missing() {
     var moment = System.nanoTime();
     var leader = cluster.primary(cluster.dataNodes());

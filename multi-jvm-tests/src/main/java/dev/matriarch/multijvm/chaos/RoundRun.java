@@ -23,14 +23,17 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongFunction;
 
 /**
- * One round on a whole cluster: its strikes, each on a thread of its own, and the way back. It is
- * over with the first thing that is not as it should be, and tells of it in its report.
+ * Runs one round on a healthy cluster: injects each fault on its own thread, heals it, and waits
+ * for recovery. The first problem ends the round and goes into its report.
  */
 public final class RoundRun {
-  /** Longer than any request of an operator is waited for, or any long work. */
-  private static final Duration STRIKING = Duration.ofMinutes(6);
+  /**
+   * The timeout for injecting and healing a fault; longer than any operator request, clone or
+   * rewind.
+   */
+  private static final Duration FAULT_TIMEOUT = Duration.ofMinutes(6);
 
-  private static final Duration LOOK = Duration.ofMillis(250);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
   private final TestCluster cluster;
   private final Injector injector;
@@ -74,7 +77,10 @@ public final class RoundRun {
         round.number(), injected(), outage, writable, whole, lastMissing, movedAside, problem);
   }
 
-  /** How long after healing something was so; if anything has gone wrong, how long it was not. */
+  /**
+   * Runs a wait and returns its time since healing. After a problem, returns the time elapsed so
+   * far.
+   */
   private Duration measured(long healed, LongFunction<Duration> step) {
     if (problem.isEmpty()) {
       try {
@@ -115,17 +121,17 @@ public final class RoundRun {
     }
   }
 
-  /** Those that are over. */
+  /** The faults that have been injected and healed. */
   private List<FaultReport> injected() {
     synchronized (injected) {
       return List.copyOf(injected);
     }
   }
 
-  /** Waits until it is undone, and tells what went wrong. */
+  /** Waits until the fault is healed, and returns any error. */
   private static Optional<String> await(CompletableFuture<Void> strike) {
     try {
-      strike.get(STRIKING.toSeconds(), TimeUnit.SECONDS);
+      strike.get(FAULT_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
       return Optional.empty();
     } catch (ExecutionException e) {
       return Optional.of(
@@ -133,7 +139,7 @@ public final class RoundRun {
               ? String.valueOf(wrong.getMessage()).strip()
               : "a fault could not be done or undone: " + e.getCause());
     } catch (TimeoutException e) {
-      return Optional.of("a fault was not undone within " + STRIKING);
+      return Optional.of("a fault was not undone within " + FAULT_TIMEOUT);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return Optional.of("interrupted");
@@ -141,11 +147,11 @@ public final class RoundRun {
   }
 
   /**
-   * What systemd would do, and an operator: agents that have ended are started again.
+   * Restarts agents that have exited, as systemd or an operator would.
    *
-   * @throws AssertionError if nothing that was done in this round explains why one has
+   * @throws AssertionError if no fault of this round explains an exit
    */
-  private void startWhatEnded() {
+  private void restartExitedAgents() {
     for (var node : cluster.nodes()) {
       synchronized (node) {
         node.agentStatus()
@@ -167,7 +173,7 @@ public final class RoundRun {
         healed,
         Bounds.writable(lease),
         () -> {
-          startWhatEnded();
+          restartExitedAgents();
           history
               .acknowledgements()
               .first(it -> it.invoked() >= healed)
@@ -187,7 +193,7 @@ public final class RoundRun {
             healed,
             Bounds.WHOLE,
             () -> {
-              startWhatEnded();
+              restartExitedAgents();
               return health.missing().or(replication::missing);
             });
     movedAside = injector.tidy();
@@ -195,7 +201,7 @@ public final class RoundRun {
   }
 
   private interface Question {
-    /** What is still missing. */
+    /** The condition that is not met yet; empty if all are. */
     Optional<String> ask();
   }
 
@@ -212,7 +218,7 @@ public final class RoundRun {
             "%s is still missing %s s after healing; waited in vain until %s%n%s"
                 .formatted(what, RoundReport.seconds(took), missing.get(), cluster.state()));
       }
-      LockSupport.parkNanos(LOOK.toNanos());
+      LockSupport.parkNanos(POLL_INTERVAL.toNanos());
     }
   }
 
@@ -221,7 +227,7 @@ public final class RoundRun {
     return before.changeTo(Leadership.of(cluster));
   }
 
-  /** While a majority is well it must not be long until somebody can write, healed or not. */
+  /** Reports a write outage that was too long for a single fault that left a healthy majority. */
   private Optional<String> tooLong(Duration outage) {
     var done = injected().stream().filter(FaultReport::isDone).toList();
     if (done.size() != 1
@@ -237,7 +243,7 @@ public final class RoundRun {
         : Optional.empty();
   }
 
-  /** Waits until a new cluster is whole. */
+  /** Starts a new cluster and waits until it is healthy. */
   public static void form(TestCluster cluster, ClusterHealth health) {
     cluster.startAll();
     Await.until(

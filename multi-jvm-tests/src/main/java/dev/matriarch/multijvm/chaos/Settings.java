@@ -16,13 +16,13 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * What a run is told; the same settings give the same schedule.
+ * The parameters of a chaos run. Equal settings give the same schedule.
  *
- * @param members of the cluster
- * @param time no round begins after it
- * @param rounds at most so many, from number {@code first} on
- * @param overlap how many strikes a round may have
- * @param set keys of the dynamic configuration, {@code postgresql.parameters.NAME} for PostgreSQL's
+ * @param time no round begins after this time
+ * @param rounds the maximum number of rounds, starting at {@code first}
+ * @param overlap the maximum number of faults in a round
+ * @param set overrides of the dynamic configuration, with {@code postgresql.parameters.NAME} for
+ *     PostgreSQL
  */
 public record Settings(
     long seed,
@@ -39,7 +39,7 @@ public record Settings(
     set = Collections.unmodifiableSortedMap(new TreeMap<>((Map<String, String>) set));
   }
 
-  /** All kinds, three at a time, as many as there is time for. */
+  /** All fault kinds, up to three per round, for as many rounds as fit into the time. */
   public static Settings of(long seed, Mode mode, Members members, Duration time) {
     return new Settings(
         seed,
@@ -88,7 +88,10 @@ public record Settings(
     return new Schedule(seed, kinds, overlap);
   }
 
-  /** Of the cluster: small servers, as many copies as the members can lose, and what is set. */
+  /**
+   * The cluster's settings: those of {@link Members#settings}, with the timing and overrides of
+   * this run.
+   */
   ClusterSettings cluster() {
     var settings = members.settings(mode).with("ttl", Long.toString(lease().toSeconds()));
     if (hasDefaultTiming()) {
@@ -106,8 +109,8 @@ public record Settings(
   }
 
   /**
-   * The command that draws the same rounds up to {@code last}. Their number ends it, not the time:
-   * it is told more than it took, since they may take longer.
+   * The command that repeats the rounds up to {@code last}. Its time limit is generous, so that a
+   * slower replay still reaches that round.
    */
   String replay(int last) {
     var words =
@@ -118,7 +121,7 @@ public record Settings(
       words.append(" --witnesses %d".formatted(members.witnesses()));
     }
     words.append(" --first %d --rounds %d".formatted(first, last - first + 1));
-    // Always: another kind that is added later would deal them all anew.
+    // Always list the kinds: adding a new kind would otherwise change the schedule.
     words
         .append(" --faults ")
         .append(kinds.stream().map(FaultKind::option).collect(Collectors.joining(",")));

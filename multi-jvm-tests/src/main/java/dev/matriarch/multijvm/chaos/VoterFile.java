@@ -8,11 +8,11 @@ import java.nio.file.Files;
 import java.util.Optional;
 
 /**
- * What a voter has stored.
+ * The contents of a node's voter state file.
  *
- * @param store its own id
- * @param voters the record's
- * @param fenced whether it has promised to take no WAL
+ * @param store the ID of this file
+ * @param voters the voters in its cluster record
+ * @param fenced whether the node has promised not to receive WAL
  */
 record VoterFile(String store, JsonNode voters, boolean fenced) {
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -33,7 +33,7 @@ record VoterFile(String store, JsonNode voters, boolean fenced) {
     }
   }
 
-  /** Whether the vote of this node counts, as this record has it. */
+  /** Whether the record lists this node as a voter with this voter state ID. */
   boolean counts(String node, String itsStore) {
     return voters.path(node).asText().equals(itsStore);
   }

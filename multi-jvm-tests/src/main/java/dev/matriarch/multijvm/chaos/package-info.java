@@ -1,11 +1,11 @@
 /**
- * Chaos: clients work on a real cluster while the world does to it what it does, and at the end it
- * is checked what they were told, and that nothing is left behind.
+ * Chaos tests: faults are injected into a real cluster under client load. Afterwards the clients'
+ * history is checked for consistency, and the hosts for leaks.
  *
- * <p>{@link dev.matriarch.multijvm.chaos.ChaosRun} is a run; {@link
- * dev.matriarch.multijvm.chaos.RoundRun} strikes, heals and waits until all is whole within {@link
- * dev.matriarch.multijvm.chaos.Bounds}; {@link dev.matriarch.multijvm.report.Report} is what it
- * leaves.
+ * <p>{@link dev.matriarch.multijvm.chaos.ChaosRun} is one run. {@link
+ * dev.matriarch.multijvm.chaos.RoundRun} injects faults, heals them, and waits for recovery within
+ * the {@link dev.matriarch.multijvm.chaos.Bounds}. {@link dev.matriarch.multijvm.report.Report}
+ * writes the results.
  */
 @NullMarked
 package dev.matriarch.multijvm.chaos;

@@ -10,21 +10,21 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * Whether readers of the counter on one node never see it go back, over one connection or many.
+ * Checks monotonic reads: the counter never decreases on one node, on any connection.
  *
- * <p>That is asked of one life of a server, from one recovery to the next: in any mode, and through
- * a promotion and a change of the timeline too, for a server that runs only adds to what it has. A
- * node that is rewound or made anew was stopped for that, so what it was before is another life; in
- * asynchronous mode, and on a replica that was ahead of what was acknowledged, the next one may
- * begin earlier. A replica that has just been started may also let readers in before it has
- * replayed again all that it had shown before. A primary may not: one that was started anew on its
- * timeline has recovered everything, so its lives are taken as one.
+ * <p>This applies between two starts or crash recoveries of a server, in every mode and across
+ * promotions and timeline switches, because a running server only adds WAL. After a restart the
+ * counter may be lower. A rewind or reinitialization can discard commits, in asynchronous mode or
+ * if they were never acknowledged. A restarted replica may also accept readers before it has
+ * replayed everything again. A primary that restarts on the same timeline recovers all its WAL
+ * first, so its reads are also compared across restarts.
  */
 final class AdvanceCheck {
   private AdvanceCheck() {}
 
   /**
-   * @param life 0 for all lives of a primary on a timeline, else {@code timeline} is 0
+   * A group of comparable reads: those of one server start ({@code timeline} is 0), or of a primary
+   * on one timeline ({@code life} is 0).
    */
   private record Server(String node, long life, int timeline) {}
 

@@ -9,7 +9,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** Whether all nodes have the same at the end, on the same timeline. */
+/** Checks that all nodes end with the same data on the same timeline. */
 final class AgreementCheck {
   private AgreementCheck() {}
 

@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Whether all money together stays the same in every snapshot of any node, however old, and no
- * account has less than nothing. A fail-over that loses transfers loses each as a whole.
+ * Checks that in every snapshot on any node, however stale, the total balance is constant and no
+ * account is negative. A failover can lose only whole transfers.
  */
 final class BankCheck {
   private BankCheck() {}

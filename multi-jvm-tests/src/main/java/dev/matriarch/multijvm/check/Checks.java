@@ -15,16 +15,15 @@ public final class Checks {
   private Checks() {}
 
   /**
-   * What is not as it was promised; empty if all is well.
+   * Returns all violations of the mode's guarantees.
    *
-   * @param ends of all nodes that should be whole at the end; if there are none, the end is not
-   *     judged
+   * @param ends the final state of each node; if empty, the final state is not checked
    */
   public static List<Violation> run(History history, List<FinalState> ends, Mode mode) {
     return judge(history, ends, Promises.of(mode)).violations();
   }
 
-  /** As {@link #run}, with what was found besides. */
+  /** As {@link #run}, and also counts the lost rows. */
   public static Verdict judge(History history, List<FinalState> ends, Promises promises) {
     var evidence = Evidence.of(history, ends, promises);
     var rows = RowsCheck.of(evidence);
@@ -40,7 +39,7 @@ public final class Checks {
     return new Verdict(few(violations), rows.lost());
   }
 
-  /** One defect may show thousands of times. */
+  /** Limits the violations per rule, because one bug may cause thousands. */
   private static List<Violation> few(List<Violation> violations) {
     var few = new ArrayList<Violation>();
     for (var rule : Rule.values()) {

@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Whether increments of the counter count once, in order, and are there at the end. Where a
- * fail-over may lose some, this is asked of each timeline by itself.
+ * Checks that each increment is applied once, in order, and is durable. If a failover may lose
+ * commits, each timeline is checked separately.
  */
 final class CounterCheck {
   private final Evidence evidence;
@@ -57,14 +57,14 @@ final class CounterCheck {
         .ifPresent(it -> report("a later increment has a lower count", it.getKey(), it.getValue()));
   }
 
-  /** What is a number of an operation. */
+  /** Extracts the number to compare from an operation. */
   interface Measure {
     long of(Operation operation);
   }
 
   /**
-   * Two operations of which the second was begun when the first had been answered, and of which the
-   * second has the lower number.
+   * Finds two operations where the second began after the first had completed, but saw a lower
+   * number.
    */
   static Optional<Map.Entry<Operation, Operation>> backward(
       List<Operation> operations, Measure measure) {

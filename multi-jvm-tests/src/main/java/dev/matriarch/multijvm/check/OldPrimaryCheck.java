@@ -15,17 +15,18 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * For how long a primary answered readers after somebody had stored something on a newer timeline.
+ * Checks how long a deposed primary served reads after a write was acknowledged on a newer
+ * timeline.
  *
- * <p>Only time in which it answered again and again counts: a host that was frozen may answer what
- * it was asked meanwhile before anything on it can stop it, and that is over in a moment.
+ * <p>Only continuous periods count: when a frozen host resumes, it may briefly answer queued
+ * queries before it can be fenced.
  */
 final class OldPrimaryCheck {
   private static final long BREAK_NANOS = Duration.ofSeconds(1).toNanos();
 
   private OldPrimaryCheck() {}
 
-  /** Answers of one old primary, one soon after the other. */
+  /** Consecutive reads on one deposed primary, without a long gap. */
   private record Streak(Operation first, Operation last) {
     long nanos() {
       return last.invoked() - first.completed();

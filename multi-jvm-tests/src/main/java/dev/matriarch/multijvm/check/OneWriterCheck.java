@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Whether one node at a time acknowledged: each timeline is one node's, and nothing was stored on
- * an older one after something had been stored on a newer one.
+ * Checks for split brain: each timeline has one writer, and no write succeeds on an older timeline
+ * after one was acknowledged on a newer one.
  */
 final class OneWriterCheck {
   private OneWriterCheck() {}

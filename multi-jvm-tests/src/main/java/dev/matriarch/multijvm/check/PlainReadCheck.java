@@ -11,15 +11,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What readers of registers were told, confirmed or not: a value that somebody tried to write and
- * that did not fail for certain; and on the server that had acknowledged a later one, no earlier
- * one.
+ * Checks all register reads: the value must come from a write that did not definitely fail, and a
+ * server must not return an older value after it has acknowledged a newer one.
  *
- * <p>A read that nobody confirmed is promised no more. On a primary that is cut off it may be old,
- * and after a crash it may be of a commit that its server wrote down and nobody acknowledged.
+ * <p>A plain, unconfirmed read has no stronger guarantee. It may be stale on a partitioned primary,
+ * and after a crash it may show a commit that was flushed locally but never acknowledged.
  */
 final class PlainReadCheck {
-  /** A value of a register, which is written once only. */
+  /** Identifies a write. Each value is written only once. */
   private record Written(int register, long value) {}
 
   private final Evidence evidence;
@@ -75,13 +74,13 @@ final class PlainReadCheck {
     }
     switch (operation.kind()) {
       case Kind.RegisterRead(var register, var confirmed) -> {
-        lookAtSource(register, held, evidence.text().of(operation));
+        checkSource(register, held, evidence.text().of(operation));
         if (!confirmed) {
-          lookAtAge(operation, register, held);
+          checkStaleness(operation, register, held);
         }
       }
       case Kind.RegisterCas(var register, _, _) ->
-          lookAtSource(register, held, evidence.text().of(operation));
+          checkSource(register, held, evidence.text().of(operation));
       case Kind.RegisterWrite _,
           Kind.Insert _,
           Kind.Increment _,
@@ -97,14 +96,14 @@ final class PlainReadCheck {
     for (var end : evidence.ends()) {
       end.registers()
           .forEach((register, value) ->
-              lookAtSource(
+              checkSource(
                   register,
                   value,
                   "register %d on %s is %d at the end".formatted(register, end.node(), value)));
     }
   }
 
-  private void lookAtSource(int register, long held, String what) {
+  private void checkSource(int register, long held, String what) {
     var writer = writers.get(new Written(register, held));
     if (held != 0 && writer == null) {
       violations.add(new Violation(Rule.NOTHING_INVENTED, what + ", which nobody has written"));
@@ -116,8 +115,8 @@ final class PlainReadCheck {
     }
   }
 
-  /** Old is what was replaced, on this timeline and before the question, by a later write. */
-  private void lookAtAge(Operation read, int register, long held) {
+  /** Reports a stale read: its value was overwritten on the same timeline before the read began. */
+  private void checkStaleness(Operation read, int register, long held) {
     var writer = writers.get(new Written(register, held));
     if (writer != null && !hasWritten(writer, held)) {
       return; // It may have taken effect at any time.

@@ -18,14 +18,14 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /**
- * Whether each register is linearizable, with what it holds at the end as one more read. Reads that
- * nobody confirmed are left to {@link PlainReadCheck}.
+ * Checks that each register is linearizable, with its final value as one more read. {@link
+ * PlainReadCheck} handles unconfirmed reads.
  *
- * <p>Where a fail-over may lose something, the accesses that were answered on one timeline are
- * judged without the others, from whatever the register held when it began.
+ * <p>If a failover may lose commits, each timeline is checked separately, and later ones start from
+ * an unknown value.
  */
 final class RegisterCheck {
-  private static final int TOLD = 10;
+  private static final int SHOWN_MAX = 10;
 
   private final Evidence evidence;
   private final int memory;
@@ -40,9 +40,9 @@ final class RegisterCheck {
   }
 
   /**
-   * As the other.
+   * Runs the check with another search limit.
    *
-   * @param memory of each search
+   * @param memory the maximum number of states that each search may cache
    */
   static List<Violation> of(Evidence evidence, int memory) {
     var check = new RegisterCheck(evidence, memory);
@@ -93,9 +93,9 @@ final class RegisterCheck {
   }
 
   /**
-   * Searches for an order.
+   * Searches for a linearization.
    *
-   * @param last whether it is followed by what is there at the end
+   * @param last whether to append a read of the final value
    */
   private Optional<Violation> judge(
       int register, List<Operation> operations, OptionalLong first, boolean last) {
@@ -127,7 +127,7 @@ final class RegisterCheck {
     return accesses.stream().filter(it -> !it.isKnown()).count();
   }
 
-  /** As they are known at a moment: answers that came later are not known yet. */
+  /** The history as of {@code moment}: operations that completed later count as indeterminate. */
   private static List<Access> accesses(List<Operation> operations, long moment) {
     return operations.stream()
         .filter(it -> it.invoked() <= moment)
@@ -135,13 +135,13 @@ final class RegisterCheck {
         .toList();
   }
 
-  /** Empty if it says nothing, and does nothing. */
+  /** Empty for an operation that neither changes nor reveals the value. */
   private static Optional<Access> access(Operation operation, boolean answered) {
     var effect =
         switch (operation.outcome()) {
           case Outcome.Ok(var value) ->
-              Optional.of(answered ? done(operation, value) : may(operation));
-          case Outcome.Unknown _ -> Optional.of(may(operation));
+              Optional.of(answered ? done(operation, value) : intendedEffect(operation));
+          case Outcome.Unknown _ -> Optional.of(intendedEffect(operation));
           case Outcome.Failed _ -> Optional.<Effect>empty();
         };
     var known = answered && operation.value().isPresent();
@@ -155,11 +155,11 @@ final class RegisterCheck {
     return answer instanceof Value.Held(var held, _)
             && !(operation.kind() instanceof Kind.RegisterCas(_, _, var value) && value == held)
         ? new Effect.Read(held)
-        : may(operation);
+        : intendedEffect(operation);
   }
 
-  /** What it does if it succeeds. */
-  private static Effect may(Operation operation) {
+  /** The operation's effect if it succeeds. */
+  private static Effect intendedEffect(Operation operation) {
     return switch (operation.kind()) {
       case Kind.RegisterWrite(_, var value) -> new Effect.Write(value);
       case Kind.RegisterCas(_, var expected, var value) -> new Effect.Swap(expected, value);
@@ -170,8 +170,8 @@ final class RegisterCheck {
   }
 
   /**
-   * The earliest answer with which there is no order any more: an order of all accesses has one of
-   * all earlier ones in it, so it can be searched by halves.
+   * Describes the earliest response that makes the history non-linearizable. Every prefix of a
+   * linearizable history is linearizable, so binary search works.
    */
   private String proof(
       int register, List<Operation> operations, OptionalLong first, Optional<Long> atEnd) {
@@ -196,24 +196,27 @@ final class RegisterCheck {
           .formatted(
               register,
               atEnd.map(Object::toString).orElse("nothing"),
-              told(operations, Long.MAX_VALUE, Optional.empty()));
+              lastOperations(operations, Long.MAX_VALUE, Optional.empty()));
     }
     var culprit = answered.get(low);
     return "register %d: no order explains the answer%s%nafter%s"
         .formatted(
             register,
             "\n  " + evidence.text().of(culprit),
-            told(operations, culprit.completed(), Optional.of(culprit)));
+            lastOperations(operations, culprit.completed(), Optional.of(culprit)));
   }
 
-  /** The last ones that may have had an effect before a moment. */
-  private String told(List<Operation> operations, long moment, Optional<Operation> without) {
+  /** Lists the last operations that may have taken effect before {@code moment}. */
+  private String lastOperations(
+      List<Operation> operations, long moment, Optional<Operation> without) {
     var before =
         operations.stream()
             .filter(it -> it.invoked() <= moment && without.filter(it::equals).isEmpty())
             .filter(it -> !(it.outcome() instanceof Outcome.Failed))
             .sorted(Comparator.comparingLong(Operation::invoked))
             .toList();
-    return evidence.text().of(before.subList(Math.max(0, before.size() - TOLD), before.size()));
+    return evidence
+        .text()
+        .of(before.subList(Math.max(0, before.size() - SHOWN_MAX), before.size()));
   }
 }

@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Whether the rows at the end are those that were acknowledged, and perhaps unknown ones. */
+/**
+ * Checks that the final rows are the acknowledged ones, plus possibly some whose outcome is
+ * unknown.
+ */
 final class RowsCheck {
   private final Evidence evidence;
   private final Map<Long, Operation> attempts = new HashMap<>();
@@ -31,9 +34,9 @@ final class RowsCheck {
   }
 
   /**
-   * What was found.
+   * The result of the check.
    *
-   * @param lost how many acknowledged rows are missing somewhere
+   * @param lost the number of acknowledged rows that are missing on any node
    */
   record Finding(List<Violation> violations, int lost) {}
 
@@ -74,13 +77,13 @@ final class RowsCheck {
   }
 
   /**
-   * The missing ones that no fail-over can have taken along: those of the last timeline; those that
-   * were done before one that is there was begun on the same timeline, since a fail-over takes the
-   * end of the WAL, and nothing out of its middle; and those that every member had.
+   * The missing rows that no asynchronous failover explains: those on the last timeline, those that
+   * all members had, and those that precede a surviving row on the same timeline, since a failover
+   * loses only the tail of the WAL.
    *
-   * <p>What else was written since then may be lost, however much: an election allows {@code
-   * maximum_lag_on_failover} of what is known of, and who knew of what is not known here where
-   * several faults meet. The simulator of the election knows, and judges that.
+   * <p>The size of that tail is not checked. {@code maximum_lag_on_failover} applies to the
+   * positions that the voters knew, which this test cannot determine when faults overlap. The
+   * simulator checks that limit.
    */
   private List<Operation> unexplained(List<Operation> missing, FinalState end) {
     var lastKept = new HashMap<Integer, Long>();

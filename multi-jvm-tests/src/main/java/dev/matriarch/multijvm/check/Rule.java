@@ -1,6 +1,6 @@
 package dev.matriarch.multijvm.check;
 
-/** What must be so. */
+/** The invariants that a history must satisfy. */
 public enum Rule {
   ACKNOWLEDGED_IS_KEPT("what was acknowledged is there at the end"),
   FAILED_IS_ABSENT("what failed for certain is not there"),

@@ -1,9 +1,9 @@
 package dev.matriarch.multijvm.check;
 
 /**
- * Something that a client was promised and that is not so.
+ * A violated invariant.
  *
- * @param text with the operations that prove it
+ * @param text a description with the operations that prove it
  */
 public record Violation(Rule rule, String text) {
   @Override

@@ -1,6 +1,6 @@
 /**
- * Judges a history: pure functions of what clients were told and of what is stored at the end.
- * {@link dev.matriarch.multijvm.check.Checks} runs all of them.
+ * Checks a history with pure functions of the clients' responses and the final data. {@link
+ * dev.matriarch.multijvm.check.Checks} runs all of them.
  */
 @NullMarked
 package dev.matriarch.multijvm.check;

@@ -14,8 +14,8 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * {@code GET /primary}, again and again over one connection: a new one for each would cost the
- * agent milliseconds of a processor. Of one thread.
+ * Polls {@code GET /primary} over a persistent connection, because each new one costs the agent
+ * milliseconds of CPU time. Not thread-safe.
  */
 public final class PrimaryQuestion implements RoleWatch.Probe<Boolean> {
   /** An answer costs the agent 2 ms of CPU time. The writers poll more often. */
@@ -52,7 +52,7 @@ public final class PrimaryQuestion implements RoleWatch.Probe<Boolean> {
       return false;
     } catch (IOException | NumberFormatException ended) {
       close();
-      // It may have been the connection of an agent that another one has followed.
+      // Retry once: the connection may predate a restart of the agent.
       return kept && ask();
     }
   }
@@ -81,7 +81,7 @@ public final class PrimaryQuestion implements RoleWatch.Probe<Boolean> {
         length = Integer.parseInt(header.substring(LENGTH.length()).strip());
       }
     }
-    // Nothing else is under way, so that the buffer holds no more than the rest of this answer.
+    // Requests are not pipelined, so the buffer holds at most the rest of this response.
     if (buffered.readNBytes(length).length < length) {
       throw new IOException("an answer is cut short");
     }
@@ -107,7 +107,7 @@ public final class PrimaryQuestion implements RoleWatch.Probe<Boolean> {
       try {
         ending.get().close();
       } catch (IOException ended) {
-        // Nobody needs it any more.
+        // The socket is discarded anyway.
       }
     }
   }

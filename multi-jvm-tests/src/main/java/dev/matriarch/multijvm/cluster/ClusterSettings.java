@@ -52,9 +52,9 @@ public record ClusterSettings(
   }
 
   /**
-   * One key more, or another value of it.
+   * Sets one key.
    *
-   * @param key of the dynamic configuration; {@code postgresql.parameters.NAME} for PostgreSQL's
+   * @param key a key of the dynamic configuration, or {@code postgresql.parameters.NAME}
    */
   public ClusterSettings with(String key, String value) {
     var changed = new TreeMap<>(key.startsWith(PARAMETER) ? parameters : dynamic);

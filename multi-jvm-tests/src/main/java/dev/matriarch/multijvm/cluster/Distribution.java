@@ -36,7 +36,7 @@ public final class Distribution {
     return PROGRAM;
   }
 
-  /** Without a cache the agents only start slower. */
+  /** Builds the AOT cache. If that fails, the agents only start more slowly. */
   private static void prepare() {
     try {
       var builder = new ProcessBuilder(PROGRAM.toString(), "prepare").inheritIO();

@@ -28,7 +28,7 @@ public final class JvmNode {
   /** The guardian and the postmaster below it. */
   public record Guarded(long guardian, long postmaster) {}
 
-  /** What {@link #setPgCtlTimeout} changes if nobody says otherwise. */
+  /** The default that {@link #setPgCtlTimeout} overrides. */
   public static final Duration PG_CTL_TIMEOUT = Duration.ofSeconds(60);
 
   /** The last section of the file, if it is there. */
@@ -48,12 +48,12 @@ public final class JvmNode {
   private Optional<ChildProcess> agent = Optional.empty();
 
   /**
-   * A node, not started.
+   * Creates a node without starting it.
    *
    * @param witness whether it has no PostgreSQL
-   * @param folder holds all that it writes
+   * @param folder the directory for all its files
    * @param file its configuration
-   * @param log gets what the agent prints, of all its lives
+   * @param log receives the agent's output, across restarts
    */
   JvmNode(String name, Place place, boolean witness, Path folder, Path file, Path log) {
     this.name = name;
@@ -77,7 +77,7 @@ public final class JvmNode {
     return witness;
   }
 
-  /** Holds all that it writes. */
+  /** The directory for all files that the node writes. */
   public Path folder() {
     return folder;
   }
@@ -86,7 +86,7 @@ public final class JvmNode {
     return folder.resolve("data");
   }
 
-  /** Holds what the voter must not forget. */
+  /** The agent's directory, which contains the voter state file. */
   public Path stateDir() {
     return folder.resolve("state");
   }
@@ -104,7 +104,7 @@ public final class JvmNode {
     return name;
   }
 
-  /** What the agent and all that it starts finds in its environment, from its next start on. */
+  /** Sets an environment variable for the agent and its children, from its next start on. */
   public void setEnvironment(String variable, String value) {
     environment.put(variable, value);
   }
@@ -125,7 +125,7 @@ public final class JvmNode {
     this.program = Optional.of(program);
   }
 
-  /** What it may be used for, {@code tags} in its file, from the agent's next start on. */
+  /** Replaces {@code tags} in the configuration file, without a reload. */
   public void setTags(Map<String, String> tags) {
     var section =
         new TreeMap<>(tags)
@@ -143,7 +143,9 @@ public final class JvmNode {
             .replaceFirst("(?m)^postgresql:\\n", line));
   }
 
-  /** Writes {@code after} into its file in place of {@code before}, which is there. */
+  /**
+   * Replaces {@code before}, which must be present, with {@code after} in the configuration file.
+   */
   public void edit(String before, String after) {
     edit(text -> {
       if (!text.contains(before)) {
@@ -172,12 +174,12 @@ public final class JvmNode {
     UncheckedFiles.write(file, change.apply(UncheckedFiles.read(file)));
   }
 
-  /** The agent reads its file again. */
+  /** Sends SIGHUP, so that the agent reloads its configuration. */
   public void hangUp() {
     agent().signal("HUP");
   }
 
-  /** Which PostgreSQL it has, from the agent's next start on. */
+  /** Selects the PostgreSQL binaries, from the agent's next start on. */
   public void setPrograms(PostgresPrograms programs) {
     edit(text -> text.replaceFirst("(?m)^  bin_dir: .*", "  bin_dir: " + programs.folder()));
   }
@@ -222,7 +224,7 @@ public final class JvmNode {
     return agent.filter(ChildProcess::isAlive).isPresent();
   }
 
-  /** The process of the agent, if it lives. */
+  /** The agent's pid, if it is running. */
   public OptionalLong agentPid() {
     return agent.filter(ChildProcess::isAlive).stream()
         .mapToLong(it -> it.process().pid())
@@ -230,8 +232,8 @@ public final class JvmNode {
   }
 
   /**
-   * With which status the agent has ended, 128 and the signal's number if one killed it; empty if
-   * it runs or never did.
+   * The agent's exit status, or 128 plus the number of the signal that killed it; empty if it is
+   * running or was never started.
    */
   public OptionalInt agentStatus() {
     return agent.filter(it -> !it.isAlive()).stream()
@@ -246,7 +248,7 @@ public final class JvmNode {
             () -> new IllegalStateException("the agent of %s does not run".formatted(name)));
   }
 
-  /** The agent alone; its guardian and PostgreSQL stay. */
+  /** Kills only the agent; its guardian and PostgreSQL keep running. */
   public void killAgent() {
     var process = agent();
     process.signal("KILL");
@@ -261,27 +263,30 @@ public final class JvmNode {
     agent().signal("CONT");
   }
 
-  /** The guardian alone: PostgreSQL and the agent stay. */
+  /** Sends a signal to the guardian only. */
   public void signalGuardian(String signal) {
     OsProcess.signal(signal, guarded().orElseThrow().guardian());
   }
 
-  /** The postmaster alone, by SIGKILL. */
+  /** Sends SIGKILL to the postmaster only. */
   public void killPostmaster() {
     OsProcess.signal("KILL", guarded().orElseThrow().postmaster());
   }
 
-  /** The postmaster alone: its open sessions go on, and nobody new is let in. */
+  /** Freezes only the postmaster: open sessions continue, but new connections hang. */
   public void freezePostmaster() {
     OsProcess.signal("STOP", guarded().orElseThrow().postmaster());
   }
 
-  /** A smart shutdown by hand: nobody new is let in, and it ends once all sessions have ended. */
+  /**
+   * Requests a smart shutdown: new connections are refused, and the server exits after the last
+   * session.
+   */
   public void endPostmasterAfterItsClients() {
     OsProcess.signal("TERM", guarded().orElseThrow().postmaster());
   }
 
-  /** As a power failure ends them: agent, guardian and PostgreSQL by SIGKILL. */
+  /** Kills agent, guardian and PostgreSQL with SIGKILL, to simulate a power failure. */
   public void crash() {
     agent.filter(ChildProcess::isAlive).ifPresent(it -> it.signal("KILL"));
     OsProcess.killAll(folder);
@@ -295,7 +300,7 @@ public final class JvmNode {
     return process.awaitExit(patience);
   }
 
-  /** What the guardian's file names, as far as both live. */
+  /** The processes in {@code guardian.pid}; empty unless both are running. */
   public Optional<Guarded> guarded() {
     try {
       var words = Files.readString(control().resolve("guardian.pid")).strip().split(" ", -1);
@@ -312,7 +317,7 @@ public final class JvmNode {
     return Files.exists(dataDir()) && OsProcess.of(dataDir()).length > 0;
   }
 
-  /** As superuser, with short time-outs; keeps the server's log free of refused writes. */
+  /** Connects as superuser with short timeouts. Rejected writes are not logged by the server. */
   public Connection connect() throws SQLException {
     return place.connectAs(role, place.namespace());
   }
@@ -365,7 +370,7 @@ public final class JvmNode {
     return new LogFile(log).lines();
   }
 
-  /** How long the log is, to look later at what came since. */
+  /** The current number of log lines, for {@link #logSince}. */
   public int logMark() {
     return log().size();
   }

@@ -22,8 +22,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * A switch and its cables: one network namespace for each node, one for the clients and one for the
- * switch. Nothing of it is in the host's own network. Needs root.
+ * A virtual network: one namespace for each node, one for the clients, and one for the bridge that
+ * connects them. The host's own network is not touched. Needs root.
  */
 public final class Network implements AutoCloseable {
   /** The only kind of address that the nodes have. Packet filters work with IPv4 only. */
@@ -43,7 +43,7 @@ public final class Network implements AutoCloseable {
   /** The IPv4 address of the clients. */
   static final String CLIENTS_HOST = Family.IPV4.prefix + CLIENTS;
 
-  /** A filter that loses what comes from the addresses in its set. */
+  /** An nftables filter that drops all packets from the addresses in its set. */
   private static final String CUTS =
       """
       table inet cuts {
@@ -52,7 +52,7 @@ public final class Network implements AutoCloseable {
       }
       """;
 
-  /** One that loses a part of it. */
+  /** An nftables filter that drops 30% of the packets from the addresses in its set. */
   private static final String LOSSES =
       """
       table inet losses {
@@ -77,16 +77,16 @@ public final class Network implements AutoCloseable {
     this.size = size;
   }
 
-  /** Whether this process may make one. */
+  /** Whether this process can create network namespaces. */
   public static boolean isPossible() {
     return "root".equals(System.getProperty("user.name"))
         && OsProcess.run(List.of("ip", "-V")).contains("iproute2");
   }
 
   /**
-   * Makes one.
+   * Creates an IPv4 network.
    *
-   * @param size how many nodes it has
+   * @param size the number of nodes
    */
   public static Network of(int size) {
     return of(size, Family.IPV4);
@@ -147,21 +147,21 @@ public final class Network implements AutoCloseable {
   }
 
   /**
-   * Gives one more host a cable, whatever it is for.
+   * Connects another host to the network.
    *
-   * @param node its number, 100 at most, which no other has
+   * @param node an unused host number, at most 100
    */
   public Place join(int node) {
     connect(prefix + "sw", add("n" + node), node);
     return place(node);
   }
 
-  /** The place of a node, counted from 1. */
+  /** The addresses of a node, counted from 1. */
   public Place place(int node) {
     return new Place(host(node), 7400, 8008, 5432, Optional.of(namespace(node)));
   }
 
-  /** The network namespace of a host where no node lives. */
+  /** The network namespace of the clients' host. */
   public String clients() {
     return prefix + "c";
   }
@@ -170,7 +170,7 @@ public final class Network implements AutoCloseable {
     return host(CLIENTS);
   }
 
-  /** Pulls the cable of a node: the others and it hear nothing of each other. */
+  /** Takes the node's link down, as if its cable were pulled. */
   public void unplug(int node) {
     ip("-n", prefix + "sw", "link", "set", port(node), "down");
   }
@@ -225,9 +225,8 @@ public final class Network implements AutoCloseable {
   }
 
   /**
-   * Gives a node the network of a machine that has just been switched on, with its cable in. The
-   * kernel of a dead machine sends nothing any more; a namespace would, when its cable is back: the
-   * answers of processes that were killed.
+   * Recreates a node's namespace with its link up, as after a reboot. The old namespace would still
+   * send the buffered packets of killed processes, which a dead machine cannot.
    */
   public void renew(int node) {
     var own = namespace(node);
@@ -235,7 +234,7 @@ public final class Network implements AutoCloseable {
     ip("-n", prefix + "sw", "link", "del", port(node));
     ip("netns", "del", own);
     ip("netns", "add", own);
-    // Whoever asked for a socket meanwhile has kept the old one in being.
+    // A socket requested meanwhile would keep the old namespace alive.
     Sockets.forget(own);
     filtered.remove(own);
     lossy.remove(own);
@@ -243,7 +242,7 @@ public final class Network implements AutoCloseable {
   }
 
   /**
-   * What a node sends to the other one is lost silently; the way back stays open.
+   * Silently drops all packets in one direction between two nodes.
    *
    * @throws IllegalStateException without nftables
    */
@@ -259,9 +258,9 @@ public final class Network implements AutoCloseable {
   }
 
   /**
-   * Of what a node sends to the other one three packets in ten are lost.
+   * Drops 30% of the packets in one direction between two nodes.
    *
-   * @throws IllegalStateException without nftables, or if the kernel cannot draw lots for packets
+   * @throws IllegalStateException without nftables or its numgen expression
    */
   public void losePart(int from, int to) {
     if (lossy.add(namespace(to))) {
@@ -275,9 +274,9 @@ public final class Network implements AutoCloseable {
   }
 
   /**
-   * What all others send to a node gets there at four megabytes a second, whatever it is.
+   * Limits a node's incoming traffic to 4 MB/s.
    *
-   * @throws IllegalStateException if the kernel cannot shape
+   * @throws IllegalStateException if the kernel has no traffic shaping
    */
   public void narrow(int node) {
     var command = List.of("tc", "-n", prefix + "sw", "qdisc", "add", "dev", port(node), "root");
@@ -345,7 +344,10 @@ public final class Network implements AutoCloseable {
     return processesIn(clients());
   }
 
-  /** Excludes {@link #nft} by the lock: a fault that kills or freezes a host would hit it too. */
+  /**
+   * Lists a namespace's processes. The lock keeps {@link #nft} out of the list, so that a fault
+   * does not kill or freeze it.
+   */
   private static synchronized long[] processesIn(String namespace) {
     return OsProcess.run(List.of("ip", "netns", "pids", namespace))
         .lines()
@@ -381,11 +383,12 @@ public final class Network implements AutoCloseable {
     OsProcess.require(Stream.of(List.of("ip"), words, more).flatMap(List::stream).toList());
   }
 
-  /** Takes the namespaces away; what ran in them must have ended. */
+  /** Deletes the namespaces. Their processes must have exited. */
   @Override
   public void close() {
     Arrays.stream(processesIn(prefix + "sw"))
-        .forEach(it -> ProcessHandle.of(it).ifPresent(ProcessHandle::destroyForcibly)); // of delays
+        .forEach(it ->
+            ProcessHandle.of(it).ifPresent(ProcessHandle::destroyForcibly)); // started by delay()
     for (var namespace : namespaces) {
       Sockets.forget(namespace);
       OsProcess.run(List.of("ip", "netns", "del", namespace));

@@ -20,9 +20,9 @@ public final class NodeFile {
   private NodeFile() {}
 
   /**
-   * The text.
+   * Generates the file's content.
    *
-   * @param folder of the node: its data, its state, its socket
+   * @param folder the node's directory, for its data, state and socket
    * @param witness whether it has no PostgreSQL
    */
   static String text(
@@ -54,7 +54,7 @@ public final class NodeFile {
         .collect(Collectors.joining("", "  members:\n", ""));
   }
 
-  /** The section of its PostgreSQL, which Patroni has as well. */
+  /** The {@code postgresql} section, which also works for Patroni. */
   public static String postgresql(Path folder, Place own) {
     return (POSTGRESQL.stripLeading() + Example.after(Example.member(), POSTGRESQL))
         .replace("0.0.0.0:5432", scalar(own.listening().postgres()))

@@ -153,7 +153,7 @@ public final class PgBouncers {
     Objects.requireNonNull(processes.get(node)).close();
   }
 
-  /** Where clients connect; the port of PostgreSQL is that of PgBouncer. */
+  /** The address for clients, with PgBouncer's port in place of PostgreSQL's. */
   public Place place(JvmNode node) {
     return new Place(
         node.place().host(), 0, 0, ports.getOrDefault(node, 0), node.place().namespace());

@@ -7,9 +7,9 @@ import java.sql.SQLException;
 import java.util.Optional;
 
 /**
- * Where a node lives.
+ * A node's address and ports.
  *
- * @param namespace its network namespace; empty: the one of the tests
+ * @param namespace its network namespace; empty for that of the test process
  */
 public record Place(
     String host, int agentPort, int restPort, int postgresPort, Optional<String> namespace) {
@@ -46,16 +46,16 @@ public record Place(
         : new Place(all, agentPort, restPort, postgresPort, namespace);
   }
 
-  /** Sockets as a program on the node's host would open them: they work also when it is cut off. */
+  /** A factory for sockets on the node's own host, which work even during a partition. */
   public Sockets sockets() {
     return new Sockets(namespace.orElse(""));
   }
 
   /**
-   * Connects to its PostgreSQL as superuser, with short time-outs; keeps the server's log free of
-   * refused writes.
+   * Connects to PostgreSQL as superuser with short timeouts. Rejected writes are not logged by the
+   * server.
    *
-   * @param from the network namespace of the client; empty: that of the tests
+   * @param from the client's network namespace; empty for that of the test process
    */
   public Connection connect(Optional<String> from) throws SQLException {
     return connectAs("postgres", from);

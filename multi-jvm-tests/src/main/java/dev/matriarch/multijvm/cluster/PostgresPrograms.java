@@ -8,13 +8,13 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 
-/** The programs of one PostgreSQL. */
+/** The binaries of one PostgreSQL version. */
 public record PostgresPrograms(Path folder) {
   private static final Path INSTALLED = Path.of("/usr/lib/postgresql");
 
   /**
-   * Those that clusters use if nobody says otherwise: in the folder that the system property {@code
-   * tests.postgresql} names, or of the newest version that is installed.
+   * The default binaries: those in the system property {@code tests.postgresql}, or else the newest
+   * installed version.
    */
   public static PostgresPrograms usual() {
     var named = System.getProperty("tests.postgresql", "");
@@ -22,9 +22,9 @@ public record PostgresPrograms(Path folder) {
   }
 
   /**
-   * Those of a major version, which are fetched if they are not installed.
+   * The binaries of a major version, downloaded if necessary.
    *
-   * @throws IllegalStateException if they cannot be had, with the reason
+   * @throws IllegalStateException if they are unavailable
    */
   public static PostgresPrograms of(int version) {
     return of(Integer.toString(version));
@@ -47,12 +47,11 @@ public record PostgresPrograms(Path folder) {
     }
   }
 
-  /** The path of one of them. */
   public String path(String program) {
     return folder.resolve(program).toString();
   }
 
-  /** As PostgreSQL writes it, 15.18 for example. */
+  /** The version, such as 15.18. */
   public String version() {
     return OsProcess.require(List.of(path("postgres"), "--version"))
         .replaceFirst("^.*PostgreSQL[^0-9]*([0-9.]+).*\\s*$", "$1")

@@ -10,17 +10,17 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Asks one agent as a load balancer does: one connection for each question. Sockets by hand,
- * because {@code java.net.http} cannot open them in another network namespace.
+ * A REST client that opens one connection per request, like a load balancer. It uses plain sockets,
+ * because {@code java.net.http} cannot connect from another network namespace.
  */
 public final class Rest {
   private static final int TIMEOUT_MS = 1000;
   private static final ObjectMapper JSON = new ObjectMapper();
 
   /**
-   * An answer.
+   * An HTTP response.
    *
-   * @param status of HTTP; 0: there was none
+   * @param status 0 if there was no response
    */
   public record Answer(int status, String body) {
     static final Answer NONE = new Answer(0, "");
@@ -43,15 +43,16 @@ public final class Rest {
   }
 
   /**
-   * Asks for something to be done.
+   * Sends a POST request.
    *
-   * @param patience for the answer, which may come only when it is done
+   * @param patience the timeout for the response, which may come only when the operation is
+   *     complete
    */
   public Answer post(String path, String json, Duration patience) {
     return send("POST", path, json, patience);
   }
 
-  /** As {@link #post}, for something to be changed. */
+  /** As {@link #post}, with the method PATCH. */
   public Answer patch(String path, String json, Duration patience) {
     return send("PATCH", path, json, patience);
   }
@@ -96,7 +97,7 @@ public final class Rest {
     return answer.ok() ? parse(answer.body()) : Optional.empty();
   }
 
-  /** What the node says of itself; also when it is unwell. */
+  /** The body of {@code GET /patroni}, whatever the status code. */
   public Optional<JsonNode> self() {
     return parse(get("/patroni").body());
   }

@@ -12,9 +12,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * A HAProxy on the clients' host of a cluster at a switch, with the configuration that comes with
- * the distribution: who connects to it gets to the node that says that it is the primary, or to one
- * that says that it is a replica.
+ * HAProxy on the clients' host, with the shipped configuration. One port routes to the primary and
+ * one to the replicas, according to the agents' health checks.
  */
 public final class Router implements AutoCloseable {
   private static final int PRIMARY = 5000;
@@ -41,7 +40,9 @@ public final class Router implements AutoCloseable {
     this.namespace = namespace;
   }
 
-  /** Starts one, and waits until it has asked all agents: before that it takes all for up. */
+  /**
+   * Starts HAProxy and waits for its first health checks. Until then it considers all servers up.
+   */
   public static Router start(TestCluster cluster) {
     return start(cluster, configuration(cluster));
   }
@@ -64,7 +65,7 @@ public final class Router implements AutoCloseable {
     return new Router(process, namespace, cluster.network().clientsHost());
   }
 
-  /** The example's, with these nodes instead of its own. */
+  /** The shipped configuration, with this cluster's nodes as servers. */
   private static String configuration(TestCluster cluster) {
     var text =
         SERVERS
@@ -80,7 +81,10 @@ public final class Router implements AutoCloseable {
     return cluster.node(1).place().isIpv6() ? text.replace("bind *:", "bind :::") : text;
   }
 
-  /** One that has failed its first check is still up, and shown as {@code UP 1/2}. */
+  /**
+   * Whether the first health checks have settled. A server that has failed once is still shown as
+   * {@code UP 1/2}.
+   */
   private boolean hasAsked() {
     var servers =
         statistics().lines().map(it -> it.split(",", -1)).filter(Router::isServer).toList();
@@ -113,19 +117,19 @@ public final class Router implements AutoCloseable {
         && !row[1].equals("BACKEND");
   }
 
-  /** Its page of statistics as comma-separated values; empty while it is not there. */
+  /** The statistics page as CSV; empty until HAProxy responds. */
   private String statistics() {
     return new Rest(new Place("127.0.0.1", 0, STATISTICS, 0, Optional.of(namespace)))
         .get("/;csv")
         .body();
   }
 
-  /** Where the primary is reached. */
+  /** The frontend for the primary. */
   public Place primary() {
     return frontend(PRIMARY);
   }
 
-  /** Where replicas are reached, one after the other. */
+  /** The frontend that balances across the replicas. */
   public Place replicas() {
     return frontend(REPLICAS);
   }
@@ -135,9 +139,10 @@ public final class Router implements AutoCloseable {
   }
 
   /**
-   * Ends it.
+   * Stops HAProxy.
    *
-   * @throws IllegalStateException if it has ended before, as with a configuration it does not like
+   * @throws IllegalStateException if it had already exited, for example because of an invalid
+   *     configuration
    */
   @Override
   public void close() {

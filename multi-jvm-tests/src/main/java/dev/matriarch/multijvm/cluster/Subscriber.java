@@ -86,7 +86,7 @@ public final class Subscriber {
         () -> answers("SELECT count(*) FROM %s WHERE id = %s".formatted(TABLE, newest), "1"));
   }
 
-  /** Once writes have ended, it has all rows of the primary and no others. */
+  /** Asserts that the subscriber has exactly the primary's rows. Writes must have stopped. */
   public void assertEquals(JvmNode leader) {
     var rows = "SELECT count(*) || ' ' || md5(string_agg(id::text, ',' ORDER BY id)) FROM " + TABLE;
     var last = leader.query("SELECT max(id) + 1000000 FROM " + TABLE).getFirst();

@@ -27,11 +27,12 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Agents with their PostgreSQL on this host, in a temporary folder. The logs of the agents stay in
- * {@code target/cluster-logs}; all else is gone after {@link #close}, and nothing runs any more.
+ * A cluster of real agents and PostgreSQL servers on this host, in a temporary directory. {@link
+ * #close} kills all processes and deletes everything except the logs in {@code
+ * target/cluster-logs}.
  */
 public final class TestCluster implements AutoCloseable {
-  /** Longer than anything but a copy of much data takes, on a busy machine too. */
+  /** The default timeout. Even on a busy machine it covers everything except a large clone. */
   public static final Duration PATIENCE = Duration.ofSeconds(60);
 
   private static final ClusterSettings SMALL = ClusterSettings.small(Duration.ofSeconds(5));
@@ -56,7 +57,7 @@ public final class TestCluster implements AutoCloseable {
     Runtime.getRuntime().addShutdownHook(lastResort);
   }
 
-  /** Not started; on ports of 127.0.0.1. */
+  /** Creates a cluster on ports of 127.0.0.1, without starting it. */
   public static TestCluster onLoopback(String name, int size) {
     return onLoopback(name, size, SMALL);
   }
@@ -97,7 +98,10 @@ public final class TestCluster implements AutoCloseable {
     return make(name, places, Optional.empty(), settings, 0);
   }
 
-  /** Not started; each node in a network of its own, at a switch. */
+  /**
+   * Creates a cluster with one network namespace per node, without starting it. See {@link
+   * Network}.
+   */
   public static TestCluster atSwitch(String name, int size) {
     return atSwitch(name, size, SMALL);
   }
@@ -115,7 +119,7 @@ public final class TestCluster implements AutoCloseable {
   public static TestCluster atSwitch(
       String name, int size, ClusterSettings settings, int witnesses) {
     var cluster = atSwitch(name, Network.of(size), size, settings, witnesses);
-    // The CPU time of password logins belongs to the clients' host, which shares this machine.
+    // Skip password authentication, whose CPU time would be taken from the cluster.
     cluster.nodes.forEach(it -> it.edit(NodeFile::trustingClients));
     return cluster;
   }
@@ -129,12 +133,18 @@ public final class TestCluster implements AutoCloseable {
     return make(name, places, Optional.of(network), settings, witnesses);
   }
 
-  /** Not started; three nodes at a switch, with the shipped example and no override. */
+  /**
+   * Creates three nodes on a {@link Network} with the shipped example and no override, without
+   * starting them.
+   */
   public static TestCluster asShipped(String name, Network.Family family) {
     return atSwitch(name, Network.of(3, family), 3, ClusterSettings.defaults(), 0);
   }
 
-  /** Not started; three nodes at a switch, set up by {@code init} and {@code install}. */
+  /**
+   * Creates three nodes on a {@link Network} with {@code init} and {@code install}, without
+   * starting them.
+   */
   public static TestCluster initialized(String name, Network.Family family) {
     var cluster = asShipped(name, family);
     try {
@@ -188,10 +198,9 @@ public final class TestCluster implements AutoCloseable {
   }
 
   /**
-   * Leaves the lease to etcd, before any agent has started. The agents then know of each other by
-   * that alone.
+   * Configures etcd instead of {@code cluster.members}. Call it before any agent starts.
    *
-   * @param hosts where it listens for clients
+   * @param hosts etcd's client addresses
    */
   public void leaveLeaseTo(String hosts) {
     byEtcd = true;
@@ -211,17 +220,21 @@ public final class TestCluster implements AutoCloseable {
     return NodeFile.members(places);
   }
 
-  /** The agents elect by themselves, whatever their files say. */
+  /**
+   * Records that the agents now use the built-in election, although their files still name etcd.
+   */
   public void hasLeftEtcd() {
     byEtcd = false;
   }
 
-  /** The files say so, too, from the agents' next start on. */
+  /** Replaces the etcd section with {@code cluster.members} in all configuration files. */
   public void nameMembers(String hosts) {
     nodes.forEach(it -> it.edit(byEtcd(hosts) + CLUSTER, CLUSTER + members()));
   }
 
-  /** Holds all that the nodes write; processes that work in it end with the cluster. */
+  /**
+   * The directory for all files of the nodes. Processes that use it are killed with the cluster.
+   */
   public Path folder() {
     return folder;
   }
@@ -263,7 +276,7 @@ public final class TestCluster implements AutoCloseable {
     nodes.removeLast();
   }
 
-  /** Holds the logs of the agents, and is left. */
+  /** The directory of the agents' logs, which is kept after the test. */
   public Path logs() {
     return logs;
   }
@@ -272,7 +285,7 @@ public final class TestCluster implements AutoCloseable {
     return List.copyOf(nodes);
   }
 
-  /** Those with PostgreSQL. */
+  /** The nodes with PostgreSQL. */
   public List<JvmNode> dataNodes() {
     return nodes.stream().filter(it -> !it.isWitness()).toList();
   }
@@ -304,7 +317,7 @@ public final class TestCluster implements AutoCloseable {
     return Arrays.stream(network().processes(number(node))).filter(OsProcess::lives).toArray();
   }
 
-  /** All whose agents do not run. */
+  /** Starts every agent that is not running. */
   public void startAll() {
     nodes.stream().filter(it -> !it.isAgentAlive()).forEach(JvmNode::start);
   }
@@ -365,7 +378,9 @@ public final class TestCluster implements AutoCloseable {
         && isJoined(living);
   }
 
-  /** The holder of the lease answers as primary while it is being promoted; this is afterwards. */
+  /**
+   * Whether the promotion is complete. {@code /primary} already succeeds while it is in progress.
+   */
   private static boolean isPrimary(JvmNode node) {
     return node.rest().self().filter(it -> it.path("role").asText().equals("primary")).isPresent();
   }
@@ -388,7 +403,7 @@ public final class TestCluster implements AutoCloseable {
     return awaitValue("a primary among " + among, patience, () -> primary(among));
   }
 
-  /** The timeline that a node says it is on; after a crash it says so only at its next look. */
+  /** Waits until the node reports its timeline. After a crash that takes until its next probe. */
   public int awaitTimeline(JvmNode node) {
     return awaitValue(
         "the timeline of " + node,
@@ -396,12 +411,12 @@ public final class TestCluster implements AutoCloseable {
         () -> node.rest().self().map(it -> it.path("timeline").asInt()).filter(it -> it > 0));
   }
 
-  /** What a node says of all. */
+  /** Waits for the node's response to {@code GET /cluster}. */
   public ClusterView awaitView(JvmNode node) {
     return awaitValue("the view of " + node, PATIENCE, () -> view(node));
   }
 
-  /** Waits until the set has so many standbys, as the leader says. */
+  /** Waits until the leader reports this number of quorum standbys. */
   public void awaitQuorum(JvmNode leader, int standbys) {
     await(
         standbys + " standbys in the quorum",
@@ -414,7 +429,7 @@ public final class TestCluster implements AutoCloseable {
                 == standbys);
   }
 
-  /** Those to which the leader gives this role, in the order of the nodes. */
+  /** The nodes that the leader reports with this role, in node order. */
   public List<JvmNode> withRole(JvmNode leader, String role) {
     var view = view(leader);
     return others(leader).stream()
@@ -441,12 +456,12 @@ public final class TestCluster implements AutoCloseable {
     return node.rest().json("/cluster").map(ClusterView::of);
   }
 
-  /** The leader's. */
+  /** The leader's timeline. */
   public int timeline() {
     return awaitTimeline(leader());
   }
 
-  /** For the message of a failure. */
+  /** Each node's view and log tail, for failure messages. */
   public String state() {
     var views =
         nodes.stream()
@@ -468,10 +483,10 @@ public final class TestCluster implements AutoCloseable {
   }
 
   /**
-   * Has something undone that was done to the nodes, whenever and however the cluster ends.
+   * Registers cleanup for when the cluster is closed or the JVM shuts down.
    *
-   * @param before the processes are killed
-   * @param after that, and before the folder is deleted
+   * @param before runs before the processes are killed
+   * @param after runs after that, before the directory is deleted
    */
   public synchronized void whenItEnds(Runnable before, Runnable after) {
     beforeEnd.add(before);

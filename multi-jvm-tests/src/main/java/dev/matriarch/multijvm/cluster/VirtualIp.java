@@ -28,8 +28,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 
 /**
- * Virtual IP addresses on an IPv4 {@link Network}, held by the shipped keeper or by vip-manager.
- * Hosts are known by their numbers. The programs end with all else that works in the folder.
+ * Virtual IP addresses on an IPv4 {@link Network}, managed by the shipped address keeper or by
+ * vip-manager. Hosts are identified by number. The programs are killed with the cluster.
  */
 public final class VirtualIp {
   public static final String IPV4 = "10.77.0.150";
@@ -180,7 +180,7 @@ public final class VirtualIp {
   public List<Integer> holders(String address) {
     var found = new ArrayList<>(windows.keySet());
     found.removeIf(it -> !has(it, address));
-    // The address may have moved between the looks at two hosts.
+    // The address may have moved between the checks of two hosts.
     if (found.size() > 1) {
       found.removeIf(it -> !has(it, address));
     }

@@ -1,4 +1,4 @@
-/** Starts a cluster of installed agents, and looks at it. */
+/** Starts, controls and observes a cluster of installed agents. */
 @NullMarked
 package dev.matriarch.multijvm.cluster;
 

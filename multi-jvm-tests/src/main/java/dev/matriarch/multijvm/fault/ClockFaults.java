@@ -21,8 +21,8 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Wall clocks that jump, by libfaketime: each node has a file that says how far its clock is off.
- * The monotonic clock is left alone, as it is by an operator's {@code date} or by NTP.
+ * Makes wall clocks jump with libfaketime, through one offset file per node. The monotonic clock is
+ * unaffected, as when {@code date} or NTP steps the time.
  */
 final class ClockFaults {
   private static final List<Path> LIBRARIES =
@@ -31,7 +31,7 @@ final class ClockFaults {
           Path.of("/usr/lib/aarch64-linux-gnu/faketime/libfaketimeMT.so.1"),
           Path.of("/usr/lib64/faketime/libfaketimeMT.so.1"));
 
-  /** Less than a lease, more than one, and so much that time stamps of logs are of another day. */
+  /** The jump sizes: from less than a lease to more than a day. */
   private static final List<Duration> SIZES =
       List.of(
           Duration.ofSeconds(3), Duration.ofMinutes(1), Duration.ofHours(1), Duration.ofHours(25));
@@ -52,7 +52,7 @@ final class ClockFaults {
   }
 
   /**
-   * Puts all that nodes start from now on under clocks that can jump.
+   * Preloads libfaketime into all processes that the nodes start from now on.
    *
    * @throws MissingTool without libfaketime
    */
@@ -65,9 +65,9 @@ final class ClockFaults {
   }
 
   /**
-   * What processes share is left by the first of them if it is killed; it bears its number. With
-   * what a dead one has left under the number that an agent gets next that agent would share
-   * nothing, and its servers, which are another user's, could not start.
+   * Deletes the shared memory files that libfaketime leaves when a process is killed. They are
+   * named by pid. If a new agent reused that pid, its PostgreSQL, which runs as another user, could
+   * not start.
    */
   private static void tidy() {
     for (var file : UncheckedFiles.list(SHARED)) {
@@ -79,7 +79,7 @@ final class ClockFaults {
     }
   }
 
-  /** For a cluster with true clocks, which will not jump. */
+  /** For a cluster without clock faults. */
   static ClockFaults none() {
     return new ClockFaults();
   }
@@ -96,7 +96,8 @@ final class ClockFaults {
             "FAKETIME_DONT_FAKE_MONOTONIC", "1",
             // Without it timed waits of Java return at once.
             "FAKETIME_FORCE_MONOTONIC_FIX", "0",
-            // Else who looks at a file holds a lock meanwhile, for ever if it is killed just then.
+            // Otherwise stat() takes a shared lock, which is never released if the process is
+            // killed.
             "NO_FAKE_STAT", "1",
             "FAKETIME_DONT_RESET", "1")
         .forEach(node::setEnvironment);

@@ -8,7 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 
-/** The disks of a cluster, each node's own. */
+/** Injects faults into the nodes' separate disks. */
 final class DiskFaults {
   private static final long SLOW_FOR_MS = 400;
   private static final long QUICK_FOR_MS = 60;
@@ -20,9 +20,9 @@ final class DiskFaults {
   private DiskFaults() {}
 
   /**
-   * Puts disks under the nodes, which have not been started yet, and takes them away at the end.
+   * Gives each database node its own disk until the cluster ends. Call it before the nodes start.
    *
-   * @throws MissingTool if this machine has none
+   * @throws MissingTool if the disks cannot be created
    */
   static DiskFaults under(TestCluster cluster) {
     var faults = new DiskFaults();
@@ -44,7 +44,7 @@ final class DiskFaults {
         FaultKind::needsDisk);
   }
 
-  /** For a cluster whose nodes share the host's disk, which nothing happens to. */
+  /** For a cluster without disk faults, whose nodes share the host's disk. */
   static DiskFaults none() {
     return new DiskFaults();
   }
@@ -80,7 +80,7 @@ final class DiskFaults {
     };
   }
 
-  /** A host that is switched off, gets its disk back, and is started again. */
+  /** Kills the host's processes, repairs its disk, and starts the agent again. */
   private static void replug(SmallDisk disk, Host host) {
     synchronized (host.node()) {
       host.kill();
@@ -89,14 +89,17 @@ final class DiskFaults {
     }
   }
 
-  /** Uses up the files for WAL that are there already, of which a server would live for long. */
+  /**
+   * Uses up the preallocated WAL segments, which would otherwise hide the full disk for a long
+   * time.
+   */
   private static void beginSegments(JvmNode node) {
     try {
       for (var number = 0; number < SEGMENTS; number++) {
         node.query("SELECT pg_logical_emit_message(false, 'chaos', ''), pg_switch_wal()");
       }
     } catch (IllegalStateException refused) {
-      // A standby, or a server that has no room any more: what was wanted.
+      // Expected on a standby, or once the server has run out of space.
     }
   }
 }

@@ -9,12 +9,12 @@ public sealed interface FaultOutcome {
   String what();
 
   /**
-   * It is done.
+   * The fault was injected.
    *
-   * @param node the name of the node that it met; empty: all, or none in particular
-   * @param clockOff by how much a clock of it jumped
-   * @param refused whether an agent rejected the request, or did not answer it
-   * @param heal undoes it; may be called when the node has been struck otherwise meanwhile
+   * @param node the affected node; empty if it affects all or none in particular
+   * @param clockOff the size of a clock jump, or zero
+   * @param refused whether an agent rejected the request or did not respond
+   * @param heal undoes the fault, even if another has hit the node meanwhile
    */
   record Done(Optional<String> node, String what, Duration clockOff, boolean refused, Runnable heal)
       implements FaultOutcome {}
@@ -25,22 +25,22 @@ public sealed interface FaultOutcome {
   /** The agents of this build cannot do it yet. */
   record NotSupported(String what) implements FaultOutcome {}
 
-  /** What a node suffers until it is healed. */
+  /** A fault on one node that lasts until it is healed. */
   static FaultOutcome lasting(Host host, Runnable heal) {
     return lasting(host, host.node().name(), heal);
   }
 
-  /** As the other, with more to tell. */
+  /** As above, with a description. */
   static FaultOutcome lasting(Host host, String what, Runnable heal) {
     return new Done(Optional.of(host.node().name()), what, Duration.ZERO, false, heal);
   }
 
-  /** What needs no healing. */
+  /** A fault that needs no healing. */
   static FaultOutcome passing(Host host, String what) {
     return lasting(host, what, () -> {});
   }
 
-  /** What befalls all nodes. */
+  /** A fault that affects all nodes. */
   static FaultOutcome general(String what, Runnable heal) {
     return new Done(Optional.empty(), what, Duration.ZERO, false, heal);
   }

@@ -20,7 +20,10 @@ import java.util.stream.LongStream;
  * @param number of the node, from 1
  */
 record Host(JvmNode node, int number, Network network) {
-  /** {@code postgres: trial: postgres postgres 10.77.0.200(40312) idle}. */
+  /**
+   * Matches a backend's title, such as {@code postgres: trial: postgres postgres 10.77.0.200(40312)
+   * idle}.
+   */
   private static final Pattern SESSION = Pattern.compile("^postgres: .*[0-9.]+\\([0-9]+\\).*$");
 
   private static final Duration FREEZING = Duration.ofSeconds(10);
@@ -45,7 +48,7 @@ record Host(JvmNode node, int number, Network network) {
         : Optional.of(found.get(Math.floorMod(chance, found.size())));
   }
 
-  /** All of PostgreSQL that say to be this. */
+  /** The PostgreSQL processes whose title contains {@code kind}. */
   long[] servers(String kind) {
     return servers(it -> it.contains(kind)).toArray();
   }
@@ -61,7 +64,7 @@ record Host(JvmNode node, int number, Network network) {
     return Arrays.stream(network.processes(number)).filter(OsProcess::lives).toArray();
   }
 
-  /** Stops all, and what was born meanwhile, so that nothing of the host moves. */
+  /** Sends SIGSTOP to all processes, including any that are forked meanwhile. */
   void freeze() {
     Await.until(
         "all processes of %s to be stopped".formatted(node),
@@ -77,7 +80,7 @@ record Host(JvmNode node, int number, Network network) {
     OsProcess.signal("CONT", processes());
   }
 
-  /** Ends all with SIGKILL. */
+  /** Sends SIGKILL to all processes. */
   void kill() {
     node.crash();
     Await.until(

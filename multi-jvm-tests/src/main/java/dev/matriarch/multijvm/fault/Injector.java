@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
-/** Injects faults into a cluster at a switch. Several threads may use it at a time. */
+/** Injects faults into a cluster on a virtual network. Thread-safe. */
 public final class Injector {
   private final List<Host> hosts;
   private final Supplier<Optional<JvmNode>> primary;
@@ -42,11 +42,11 @@ public final class Injector {
   }
 
   /**
-   * Prepares a cluster that is at a switch and has not been started yet.
+   * Prepares a cluster that has not been started yet.
    *
-   * @param kinds what will be done to it
-   * @param primary who leads at the moment, asked when a strike begins
-   * @throws IllegalStateException if this machine lacks what one of the kinds needs; it says what
+   * @param kinds the faults that will be injected
+   * @param primary supplies the current primary when a fault begins
+   * @throws IllegalStateException if this machine lacks a tool that one of the kinds needs
    */
   public static Injector of(
       TestCluster cluster, Collection<FaultKind> kinds, Supplier<Optional<JvmNode>> primary) {
@@ -61,7 +61,7 @@ public final class Injector {
             : ClockFaults.none());
   }
 
-  /** For faults that the caller aims, and that need neither disks nor clocks. */
+  /** For faults whose target the caller chooses, other than disk and clock faults. */
   public static Injector of(TestCluster cluster) {
     return of(cluster, List.of(), Optional::empty);
   }

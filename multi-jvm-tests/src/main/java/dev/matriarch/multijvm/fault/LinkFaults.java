@@ -9,7 +9,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/** Breaks links in the shapes that networks break in. */
+/** Injects network partitions and packet loss. */
 final class LinkFaults {
   private static final Duration LONGEST_FLAP = Duration.ofMillis(1500);
 
@@ -57,7 +57,7 @@ final class LinkFaults {
     return FaultOutcome.lasting(host, flaps::close);
   }
 
-  /** The ways on which nothing arrives, in the order in which to cut them: the node's own first. */
+  /** The directed links to cut, those of {@code node} first. */
   static Set<Way> lost(Fault.Shape shape, int node, int nodes) {
     var lost = new LinkedHashSet<Way>();
     for (var one :
@@ -90,8 +90,8 @@ final class LinkFaults {
   }
 
   /**
-   * Each reaches its neighbours on both sides, as many as make a majority with itself. Three nodes
-   * would all reach each other: there each hears one neighbour, who does not hear it.
+   * In a ring, each node reaches just enough neighbors on both sides for a majority. Three nodes
+   * would be fully connected, so their ring works in one direction only.
    */
   private static boolean isBeyondReach(Way way, int nodes) {
     var ahead = Math.floorMod(way.to() - way.from(), nodes);

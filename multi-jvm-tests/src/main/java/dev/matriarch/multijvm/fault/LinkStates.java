@@ -5,8 +5,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The cables and the ways between nodes, as several faults break them at a time: each is whole
- * again when all that have broken it have mended it.
+ * Reference-counts link faults, which may overlap. A link is restored when its last fault is
+ * healed.
  */
 final class LinkStates {
 
@@ -26,7 +26,7 @@ final class LinkStates {
   }
 
   synchronized void plug(int node) {
-    if (mended(pulled, node)) {
+    if (release(pulled, node)) {
       network.plug(node);
     }
   }
@@ -38,7 +38,7 @@ final class LinkStates {
   }
 
   synchronized void open(Way way) {
-    if (mended(cut, way)) {
+    if (release(cut, way)) {
       network.openWay(way.from(), way.to());
     }
   }
@@ -50,7 +50,7 @@ final class LinkStates {
   }
 
   synchronized void loseNothing(Way way) {
-    if (mended(lossy, way)) {
+    if (release(lossy, way)) {
       network.loseNothing(way.from(), way.to());
     }
   }
@@ -60,7 +60,7 @@ final class LinkStates {
    * dead host is delivered. Other faults of its links stay in effect.
    */
   synchronized void powerOn(int node) {
-    mended(pulled, node);
+    release(pulled, node);
     network.renew(node);
     if (pulled.containsKey(node)) {
       network.unplug(node);
@@ -73,7 +73,7 @@ final class LinkStates {
         .forEach(it -> network.losePart(it.from(), node));
   }
 
-  private static <T> boolean mended(Map<T, Integer> broken, T what) {
+  private static <T> boolean release(Map<T, Integer> broken, T what) {
     return broken.computeIfPresent(what, (_, count) -> count == 1 ? null : count - 1) == null;
   }
 }

@@ -14,11 +14,10 @@ import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 
 /**
- * Has members begin what takes them long, so that the host on which it depends can lose power in
- * the middle of it.
+ * Starts a long clone, rewind or WAL replay, so that its source host can lose power in the middle.
  */
 final class LongWork {
-  /** As a server that copies its data says it, and one whose data a {@code pg_rewind} reads. */
+  /** Queries that show on the source that a base backup or {@code pg_rewind} is in progress. */
   private static final String IS_COPIED =
       "SELECT pid FROM pg_stat_progress_basebackup WHERE phase = 'streaming database files'";
 
@@ -26,25 +25,25 @@ final class LongWork {
       "SELECT pid FROM pg_stat_activity"
           + " WHERE query LIKE '%pg_read_binary_file%' AND pid <> pg_backend_pid()";
 
-  /** Less than it takes to replay what is written by {@link #leaveMuch}. */
+  /** Shorter than the replay of the WAL that {@link #buildReplayBacklog} writes. */
   private static final Duration PROMOTION_MAX = Duration.ofSeconds(2);
 
   /**
-   * To notice that nothing comes any more, 15 s, to copy a hundred megabytes from another one, and
-   * to catch up. Kernels would wait for two hours.
+   * The limit for detecting the dead source (15 s), cloning 100 MB from another member and catching
+   * up. Default TCP keepalives would take two hours.
    */
-  private static final Duration GOES_ON = Duration.ofSeconds(60);
+  private static final Duration RECOVERY_MAX = Duration.ofSeconds(60);
 
   private static final int ROWS = 40_000;
   private static final int ROUNDS = 70;
 
   /**
-   * It is under way.
+   * An operation in progress.
    *
    * @param source the host on which it depends
-   * @param next to be done as soon as that has lost power
-   * @param goesOn waits until the work is done without that
-   * @param end what is to be undone when that is back
+   * @param next runs as soon as the source has lost power
+   * @param goesOn waits until the operation has completed without the source
+   * @param end cleans up once the source is back
    */
   record Begun(Host source, Runnable next, Runnable goesOn, Runnable end) {}
 
@@ -55,9 +54,9 @@ final class LongWork {
   }
 
   /**
-   * Returns once it is under way.
+   * Starts the operation, and returns once it is in progress.
    *
-   * @param host the member that does it; of {@link Fault.Work#REPLAY} the leader
+   * @param host the member that performs it; for {@link Fault.Work#REPLAY}, the leader
    */
   Begun begin(Fault.Work work, Host host, Host leader) {
     return switch (work) {
@@ -66,15 +65,15 @@ final class LongWork {
         yield rebuild(host, leader, IS_COPIED);
       }
       case REWIND -> {
-        writeAlone(host);
+        writeUnreplicated(host);
         host.kill();
         yield rebuild(host, successor(host), IS_READ);
       }
-      case REPLAY -> leaveMuch(host);
+      case REPLAY -> buildReplayBacklog(host);
     };
   }
 
-  /** Over a line on which it takes a while. */
+  /** Starts the member on a throttled link, so that its clone or rewind takes a while. */
   private Begun rebuild(Host host, Host source, String underWay) {
     host.network().narrow(host.number());
     Signals.start(host.node());
@@ -88,7 +87,7 @@ final class LongWork {
         () -> {});
   }
 
-  /** Where there is nobody else to get the data from, the member has to wait for the source. */
+  /** Waits until the member streams from another source, if there is one. */
   private void awaitAnother(Host host, Host source) {
     var left = others(source).stream().filter(it -> it.number() != host.number()).toList();
     if (left.isEmpty()) {
@@ -100,12 +99,12 @@ final class LongWork {
     Await.until(
         "%s to stream from another member than %s, which has lost its power"
             .formatted(host.node(), source.node()),
-        goesOnWithin(),
+        recoveryTimeout(),
         () -> left.stream().anyMatch(it -> it.node().tryQuery(streams).isPresent()));
   }
 
-  /** What nobody else has, and no client was told of. */
-  private static void writeAlone(Host host) {
+  /** Commits a change that is not replicated, so that the node will diverge. */
+  private static void writeUnreplicated(Host host) {
     OsProcess.signal("STOP", host.servers("walsender"));
     host.node()
         .execute(
@@ -129,10 +128,10 @@ final class LongWork {
   }
 
   /**
-   * The standbys have all that the leader has written, and replay none of it until it is gone. How
-   * long a promotion may take is meant for programs that hang: these do not.
+   * Builds a replay backlog: the standbys receive much WAL, but replay none until the leader is
+   * gone. The short promotion timeout must not fire, because replay is making progress.
    */
-  private Begun leaveMuch(Host leader) {
+  private Begun buildReplayBacklog(Host leader) {
     var standbys = others(leader);
     standbys.forEach(it -> restartAgent(it.node(), PROMOTION_MAX));
     standbys.forEach(it -> OsProcess.signal("STOP", it.servers("startup")));
@@ -157,14 +156,15 @@ final class LongWork {
   }
 
   /**
-   * Who is elected keeps the lead while it replays: whoever got it next would have as much to do.
+   * Asserts that the elected standby stays the leader during its replay. Any other would have the
+   * same backlog.
    */
   private static void awaitOneLeader(List<JvmNode> standbys) {
     var names = standbys.stream().map(JvmNode::name).toList();
     var leaders = new TreeSet<String>();
     Await.until(
         "one of %s to be a primary".formatted(names),
-        goesOnWithin(),
+        recoveryTimeout(),
         () -> {
           standbys.stream()
               .flatMap(it -> TestCluster.view(it).stream())
@@ -184,11 +184,14 @@ final class LongWork {
     return node.tryQuery("SELECT pg_is_in_recovery()").equals(Optional.of("f"));
   }
 
-  private static Duration goesOnWithin() {
-    return Duration.ofMillis((long) (GOES_ON.toMillis() * Processors.slowness()));
+  private static Duration recoveryTimeout() {
+    return Duration.ofMillis((long) (RECOVERY_MAX.toMillis() * Processors.slowness()));
   }
 
-  /** PostgreSQL runs on. One after the other: without a majority the leader would stop its own. */
+  /**
+   * Restarts one agent while PostgreSQL keeps running, and waits for it. With several down at once,
+   * the leader would lose its majority and stop the primary.
+   */
   private static void restartAgent(JvmNode node, Duration pgCtlTimeout) {
     synchronized (node) {
       node.setPgCtlTimeout(pgCtlTimeout);

@@ -6,16 +6,17 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A machine lacks what some kinds of faults need: a run without them would prove less than asked.
+ * The machine lacks a tool that some requested faults need. Skipping them would silently weaken the
+ * run.
  */
 final class MissingTool extends IllegalStateException {
   private static final long serialVersionUID = 1;
 
   /**
-   * Says what to do.
+   * Builds a message with a hint.
    *
-   * @param remedy of an operator
-   * @param needing the kinds that cannot be done
+   * @param remedy how to provide the tool
+   * @param needing selects the fault kinds that need it
    */
   MissingTool(String what, String remedy, Predicate<FaultKind> needing) {
     super(

@@ -4,7 +4,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/** Something that is switched on and off, again and again, until it is closed: then it is off. */
+/** Toggles a fault repeatedly until closed, and leaves it off. */
 final class Pulses implements AutoCloseable {
   private final CountDownLatch end = new CountDownLatch(1);
   private final Thread thread;

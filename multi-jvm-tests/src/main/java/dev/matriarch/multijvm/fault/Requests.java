@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 
-/** What an operator asks for through the REST API, at a bad time: a refusal is an answer too. */
+/** Sends operator requests to the REST API during a chaos round. A refusal is a valid outcome. */
 final class Requests {
   private static final Duration PATIENCE = Duration.ofSeconds(40);
   private static final Duration RESUMED_WITHIN = Duration.ofMinutes(2);
@@ -17,9 +17,9 @@ final class Requests {
   private Requests() {}
 
   /**
-   * Asks for it, and waits for the answer.
+   * Sends the request and waits for the response.
    *
-   * @param leader who leads, as far as is known
+   * @param leader the last known leader
    */
   static FaultOutcome ask(Fault.Order order, Host host, JvmNode leader, long chance) {
     var node = host.node();
@@ -50,7 +50,10 @@ final class Requests {
     return node.rest().patch("/config", "{\"pause\": %s}".formatted(value), PATIENCE);
   }
 
-  /** The one that led last has to be there, and may be healed after this. */
+  /**
+   * Retries the resume in the background. It needs the last leader, whose fault may be healed
+   * later.
+   */
   private static void resumeInTime(JvmNode node) {
     var _ =
         Thread.ofVirtual()
@@ -62,7 +65,7 @@ final class Requests {
             });
   }
 
-  /** Values that change nothing of what is checked, one that PostgreSQL has to be told. */
+  /** Changes a parameter that needs a reload but affects no check. */
   private static Rest.Answer configure(JvmNode node, long chance) {
     var megabytes = 4 + Math.floorMod(chance, 8);
     return node.rest()

@@ -5,7 +5,7 @@ import dev.matriarch.multijvm.fault.schedule.Fault;
 import dev.matriarch.multijvm.os.OsProcess;
 import java.util.List;
 
-/** Signals to processes of nodes; and starting again what they have ended. */
+/** Sends signals to the nodes' processes, and restarts agents afterwards. */
 final class Signals {
   private Signals() {}
 
@@ -25,15 +25,15 @@ final class Signals {
       case KILL, TERM, INT ->
           switch (fault.victim()) {
             case AGENT -> FaultOutcome.lasting(host, what, () -> start(host.node()));
-            case POSTMASTER -> FaultOutcome.lasting(host, what, () -> hurry(pid));
+            case POSTMASTER -> FaultOutcome.lasting(host, what, () -> shutDownFast(pid));
             case GUARDIAN, BACKEND, WAL_RECEIVER, WAL_SENDER, HOST ->
                 FaultOutcome.passing(host, what);
           };
     };
   }
 
-  /** A server that was told to end when its clients have gone would wait for them for ever. */
-  private static void hurry(long postmaster) {
+  /** Escalates to a fast shutdown. A smart shutdown would wait forever for the test's clients. */
+  private static void shutDownFast(long postmaster) {
     if (OsProcess.title(postmaster).contains("/postgres ")) {
       OsProcess.signal("INT", postmaster);
     }
@@ -45,7 +45,10 @@ final class Signals {
     }
   }
 
-  /** An agent that is stopping in order is left to do so; whoever waits for it starts it. */
+  /**
+   * Starts the agent unless it is running. One that is still shutting down is restarted later,
+   * during the wait for recovery.
+   */
   static void start(JvmNode node) {
     synchronized (node) {
       if (!node.isAgentAlive()) {

@@ -10,17 +10,17 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * A file system of a node's own for all that it writes, small enough to be filled; what the voter
- * must not forget is on another one, as an installation would have it. Needs root and loop devices.
+ * A node's own file system, small enough to fill. The voter state is on a separate one, as in a
+ * real installation. Needs root and loop devices.
  *
- * <p>It is the one partition of its device. Where that ends early nothing can be read or written
- * any more, and the block layer says so to whoever tries.
+ * <p>It is the only partition of its device. Shrinking that partition makes the block layer fail
+ * every read and write.
  */
 public final class SmallDisk {
-  /** For data of a hundred megabytes, a copy that was moved aside, and a new one. */
+  /** Enough for 100 MB of data, a copy that was moved aside, and a new clone. */
   private static final String SIZE = "800M";
 
-  /** Less than the file system's first block. */
+  /** A partition size, in sectors, that is smaller than the file system's first block. */
   private static final String NOTHING = "1";
 
   private static final Duration UNMOUNTING = Duration.ofSeconds(10);
@@ -40,10 +40,10 @@ public final class SmallDisk {
   }
 
   /**
-   * One under each node of a cluster that has not been started yet, for as long as that is there.
+   * Gives each node a disk until the cluster ends. Call it before the nodes start.
    *
-   * @return in the order of the nodes
-   * @throws IllegalStateException if this machine cannot
+   * @return the disks in node order
+   * @throws IllegalStateException if they cannot be created
    */
   public static List<SmallDisk> underAll(TestCluster cluster) {
     var disks = cluster.nodes().stream().map(SmallDisk::under).toList();
@@ -53,9 +53,9 @@ public final class SmallDisk {
   }
 
   /**
-   * Puts it under a node that has not been started yet.
+   * Mounts a disk on the directory of a node that has not been started yet.
    *
-   * @throws IllegalStateException if this machine cannot
+   * @throws IllegalStateException if it cannot be created
    */
   public static SmallDisk under(JvmNode node) {
     return under(node, SIZE);
@@ -70,7 +70,7 @@ public final class SmallDisk {
     try {
       require("addpart", device, "1", "0", disk.sectors);
       require("mkfs.ext4", "-q", "-F", "-m", "0", disk.partition());
-      // What is mounted in it later, or not any more, is so in the namespaces of all nodes.
+      // A shared mount propagates later mounts and unmounts to all nodes' namespaces.
       require("mount", "--bind", mount.toString(), mount.toString());
       require("mount", "--make-shared", mount.toString());
       disk.attach();
@@ -109,7 +109,9 @@ public final class SmallDisk {
     return mount.resolve("ballast" + number).toString();
   }
 
-  /** Takes all room there is, once more too: most of it at once, the rest bit by bit. */
+  /**
+   * Fills the disk completely, with fallocate and then dd for the rest. May be called repeatedly.
+   */
   public void fill() {
     leaveFree(0);
     var rest = "of=" + ballast(2);
@@ -124,13 +126,13 @@ public final class SmallDisk {
     OsProcess.run(List.of("fallocate", "-l", Long.toString(taken), ballast(1)));
   }
 
-  /** Takes back what {@link #fill} has taken. */
+  /** Frees the space that {@link #fill} has used. */
   public void makeRoom() {
-    // Of a broken disk it goes when that is repaired.
+    // This fails on a broken disk; repair() repeats it.
     OsProcess.run(List.of("rm", "-f", ballast(1), ballast(2)));
   }
 
-  /** Whoever writes waits. */
+  /** Blocks all writes until {@link #thaw}. */
   public synchronized void freeze() {
     if (!broken && freezes++ == 0) {
       require("fsfreeze", "--freeze", mount.toString());
@@ -143,17 +145,17 @@ public final class SmallDisk {
     }
   }
 
-  /** Whoever reads what is not in memory, or writes, gets an I/O error. */
+  /** Makes all writes and uncached reads fail with an I/O error. */
   synchronized void breakDown() {
     broken = true;
-    // One that is frozen would wait for ever for what it cannot write.
+    // A frozen file system would block forever instead of failing.
     thawForGood();
     require("resizepart", device, "1", NOTHING);
   }
 
   /**
-   * Gives it back with what it had got until it broke. A file system with errors has to be mounted
-   * anew for that: nobody must use it.
+   * Restores the disk with its content from before the failure. That requires a remount, so no
+   * process may be using it.
    */
   synchronized void repair() {
     var kept = mount.resolveSibling(mount.getFileName() + ".state").toString();
@@ -173,7 +175,7 @@ public final class SmallDisk {
     return OsProcess.run(List.of("umount", folder)).isEmpty();
   }
 
-  /** Lets processes that wait for it end. */
+  /** Undoes all freezes, so that blocked processes can exit. */
   public synchronized void thawForGood() {
     if (freezes > 0) {
       freezes = 0;
@@ -181,9 +183,9 @@ public final class SmallDisk {
     }
   }
 
-  /** Takes it away; nobody must use it any more. */
+  /** Unmounts and deletes the disk. No process may be using it. */
   public void remove() {
-    // The disk, and the folder that it is mounted in.
+    // The path appears twice: for the disk, and for the bind mount under it.
     for (var folder : List.of(state(), mount.toString(), mount.toString())) {
       OsProcess.run(List.of("umount", "--lazy", folder));
     }

@@ -6,7 +6,7 @@ import dev.matriarch.multijvm.os.UncheckedFiles;
 import java.nio.file.Files;
 import java.util.ArrayList;
 
-/** Hosts that lose what they have stored: all their processes are killed first. */
+/** Kills a host's processes, then deletes its data directory, its voter state, or both. */
 public final class Wipes {
   private Wipes() {}
 
@@ -28,7 +28,7 @@ public final class Wipes {
         host, "%s of %s".formatted(String.join(" and ", gone), node), () -> Signals.start(node));
   }
 
-  /** Deletes the copies that agents have moved aside, which nobody needs here, and counts them. */
+  /** Deletes the data directories that the agent has moved aside, and returns their number. */
   public static int tidy(JvmNode node) {
     var copies =
         UncheckedFiles.list(node.folder()).stream()

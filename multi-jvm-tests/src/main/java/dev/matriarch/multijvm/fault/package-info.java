@@ -1,10 +1,9 @@
 /**
- * What the world does to a cluster: how each kind of fault is done and undone, and in {@code
- * schedule} which of them come when, drawn from a seed.
+ * Injects and heals each kind of fault.
  *
- * <p>{@link dev.matriarch.multijvm.fault.schedule.Schedule} knows neither cluster nor time, so that
- * the same seed gives the same strikes everywhere. {@link dev.matriarch.multijvm.fault.Injector}
- * finds out at the moment whom a strike meets.
+ * <p>{@link dev.matriarch.multijvm.fault.schedule.Schedule} depends on neither the cluster nor the
+ * clock, so a seed always gives the same faults. {@link dev.matriarch.multijvm.fault.Injector}
+ * resolves each fault's target when it is injected.
  */
 @NullMarked
 package dev.matriarch.multijvm.fault;

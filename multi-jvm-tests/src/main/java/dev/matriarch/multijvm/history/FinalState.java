@@ -9,11 +9,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What a node has in its tables when all clients have ended and it has replayed everything.
+ * A node's table contents after all clients have stopped and it has replayed all WAL.
  *
- * @param keys of the rows that were inserted
- * @param registers those that hold something else than at first
- * @param accounts the balances, in the order of the accounts
+ * @param keys the keys of the inserted rows
+ * @param registers those that differ from their initial value
+ * @param accounts the balances, in account order
  */
 public record FinalState(
     String node,

@@ -10,10 +10,10 @@ import java.util.List;
 /** All operations of a run. Many threads may add to it. */
 public final class History {
   /**
-   * A moment by both clocks, with which times in logs are found.
+   * One moment on both clocks, to match operations with log timestamps.
    *
-   * @param nanos of {@link System#nanoTime}
-   * @param wallMillis since 1970, by this host's clock
+   * @param nanos from {@link System#nanoTime}
+   * @param wallMillis epoch milliseconds on this host
    */
   public record Origin(long nanos, long wallMillis) {
     static Origin now() {
@@ -26,9 +26,9 @@ public final class History {
   }
 
   /**
-   * All that was acknowledged on a timeline before a moment was on the disk of every member then.
+   * Records that every member has flushed all writes acknowledged on a timeline before a moment.
    *
-   * @param moment of {@link System#nanoTime}
+   * @param moment from {@link System#nanoTime}
    */
   public record Copied(long moment, int timeline) {}
 
@@ -54,7 +54,7 @@ public final class History {
     copied.add(all);
   }
 
-  /** When all that was acknowledged was everywhere. */
+  /** The moments at which all acknowledged writes were on all members. */
   public synchronized List<Copied> copied() {
     return List.copyOf(copied);
   }

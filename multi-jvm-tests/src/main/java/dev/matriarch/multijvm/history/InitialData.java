@@ -4,10 +4,10 @@ package dev.matriarch.multijvm.history;
 public final class InitialData {
   public static final int ACCOUNTS = 8;
 
-  /** Of each account. */
+  /** The initial balance of each account. */
   public static final long BALANCE = 100;
 
-  /** Of all accounts together. */
+  /** The total of all accounts. */
   public static final long MONEY = ACCOUNTS * BALANCE;
 
   private InitialData() {}

@@ -3,7 +3,7 @@ package dev.matriarch.multijvm.history;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 
-/** What a client asks for; its answer, if there is one, is the {@link Value} named at each. */
+/** The kinds of client operation. Each names the {@link Value} that it returns. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
 @JsonSubTypes({
   @JsonSubTypes.Type(value = Kind.Insert.class, name = "insert"),
@@ -28,14 +28,14 @@ public sealed interface Kind {
   /**
    * Reads a register on a primary: {@link Value.Held}.
    *
-   * @param confirmed whether it commits a change of nothing as well, so that its answer is worth as
-   *     much as that to a write. One that is not may be old on a primary that is cut off.
+   * @param confirmed whether it also commits a no-op update, which gives it the guarantees of a
+   *     write. An unconfirmed read may be stale on a partitioned primary.
    */
   record RegisterRead(int register, boolean confirmed) implements Kind {}
 
   /**
-   * Writes {@code value}, which no other attempt writes, if the register holds {@code expected}:
-   * {@link Value.Held}, what it holds then. Also if it does not, the answer is confirmed.
+   * Compare-and-set with a unique {@code value}: {@link Value.Held}, the resulting value. It
+   * commits an update even if the comparison fails.
    */
   record RegisterCas(int register, long expected, long value) implements Kind {}
 

@@ -5,17 +5,16 @@ import dev.matriarch.testkit.Attempt;
 import java.util.Optional;
 
 /**
- * One request of a client and its answer. A client has one under way at a time.
+ * One client request and its outcome. A client has at most one in flight.
  *
- * @param client its name
- * @param node the name of the node that was asked
- * @param invoked before it was sent, of {@link System#nanoTime}
- * @param completed after the answer had come, or when the client gave up
+ * @param node the name of the node that received it
+ * @param invoked {@link System#nanoTime} before it was sent
+ * @param completed the time after the response arrived, or when the client gave up
  */
 public record Operation(
     String client, Kind kind, String node, long invoked, long completed, Outcome outcome)
     implements Attempt {
-  /** The answer, if it was done and promised. */
+  /** The result, if the operation succeeded. */
   public Optional<Value> value() {
     return outcome instanceof Outcome.Ok(var value) ? Optional.of(value) : Optional.empty();
   }
@@ -26,7 +25,7 @@ public record Operation(
     return value().orElseThrow().timeline();
   }
 
-  /** Whether a server has promised that it lasts: a commit that changed something was answered. */
+  /** Whether the operation wrote something and its commit was acknowledged. */
   @JsonIgnore
   public boolean isAcknowledgedWrite() {
     return outcome instanceof Outcome.Ok

@@ -11,12 +11,12 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
   @JsonSubTypes.Type(value = Outcome.Unknown.class, name = "unknown")
 })
 public sealed interface Outcome {
-  /** Done, and promised to last. */
+  /** The operation succeeded and was acknowledged. */
   record Ok(Value value) implements Outcome {}
 
-  /** Certainly not done, now or later. */
+  /** The operation has definitely not taken effect, and never will. */
   record Failed(String why) implements Outcome {}
 
-  /** May have been done, may be done at any later time, or never. */
+  /** The operation may have taken effect, may do so later, or never. */
   record Unknown(String why) implements Outcome {}
 }

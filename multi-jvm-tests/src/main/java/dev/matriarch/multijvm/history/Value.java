@@ -4,7 +4,7 @@ import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.util.List;
 
-/** What a server answered. Timelines are of the server when it answered. */
+/** The result of an operation, with the server's timeline at that time. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "value")
 @JsonSubTypes({
   @JsonSubTypes.Type(value = Value.Stored.class, name = "stored"),
@@ -33,10 +33,10 @@ public sealed interface Value {
   }
 
   /**
-   * The counter on a node.
+   * The counter as read on a node.
    *
-   * @param life of the server: when it last began to recover, in microseconds of its clock
-   * @param recovering whether it is a replica
+   * @param life identifies the server's last start or crash recovery, by its time in microseconds
+   * @param recovering whether the server is a replica
    */
   record Seen(long count, long life, int timeline, boolean recovering) implements Value {}
 }

@@ -1,5 +1,5 @@
 /**
- * What clients asked, what they were told, and what is stored at the end. {@link
+ * The clients' operations, their outcomes, and the final data. {@link
  * dev.matriarch.multijvm.history.History} collects the operations.
  */
 @NullMarked

@@ -6,17 +6,19 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** Looks again and again until something is so. */
+/** Polls conditions. */
 public final class Await {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
-  /** Whom is asked works for the answer: so it has more time for what is waited for. */
-  private static final int REST_OF_LOOK = 9;
+  /**
+   * The pause as a multiple of a poll's duration, so that polling leaves CPU time to the cluster.
+   */
+  private static final int PAUSE_FACTOR = 9;
 
-  private static final long REST_MAX = TimeUnit.MILLISECONDS.toNanos(250);
+  private static final long PAUSE_MAX = TimeUnit.MILLISECONDS.toNanos(250);
 
-  /** What holds may cease to for a moment only. */
-  private static final long REST_MAX_WHILE_IT_HOLDS = TimeUnit.MILLISECONDS.toNanos(100);
+  /** Shorter, because a condition may be violated only briefly. */
+  private static final long PAUSE_MAX_WHILE_IT_HOLDS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private Await() {}
 
@@ -25,10 +27,10 @@ public final class Await {
   }
 
   /**
-   * Returns how long it took.
+   * Waits for a condition, and returns the elapsed time.
    *
-   * @param state asked for the message when the time is over
-   * @throws AssertionError when the time is over
+   * @param state supplies details for the timeout message
+   * @throws AssertionError on timeout
    */
   public static Duration until(
       String what, Duration patience, BooleanSupplier condition, Supplier<String> state) {
@@ -40,7 +42,7 @@ public final class Await {
         throw new AssertionError(
             "waited %s in vain for %s%n%s".formatted(patience, what, state.get()));
       }
-      rest(answered - asked, REST_MAX);
+      rest(answered - asked, PAUSE_MAX);
       asked = System.nanoTime();
     }
     return Duration.ofNanos(System.nanoTime() - begin);
@@ -65,11 +67,11 @@ public final class Await {
       if (!condition.getAsBoolean()) {
         throw new AssertionError(state.get());
       }
-      rest(System.nanoTime() - asked, REST_MAX_WHILE_IT_HOLDS);
+      rest(System.nanoTime() - asked, PAUSE_MAX_WHILE_IT_HOLDS);
     }
   }
 
   private static void rest(long look, long max) {
-    LockSupport.parkNanos(Math.clamp(look * REST_OF_LOOK, POLL_NANOS, max));
+    LockSupport.parkNanos(Math.clamp(look * PAUSE_FACTOR, POLL_NANOS, max));
   }
 }

@@ -7,13 +7,16 @@ import java.util.HashSet;
 import java.util.Random;
 import java.util.Set;
 
-/** Ports of 127.0.0.1 below the range that the kernel gives to clients. */
+/** Allocates loopback ports below the kernel's ephemeral range. */
 public final class FreePorts {
   private static final int FIRST = 15_000;
   private static final int LAST = 31_000;
   private static final int SHARES = 16;
 
-  /** Held as long as this process lives: another one that asks at the same time has other ports. */
+  /**
+   * Reserves a share of the ports while this process runs, so that concurrent test JVMs do not
+   * collide.
+   */
   private static final ServerSocket SHARE = share();
 
   private static final Random RANDOM = new Random();
@@ -21,7 +24,7 @@ public final class FreePorts {
 
   private FreePorts() {}
 
-  /** One that nobody listens on, and that was not given before. */
+  /** A free port that has not been returned before. */
   public static synchronized int next() {
     while (true) {
       var port = SHARE.getLocalPort() + RANDOM.nextInt(1, (LAST - FIRST) / SHARES) * SHARES;
@@ -36,7 +39,7 @@ public final class FreePorts {
       try {
         return new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
       } catch (IOException taken) {
-        // The next one is.
+        // Another process has this share; try the next.
       }
     }
     throw new IllegalStateException("%d processes run tests already".formatted(SHARES));

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/** Processes of this host: signals, and whose they are. */
+/** Finds and signals processes on this host. */
 public final class OsProcess {
   private OsProcess() {}
 
@@ -47,8 +47,8 @@ public final class OsProcess {
   }
 
   /**
-   * The processes that work in this folder or were given something in it: nobody else's, since its
-   * name is unique.
+   * The processes whose working directory or arguments are in this directory. Its name is unique,
+   * so unrelated processes do not match.
    */
   public static long[] of(Path folder) {
     return ProcessHandle.allProcesses()
@@ -58,7 +58,7 @@ public final class OsProcess {
         .toArray();
   }
 
-  /** Kills all that belong to the folder, and what was born meanwhile. */
+  /** Kills all processes of the directory, including any that are forked meanwhile. */
   public static void killAll(Path folder) {
     Await.until(
         "the end of all processes of " + folder,
@@ -85,7 +85,7 @@ public final class OsProcess {
     return title(pid).contains(folder + "/");
   }
 
-  /** Runs a short command and gives what it printed; whether it succeeded is not looked at. */
+  /** Runs a short command and returns its output, ignoring its exit status. */
   public static String run(List<String> command) {
     return new Launch(command).run();
   }

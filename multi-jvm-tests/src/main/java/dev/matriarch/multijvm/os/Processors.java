@@ -3,28 +3,28 @@ package dev.matriarch.multijvm.os;
 import java.util.List;
 
 /**
- * How fast the processors are at the moment. Those of a virtual machine do half as much or less
- * while its neighbours are busy, and nearly all that a cluster does is work of processors.
+ * Measures the current CPU speed. Noisy neighbors can halve it on a virtual machine, and a test
+ * cluster is mostly CPU-bound.
  */
 public final class Processors {
-  /** The processor's time for the loop below: waiting for a processor does not count. */
+  /** Prints the CPU time of a fixed loop, which excludes waiting for a CPU. */
   private static final List<String> WORK =
       List.of(
           "bash", "-c", "{ TIMEFORMAT=%U; time for ((i = 0; i < 50000; i++)); do :; done; } 2>&1");
 
-  /** What it takes on the machines for which times were thought out. */
+  /** The loop's time on the machines for which the time limits were chosen. */
   private static final double USUAL_MS = 130;
 
   private static final double SLOWEST = 4;
 
   private Processors() {}
 
-  /** How long a fixed piece of work takes, in milliseconds; 130 on a good day. */
+  /** The CPU time of a fixed loop, in milliseconds; about 130 at normal speed. */
   public static double workMs() {
     return Double.parseDouble(OsProcess.require(WORK).strip().replace(',', '.')) * 1000;
   }
 
-  /** How many times as long as usual work takes, from 1 to 4. */
+  /** The current slowdown factor, from 1 to 4. */
   public static double slowness() {
     return Math.clamp(workMs() / USUAL_MS, 1, SLOWEST);
   }

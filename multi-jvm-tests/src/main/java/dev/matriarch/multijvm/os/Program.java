@@ -10,8 +10,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * What the programs of this module have in common: {@code --help}, and status 2 with one line if
- * they are used wrongly.
+ * The base class of this module's programs: {@code --help}, and exit status 2 with a short message
+ * on a usage error.
  */
 public abstract class Program implements Callable<Integer> {
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -20,10 +20,10 @@ public abstract class Program implements Callable<Integer> {
       names = {"-h", "--help"},
       usageHelp = true,
       description = "print this")
-  @SuppressWarnings("UnusedVariable") // It is there to be found.
+  @SuppressWarnings("UnusedVariable") // picocli reads it by reflection.
   private boolean help;
 
-  /** Runs one, and ends the JVM with its status. */
+  /** Runs the program, and exits with its status. */
   protected static void main(Program program, String[] words) {
     System.exit(
         new CommandLine(program)
@@ -43,7 +43,7 @@ public abstract class Program implements Callable<Integer> {
     return spec.commandLine().getOut();
   }
 
-  /** A line that is seen at once. */
+  /** Prints a line and flushes it. */
   public final void say(String line) {
     out().println(line);
     out().flush();
@@ -86,7 +86,7 @@ public abstract class Program implements Callable<Integer> {
             .formatted(option, name, String.join(", ", known)));
   }
 
-  /** What to throw if the program is used wrongly. */
+  /** Creates the exception for a usage error. */
   public final ParameterException wrong(String message) {
     return new ParameterException(spec.commandLine(), message);
   }

@@ -5,13 +5,14 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 
 /**
- * Kills a cluster's processes once this JVM has ended without doing so: a killed one runs no
- * shutdown hook, and agents and servers would go on beside all that comes later.
+ * Kills a cluster's processes if this JVM dies without running its shutdown hooks. They would
+ * otherwise disturb later tests.
  */
 public final class Reaper implements AutoCloseable {
   /**
-   * Its standard input ends when this JVM does. Twice, for what was born meanwhile. The folder
-   * comes by the environment: a process that has it as an argument belongs to the cluster.
+   * Waits for the end of its input, which comes when this JVM exits, then kills twice to catch new
+   * forks. The directory is passed in the environment, because as an argument it would make the
+   * script match itself.
    */
   private static final String SCRIPT =
       """
@@ -31,12 +32,12 @@ public final class Reaper implements AutoCloseable {
   private final Process process;
 
   /**
-   * Begins to watch.
+   * Starts the watching process.
    *
    * @param folder as for {@link OsProcess#of}
    */
   public Reaper(Path folder) {
-    // In a session of its own, so that what ends this JVM's group does not end it.
+    // In its own session, so that it survives a signal to this JVM's process group.
     var command = new ProcessBuilder("setsid", "bash", "-c", SCRIPT);
     command.environment().put("FOLDER", folder.toString());
     command.directory(Path.of("/").toFile());
@@ -51,7 +52,7 @@ public final class Reaper implements AutoCloseable {
     }
   }
 
-  /** Does what it is for now. */
+  /** Triggers the cleanup now, as if this JVM had exited. */
   void reap() throws IOException {
     process.getOutputStream().close();
   }

@@ -19,15 +19,16 @@ import java.util.concurrent.RejectedExecutionException;
 import javax.net.SocketFactory;
 
 /**
- * Sockets of a network namespace. A socket stays in the namespace where it was made, so a thread
- * that has entered it makes them for all others; the tests themselves stay where they are.
+ * Creates sockets in a network namespace. A socket stays in the namespace where it was created, so
+ * one dedicated thread enters the namespace and creates them for all callers.
  *
- * <p>Public, with a constructor of one string, because the JDBC driver makes its own by name.
+ * <p>The JDBC driver instantiates this class by name, and needs its public constructor with one
+ * string.
  */
 public final class Sockets extends SocketFactory {
   private static final Map<String, Inside> INSIDE = new ConcurrentHashMap<>();
 
-  /** The thread that is in a namespace, from its first socket on. */
+  /** The dedicated thread of a namespace, which enters it for the first socket. */
   private static final class Inside {
     private final String namespace;
     private final ExecutorService thread;
@@ -40,14 +41,14 @@ public final class Sockets extends SocketFactory {
               Thread.ofPlatform().daemon().name("in-" + namespace).factory());
     }
 
-    /** In the thread. */
+    /** Must run on the dedicated thread. */
     Socket socket() throws IOException {
       if (!entered) {
         enter(namespace);
         entered = true;
       }
       var socket = new Socket();
-      // Only now the kernel makes one.
+      // Setting an option forces Java to create the kernel socket now.
       socket.setTcpNoDelay(true);
       return socket;
     }
@@ -80,7 +81,7 @@ public final class Sockets extends SocketFactory {
     }
   }
 
-  /** Ends the thread, which would keep the namespace in being. */
+  /** Stops the namespace's thread, which would keep the namespace alive. */
   public static void forget(String namespace) {
     var inside = INSIDE.remove(namespace);
     if (inside != null) {

@@ -12,9 +12,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * What {@code multi-jvm-tests/chaos} said and how it ended.
+ * The output and exit status of {@code multi-jvm-tests/chaos}.
  *
- * @param status 0 all is well, 1 something is not
+ * @param status 0 if it passed, 1 if it found a problem
  */
 record ChaosOutcome(int status, List<String> lines, Duration took) {
   private static final Pattern ROUND = Pattern.compile("\\d\\d:\\d\\d:\\d\\d round \\d+: .*");
@@ -25,10 +25,10 @@ record ChaosOutcome(int status, List<String> lines, Duration took) {
   }
 
   /**
-   * Runs it in a tree of sources; there it builds what is outdated first.
+   * Runs chaos in a source tree, which is built first if necessary.
    *
-   * @param log gets all that it says
-   * @param rounds gets a line for each round
+   * @param log receives all output
+   * @param rounds receives one line per round
    */
   static ChaosOutcome of(Path tree, List<String> words, Path log, Consumer<String> rounds)
       throws IOException {
@@ -70,7 +70,7 @@ record ChaosOutcome(int status, List<String> lines, Duration took) {
     }
   }
 
-  /** How many rounds went through, and were not broken off by what was found. */
+  /** The number of rounds in the output. */
   long rounds() {
     return lines.stream().filter(it -> ROUND.matcher(it).matches()).count();
   }
@@ -82,7 +82,7 @@ record ChaosOutcome(int status, List<String> lines, Duration took) {
         .toList();
   }
 
-  /** Those of {@code phrases} that a problem has, each once. */
+  /** The phrases that occur in a reported problem. */
   List<String> found(List<String> phrases) {
     return status == 1
         ? phrases.stream()
@@ -91,7 +91,7 @@ record ChaosOutcome(int status, List<String> lines, Duration took) {
         : List.of();
   }
 
-  /** What the first problem is, or else the last that was said. */
+  /** The first problem, or else the last line of output. */
   String summary() {
     return problems().stream()
         .findFirst()

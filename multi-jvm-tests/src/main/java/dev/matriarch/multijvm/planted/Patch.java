@@ -9,22 +9,21 @@ import java.util.LinkedHashMap;
 import java.util.List;
 
 /**
- * A small change of source files, as {@code git diff} writes it. A hunk fits where its old lines
- * are, on whatever line that is today, if they are there once: code around them may change, they
- * may not.
+ * A patch in the format of {@code git diff}. Line numbers are ignored: a hunk applies if its old
+ * lines occur exactly once in the file.
  */
 record Patch(List<Change> changes) {
   private static final String OLD_FILE = "--- a/";
   private static final String NEW_FILE = "+++ b/";
 
-  /** What is done to one file, named from the root of the sources. */
+  /** The hunks for one file, whose path is relative to the source root. */
   record Change(Path file, List<Hunk> hunks) {
     Change {
       hunks = List.copyOf(hunks);
     }
   }
 
-  /** Lines, with those around them, and what they become. */
+  /** The old and the new lines, including context. */
   record Hunk(List<String> before, List<String> after) {
     Hunk {
       before = List.copyOf(before);
@@ -37,9 +36,9 @@ record Patch(List<Change> changes) {
   }
 
   /**
-   * Reads the part of a patch file that follows its head.
+   * Parses the diff that follows the header.
    *
-   * @throws IllegalArgumentException for anything but changes of files that there are
+   * @throws IllegalArgumentException if it does anything but modify existing files
    */
   static Patch parse(List<String> lines) {
     var changes = new ArrayList<Change>();
@@ -95,16 +94,16 @@ record Patch(List<Change> changes) {
     return at;
   }
 
-  /** An editor may have taken the blank of an empty line. */
+  /** Accepts an empty line as context, because editors strip trailing spaces. */
   private static boolean isOfHunk(String line) {
     return !line.startsWith(OLD_FILE)
         && (line.isEmpty() || line.startsWith(" ") || line.startsWith("+") || line.startsWith("-"));
   }
 
   /**
-   * Changes the files below {@code tree}; none of them if one does not fit.
+   * Applies all hunks to the files under {@code tree}, or none.
    *
-   * @throws IllegalArgumentException if it does not fit; says where
+   * @throws IllegalArgumentException with the hunk that does not apply
    */
   void applyTo(Path tree) throws IOException {
     var changed = new LinkedHashMap<Path, List<String>>();

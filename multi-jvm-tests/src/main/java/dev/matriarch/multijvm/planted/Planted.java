@@ -10,7 +10,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The program; {@code multi-jvm-tests/planted} starts it. */
+/** The main class of {@code multi-jvm-tests/planted}. */
 @Command(
     name = "multi-jvm-tests/planted",
     usageHelpWidth = 120,

@@ -10,14 +10,14 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * One file of {@code planted-bugs}: a head of {@code Key: text} lines, of which those that begin
- * with a blank go on with the text before, and the patch.
+ * A file in {@code planted-bugs}: a header of {@code Key: text} lines, with indented continuation
+ * lines, followed by a patch.
  *
- * @param name of the file, without its ending
- * @param broken what does not hold any more
- * @param noticed why clients must notice
- * @param chaos the words for {@code multi-jvm-tests/chaos}
- * @param foundBy beginnings of what may be found by it; anything else is another matter
+ * @param name the file name without its extension
+ * @param broken the rule that the patch breaks
+ * @param noticed how that affects clients
+ * @param chaos the arguments for {@code multi-jvm-tests/chaos}
+ * @param foundBy phrases of the expected violations; other problems do not count as detection
  */
 record PlantedBug(
     String name,
@@ -34,7 +34,7 @@ record PlantedBug(
     foundBy = List.copyOf(foundBy);
   }
 
-  /** All that there are, in the order of their names. */
+  /** All bugs in the directory, sorted by name. */
   static List<PlantedBug> allIn(Path folder) throws IOException {
     try (var files = Files.list(folder)) {
       return files

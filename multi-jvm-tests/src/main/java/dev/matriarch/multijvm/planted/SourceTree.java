@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** The sources, without what is made of them. */
+/** A source tree, excluding build output. */
 record SourceTree(Path root) {
   private static final Set<String> MADE = Set.of("target", ".git", ".idea", ".vscode");
 

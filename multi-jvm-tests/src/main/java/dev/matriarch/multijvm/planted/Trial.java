@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** Chaos on the product with one bug, and the same without it. */
+/** Runs chaos with a planted bug, and again without it as a control. */
 final class Trial {
   private static final Duration END = Duration.ofMinutes(1);
 
@@ -25,15 +25,15 @@ final class Trial {
   private final boolean keep;
   private final Consumer<String> say;
 
-  /** The outcomes without a bug, of each command once. */
+  /** Caches the control run of each command line. */
   private final Map<List<String>, ChaosOutcome> without = new HashMap<>();
 
   /**
-   * Of several bugs, one after the other.
+   * Creates a runner that can test several bugs in turn.
    *
-   * @param control whether to do the same without the bug
-   * @param keep whether to leave the copies of the sources
-   * @param say gets a line for each thing that begins or is found
+   * @param control whether to repeat each run without the bug
+   * @param keep whether to keep the patched source trees
+   * @param say receives progress messages
    */
   Trial(Path root, Path reports, boolean control, boolean keep, Consumer<String> say) {
     this.root = root;
@@ -43,11 +43,11 @@ final class Trial {
     this.say = say;
   }
 
-  /** How it went. */
+  /** The result for one bug. */
   sealed interface Result {
     PlantedBug bug();
 
-    /** What was to be found was, and not without the bug. */
+    /** The bug was detected, and the control run, if any, passed. */
     record Told(PlantedBug bug, List<String> by, ChaosOutcome with) implements Result {}
 
     record Missed(PlantedBug bug, String why) implements Result {}
@@ -71,7 +71,7 @@ final class Trial {
           ? judged(bug, copy)
           : new Result.Missed(bug, "it does not build: " + built.summary());
     } finally {
-      if (goesOn(lastResort) && !keep) {
+      if (removeHook(lastResort) && !keep) {
         copy.delete();
       }
     }
@@ -86,8 +86,10 @@ final class Trial {
     }
   }
 
-  /** Whether the program is not being ended; if it is, the last resort does what is left. */
-  private static boolean goesOn(Thread lastResort) {
+  /**
+   * Removes the shutdown hook. Returns false if the JVM is shutting down; the hook then cleans up.
+   */
+  private static boolean removeHook(Thread lastResort) {
     try {
       return Runtime.getRuntime().removeShutdownHook(lastResort);
     } catch (IllegalStateException ending) {
@@ -95,7 +97,7 @@ final class Trial {
     }
   }
 
-  /** Where the program is interrupted: chaos ends its clusters itself, if it is given the time. */
+  /** Cleans up after an interruption, and gives chaos time to stop its own clusters. */
   private void end(SourceTree copy) {
     var all = ProcessHandle.current().descendants().toList();
     ProcessHandle.current()
@@ -154,7 +156,7 @@ final class Trial {
         round -> say.accept("%s: %s".formatted(bug.name(), round)));
   }
 
-  /** PostgreSQL's user has to get there too. */
+  /** Creates a temporary directory that the user {@code postgres} can read. */
   private static Path temporary(PlantedBug bug) throws IOException {
     var folder = Files.createTempDirectory("planted-" + bug.name() + "-");
     return Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));

@@ -4,23 +4,24 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * How an agent has ended.
+ * The exit of an agent.
  *
- * @param status of its process; 128 and the number of the signal if one killed it
+ * @param status its exit status; 128 plus the signal number if it was killed
  */
 public record AgentEnd(String node, int status) {
-  /** It was told to, by SIGTERM: nothing else has an agent end so. */
-  private static final int IN_ORDER = 0;
+  /** The status of a clean shutdown, which only SIGTERM causes here. */
+  private static final int CLEAN_EXIT = 0;
 
-  /** Its heap was full; or Java had an error of its own, and ended by SIGABRT. */
+  /** The statuses for an OutOfMemoryError and for a JVM crash (SIGABRT). */
   private static final Set<Integer> CRASHES = Set.of(3, 128 + 6);
 
   /**
-   * Whether nothing explains it that was done to its node: an agent lives through all but signals.
-   * One that was struck may also have failed to start on a host that was being switched off again.
+   * Whether no injected fault explains the exit; an agent must survive everything but signals.
+   * After a fault that kills it, any status but a crash is accepted, because its restart may have
+   * overlapped another power loss.
    */
   public boolean isByItself(List<FaultReport> strikes) {
-    return status != IN_ORDER
+    return status != CLEAN_EXIT
         && (CRASHES.contains(status) || strikes.stream().noneMatch(it -> it.endsAgentOf(node)));
   }
 

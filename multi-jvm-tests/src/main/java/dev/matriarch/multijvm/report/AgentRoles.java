@@ -12,7 +12,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** Asks every agent all the time what its node is, for the picture and to find the primary. */
+/** Polls every agent's role, for the timeline chart and to find the primary. */
 public final class AgentRoles implements AutoCloseable {
   private static final Duration PAUSE = Duration.ofMillis(200);
 

@@ -5,10 +5,10 @@ import dev.matriarch.multijvm.history.History;
 import java.util.List;
 
 /**
- * What clients and a cluster went through, of which a report can be made.
+ * The input of a report: the clients' history and the injected faults.
  *
- * @param ends what the nodes had at last
- * @param begun of {@link System#nanoTime}
+ * @param ends the nodes' final states
+ * @param begun from {@link System#nanoTime}
  */
 public record Episode(
     History history, List<FaultReport> strikes, List<FinalState> ends, long begun) {

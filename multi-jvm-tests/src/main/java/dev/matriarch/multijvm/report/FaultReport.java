@@ -6,9 +6,9 @@ import dev.matriarch.multijvm.history.History;
 import java.util.Optional;
 
 /**
- * A strike as it happened.
+ * An injected fault and its outcome.
  *
- * @param begun when it was done, and {@code ended} when it was undone, of {@link System#nanoTime}
+ * @param begun the {@link System#nanoTime} of its injection, and {@code ended} that of its healing
  */
 public record FaultReport(ScheduledFault strike, FaultOutcome outcome, long begun, long ended) {
   String text() {
@@ -19,19 +19,19 @@ public record FaultReport(ScheduledFault strike, FaultOutcome outcome, long begu
     };
   }
 
-  /** Whether it met this node, and not all. */
+  /** Whether the fault targeted this node in particular. */
   boolean isOf(String node) {
     return outcome instanceof FaultOutcome.Done done && done.node().equals(Optional.of(node));
   }
 
-  /** Whether it ended the agent of this node, perhaps with those of all. */
+  /** Whether the fault terminated this node's agent, alone or with all others. */
   boolean endsAgentOf(String node) {
     return outcome instanceof FaultOutcome.Done done
         && strike.kind().endsAgents()
         && done.node().map(node::equals).orElse(true);
   }
 
-  /** If it made the clock of this node jump. */
+  /** The clock jump that the fault caused on this node, if any. */
   Optional<JumpingClock.Jump> clockJump(String node, History.Origin origin) {
     return outcome instanceof FaultOutcome.Done done && isOf(node) && !done.clockOff().isZero()
         ? Optional.of(

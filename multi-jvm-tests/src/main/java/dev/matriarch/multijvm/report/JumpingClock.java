@@ -7,18 +7,18 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A wall clock that was wrong for known times, for reading what was written by it.
+ * Corrects log timestamps for injected clock jumps.
  *
  * @param jumps in any order
  */
 record JumpingClock(List<Jump> jumps) {
-  /** A node takes note of a jump only after so long. */
+  /** How long a jump may take to reach a node's processes. */
   private static final Duration NOTICE = Duration.ofMillis(1500);
 
   /**
-   * A time during which it was off.
+   * A period in which the clock was offset.
    *
-   * @param from and {@code until}: by a right clock
+   * @param from its start in true time, and {@code until} its end
    */
   record Jump(Instant from, Instant until, Duration offset) {
     boolean holds(Instant truth) {
@@ -39,8 +39,7 @@ record JumpingClock(List<Jump> jumps) {
   }
 
   /**
-   * When a stamp was written: of the times that it may mean the first that is not before the line
-   * above it.
+   * The true time of a timestamp: the earliest interpretation that is not before the previous line.
    */
   Instant truth(Instant stamp, Instant before) {
     var straight =

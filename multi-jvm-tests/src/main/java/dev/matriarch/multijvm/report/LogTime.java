@@ -23,9 +23,9 @@ public final class LogTime {
   private LogTime() {}
 
   /**
-   * Empty for a line that goes on where another one began.
+   * Parses the timestamp; empty for a continuation line.
    *
-   * @param here the zone of a time that names none
+   * @param here the zone for timestamps without one
    */
   public static Optional<Instant> of(String line, ZoneId here) {
     var found = STAMP.matcher(line);
@@ -45,7 +45,7 @@ public final class LogTime {
     }
   }
 
-  /** How far the line's own time reaches; the rest is its text. */
+  /** The length of the line's timestamp; 0 if it has none. */
   static int length(String line) {
     var found = STAMP.matcher(line);
     return found.find() ? found.end() : 0;

@@ -9,11 +9,11 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Logs of several programs on several hosts as one, in the order of time. */
+/** Merges the logs of several programs and hosts by time. */
 final class MergedLog {
   private static final DateTimeFormatter FORM = DateTimeFormatter.ofPattern("HH:mm:ss.SSS");
 
-  /** One line, or one with those that go on where it began. */
+  /** A log line with its corrected time. */
   record Line(Instant at, String source, String text) {}
 
   private final ZoneId here;
@@ -21,10 +21,10 @@ final class MergedLog {
   private final List<Line> lines = new ArrayList<>();
 
   /**
-   * Empty.
+   * Creates an empty log.
    *
-   * @param here the zone of times that name none, and of the merged log
-   * @param from lines before it are left out
+   * @param here the zone of the output, and of timestamps without one
+   * @param from earlier lines are omitted
    */
   MergedLog(ZoneId here, Instant from) {
     this.here = here;
@@ -50,7 +50,7 @@ final class MergedLog {
     }
   }
 
-  /** Of lines of one moment those of an earlier added log come first. */
+  /** The merged lines. Those with equal times keep the order in which they were added. */
   Stream<String> lines() {
     var width = lines.stream().mapToInt(it -> it.source().length()).max().orElse(0);
     return lines.stream()

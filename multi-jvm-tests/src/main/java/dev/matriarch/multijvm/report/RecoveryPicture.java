@@ -32,7 +32,7 @@ final class RecoveryPicture {
 
   private RecoveryPicture() {}
 
-  /** The same recoveries give the same text. */
+  /** Renders the chart deterministically. */
   static String svg(String title, Recoveries recoveries) {
     var kinds = List.copyOf(recoveries.kinds().entrySet());
     var height = TOP + ROW * kinds.size() + 34;
@@ -105,7 +105,7 @@ final class RecoveryPicture {
                     tick < 1 ? Double.toString(tick) : Long.toString(Math.round(tick))));
   }
 
-  /** Logarithmic; what is less than the least is at the left edge. */
+  /** The position on the logarithmic axis. Values below its range are at the left edge. */
   static String x(double seconds) {
     var decades = Math.log10(TICKS.getLast() / LEAST);
     var share = Math.log10(Math.max(LEAST, seconds) / LEAST) / decades;

@@ -21,7 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The folder that a run leaves, with all that is needed to understand it and to have it again. */
+/** Writes a run's report directory, with everything needed to analyze and replay the run. */
 public final class Report {
   private static final List<List<String>> NETWORK =
       List.of(
@@ -59,7 +59,7 @@ public final class Report {
     text("recoveries.svg", RecoveryPicture.svg(title, recoveries));
   }
 
-  /** What happened, while its cluster is still there. */
+  /** Writes the history, the logs and each node's state. The cluster must still exist. */
   public void episode(Episode episode, TestCluster cluster, AgentRoles roles, String title)
       throws IOException {
     var until = System.nanoTime();
@@ -97,7 +97,7 @@ public final class Report {
     }
   }
 
-  /** What the agent says and does at the moment, and what its voter has stored. */
+  /** Dumps the node's REST responses, voter state, network state and threads. */
   private void state(JvmNode node) throws IOException {
     var text = new StringBuilder();
     for (var path : List.of("/patroni", "/cluster", "/config", "/failovers", "/explain")) {
@@ -127,7 +127,7 @@ public final class Report {
             .toList());
   }
 
-  /** Roles, faults and acknowledgements. */
+  /** Writes the chart of roles, faults and acknowledged writes. */
   public void timeline(
       Episode episode, TestCluster cluster, AgentRoles roles, String title, int number)
       throws IOException {

@@ -7,15 +7,15 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * What came of a round.
+ * The result of a round.
  *
- * @param outage the longest time without an acknowledgement, from the first fault until all was
- *     whole
- * @param writable from healing to the next acknowledgement, or until it was waited for in vain
- * @param whole from healing until all was as before, or until that was waited for in vain
- * @param last what was still missing just before that; may be empty
- * @param movedAside how many data directories agents had moved aside, to copy them anew
- * @param problem what was not as it should be, and ended the round
+ * @param outage the longest time without an acknowledged write, from the first fault to full
+ *     recovery
+ * @param writable the time from healing to the next acknowledged write, or to the timeout
+ * @param whole the time from healing to full recovery, or to the timeout
+ * @param last the last condition that recovery waited for; may be empty
+ * @param movedAside the number of data directories that agents moved aside to clone again
+ * @param problem the failure that ended the round, if any
  */
 public record RoundReport(
     int number,
@@ -43,7 +43,7 @@ public record RoundReport(
             movedAside == 0 ? "" : "; data directories moved aside: " + movedAside);
   }
 
-  /** By which the recovery times are told apart; empty if nothing happened. */
+  /** The label by which recovery times are grouped; empty if no fault was injected. */
   String kind() {
     var done = strikes.stream().filter(FaultReport::isDone).toList();
     return switch (done.size()) {

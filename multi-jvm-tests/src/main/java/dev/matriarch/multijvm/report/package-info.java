@@ -1,4 +1,4 @@
-/** Tells a run of chaos: what was done, what agents said, and how long clients waited. */
+/** The report of a chaos run: the faults, the agents' logs, and the clients' outages. */
 @NullMarked
 package dev.matriarch.multijvm.report;
 

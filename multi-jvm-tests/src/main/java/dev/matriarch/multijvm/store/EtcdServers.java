@@ -14,8 +14,8 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 
 /**
- * An etcd on hosts of its own, whose cables are pulled by the numbers that they have in the {@link
- * Network}. It ends with all else that works in the folder.
+ * An etcd cluster whose servers are identified by their host numbers in the {@link Network}. They
+ * are killed with the other processes of the directory.
  */
 public final class EtcdServers {
   private static final int CLIENT_PORT = 2379;
@@ -92,7 +92,7 @@ public final class EtcdServers {
     return places().stream().map(Place::rest).collect(Collectors.joining(","));
   }
 
-  /** As {@link #hosts}: a REST port is that for clients. */
+  /** The servers' addresses, with etcd's client port as the REST port. */
   public List<Place> places() {
     return servers.values().stream().map(Server::place).toList();
   }
@@ -134,12 +134,12 @@ public final class EtcdServers {
     server(host).program().signal("CONT");
   }
 
-  /** As a power failure does it. */
+  /** Kills the server with SIGKILL. */
   public void kill(int host) {
     server(host).program().end("KILL", PATIENCE);
   }
 
-  /** One that was killed. */
+  /** Restarts a killed server. */
   public void startAgain(int host) {
     server(host).program().start();
   }

@@ -12,7 +12,9 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 
-/** Three servers on an etcd of three; each has an agent of Patroni, or one of ours in its place. */
+/**
+ * Three PostgreSQL servers and three etcd servers. Either Patroni or Matriarch manages each member.
+ */
 final class MixedCluster implements AutoCloseable {
   private static final Duration ANSWER = Duration.ofSeconds(60);
   private static final Duration PATIENCE = Duration.ofSeconds(90);
@@ -25,12 +27,12 @@ final class MixedCluster implements AutoCloseable {
     this.cluster = cluster;
   }
 
-  /** Patroni runs all of it, with Patroni's shortest lease. */
+  /** Starts with Patroni on all members, and Patroni's shortest lease. */
   static MixedCluster ofPatroni() {
     return ofPatroni(ClusterSettings.small(PatroniMember.TTL_MIN).with("retry_timeout", "5"));
   }
 
-  /** Patroni runs all of it, and begins it with these settings. */
+  /** Starts with Patroni on all members, bootstrapped with these settings. */
   static MixedCluster ofPatroni(ClusterSettings settings) {
     var mixed = new MixedCluster(TestCluster.atSwitch("takeover", 3, settings));
     try {
@@ -58,19 +60,19 @@ final class MixedCluster implements AutoCloseable {
     return cluster;
   }
 
-  /** Stops Patroni in order, and starts our agent on the same data. */
+  /** Stops Patroni cleanly, and starts Matriarch on the same data. */
   void replaceByOurs(JvmNode node) {
     member(node).stop();
     startOurs(node);
   }
 
-  /** As {@link #startPatroni}. */
+  /** As {@link #startPatroni}, for Matriarch. */
   void startOurs(JvmNode node) {
     node.start();
     await("the agent of " + node, this::isWhole);
   }
 
-  /** As a power failure ends it: the agent, of whichever kind, and PostgreSQL. */
+  /** Kills PostgreSQL and whichever agent is running, to simulate a power failure. */
   void crash(JvmNode node) {
     if (member(node).isAlive()) {
       member(node).killPatroni();
@@ -78,7 +80,7 @@ final class MixedCluster implements AutoCloseable {
     node.crash();
   }
 
-  /** The way back. */
+  /** Stops Matriarch, and starts Patroni on the same data. */
   void replaceByPatroni(JvmNode node) {
     node.stop(PATIENCE);
     startPatroni(node);
@@ -89,7 +91,7 @@ final class MixedCluster implements AutoCloseable {
     startPatroni(node);
   }
 
-  /** Where no agent runs, whichever kind was the last one. */
+  /** Starts Patroni on a node without a running agent, and waits for a healthy cluster. */
   void startPatroni(JvmNode node) {
     member(node).start();
     await("Patroni on " + node, this::isWhole);
@@ -100,9 +102,9 @@ final class MixedCluster implements AutoCloseable {
   }
 
   /**
-   * As an operator asks the leader's agent, of whichever kind.
+   * Requests a switchover from the leader's REST API.
    *
-   * @throws IllegalStateException if it says anything but that it is done
+   * @throws IllegalStateException unless the response reports success
    */
   void switchOver(JvmNode from, JvmNode to) {
     var request = "{\"leader\": \"%s\", \"candidate\": \"%s\"}".formatted(from, to);

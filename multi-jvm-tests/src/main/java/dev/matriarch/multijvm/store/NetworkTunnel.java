@@ -10,7 +10,7 @@ import java.net.Socket;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** Lets a client in this process reach a host of a network in which this process is not. */
+/** Forwards a loopback port to a host in a network namespace. */
 public final class NetworkTunnel implements AutoCloseable {
   private final Place to;
   private final Sockets inside;
@@ -18,10 +18,10 @@ public final class NetworkTunnel implements AutoCloseable {
   private final List<Socket> open = new CopyOnWriteArrayList<>();
 
   /**
-   * Opens one.
+   * Opens the tunnel.
    *
-   * @param to whose REST port it leads to
-   * @param from the network namespace that it goes through
+   * @param to the host whose REST port is the destination
+   * @param from the network namespace from which it connects
    */
   public NetworkTunnel(Place to, String from) {
     this.to = to;
@@ -34,7 +34,7 @@ public final class NetworkTunnel implements AutoCloseable {
     Thread.ofVirtual().start(this::accept);
   }
 
-  /** Of 127.0.0.1. */
+  /** The local port on 127.0.0.1. */
   public int port() {
     return listener.getLocalPort();
   }
@@ -49,7 +49,7 @@ public final class NetworkTunnel implements AutoCloseable {
         Thread.ofVirtual().start(() -> pass(near, far));
         Thread.ofVirtual().start(() -> pass(far, near));
       } catch (IOException e) {
-        // Closed, or nobody listens there: the client waits in vain.
+        // The tunnel was closed or the destination is down; the client will time out.
       }
     }
   }
@@ -59,7 +59,7 @@ public final class NetworkTunnel implements AutoCloseable {
         to) {
       from.getInputStream().transferTo(to.getOutputStream());
     } catch (IOException e) {
-      // One of them has ended it.
+      // One side has closed the connection.
     }
   }
 

@@ -15,11 +15,11 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * A PostgreSQL that Patroni runs. Its data are in a folder of its own, as those of a node with an
- * agent are: one can take the place of the other.
+ * A member that Patroni manages. It has the same directory layout as a Matriarch node, so one can
+ * replace the other.
  */
 public final class PatroniMember {
-  /** Lower ones are raised by Patroni itself, but for older versions such as 3.0. */
+  /** Patroni raises a lower {@code ttl} to this value, except in older versions such as 3.0. */
   public static final Duration TTL_MIN = Duration.ofSeconds(20);
 
   private final String name;
@@ -48,10 +48,10 @@ public final class PatroniMember {
   }
 
   /**
-   * A member, not started.
+   * Creates a member without starting it.
    *
-   * @param folder of the cluster: the member's own one is made in it if there is none
-   * @param yaml its {@code patroni.yml}, for example {@link #file}
+   * @param folder the cluster's directory, in which the member's is created if necessary
+   * @param yaml its {@code patroni.yml}, for example from {@link #file}
    */
   public static PatroniMember with(String name, Place place, Path folder, String yaml) {
     var home = folder.resolve(name);
@@ -119,7 +119,7 @@ public final class PatroniMember {
     program.start();
   }
 
-  /** In order: it stops PostgreSQL, and a leader gives its key back. */
+  /** Stops Patroni cleanly: it stops PostgreSQL, and a leader releases its key. */
   public void stop() {
     program.end("TERM", Duration.ofSeconds(60));
   }
@@ -129,7 +129,7 @@ public final class PatroniMember {
     return program.isAlive();
   }
 
-  /** Patroni alone; its PostgreSQL stays. */
+  /** Kills only Patroni; PostgreSQL keeps running. */
   public void killPatroni() {
     program.end("KILL", Duration.ofSeconds(10));
   }
@@ -139,7 +139,7 @@ public final class PatroniMember {
     return place.connect(place.namespace());
   }
 
-  /** The end of what Patroni has printed, and PostgreSQL with it. */
+  /** The tail of the output of Patroni and PostgreSQL. */
   public String log() {
     return program.log();
   }

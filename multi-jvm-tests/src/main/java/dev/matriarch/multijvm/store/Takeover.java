@@ -3,7 +3,7 @@ package dev.matriarch.multijvm.store;
 import dev.matriarch.multijvm.os.Program;
 import picocli.CommandLine.Command;
 
-/** The program; {@code multi-jvm-tests/takeover} starts it. */
+/** The main class of {@code multi-jvm-tests/takeover}. */
 @Command(
     name = "multi-jvm-tests/takeover",
     usageHelpWidth = 120,

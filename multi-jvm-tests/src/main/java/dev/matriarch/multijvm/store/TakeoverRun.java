@@ -5,9 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/**
- * A cluster that Patroni runs on etcd gets our agents, one after the other, while it is written to.
- */
+/** Migrates a Patroni cluster on etcd to Matriarch, one member at a time, under write load. */
 public final class TakeoverRun {
   private final MixedCluster cluster;
   private final WriteHistory writes;
@@ -36,24 +34,33 @@ public final class TakeoverRun {
   private List<String> replaceAll() {
     var servers = cluster.servers();
     var first = servers.leader();
-    var heir = servers.others(first).getFirst();
+    var successor = servers.others(first).getFirst();
     var last = servers.others(first).getLast();
     cluster.await("the first row", () -> !writes.rows().isEmpty());
 
-    step("%s, a replica, gets our agent".formatted(heir), () -> cluster.replaceByOurs(heir));
-    step("%s leads, under our agent".formatted(heir), () -> cluster.switchOver(first, heir));
+    step(
+        "%s, a replica, gets our agent".formatted(successor),
+        () -> cluster.replaceByOurs(successor));
+    step(
+        "%s leads, under our agent".formatted(successor),
+        () -> cluster.switchOver(first, successor));
     step("%s gets our agent".formatted(last), () -> cluster.replaceByOurs(last));
-    step("%s leads again, under Patroni".formatted(first), () -> cluster.switchOver(heir, first));
+    step(
+        "%s leads again, under Patroni".formatted(first),
+        () -> cluster.switchOver(successor, first));
     step("%s goes back to Patroni".formatted(last), () -> cluster.replaceByPatroni(last));
-    step("%s leads, under our agent".formatted(heir), () -> cluster.switchOver(first, heir));
+    step(
+        "%s leads, under our agent".formatted(successor),
+        () -> cluster.switchOver(first, successor));
     step("%s gets our agent".formatted(first), () -> cluster.replaceByOurs(first));
 
     var whole = System.nanoTime();
-    cluster.await("rows on " + heir, () -> writes.firstSince(List.of(heir), whole).isPresent());
+    cluster.await(
+        "rows on " + successor, () -> writes.firstSince(List.of(successor), whole).isPresent());
     writes.close();
     var problems = new ArrayList<String>();
     writes.twoWriters().forEach(it -> problems.add("two primaries at a time: " + it));
-    writes.unexplainedLosses(heir).forEach(it -> problems.add("lost: " + it));
+    writes.unexplainedLosses(successor).forEach(it -> problems.add("lost: " + it));
     return problems;
   }
 

@@ -1,4 +1,4 @@
-/** Clusters whose lease etcd keeps: its servers, and members that Patroni runs. */
+/** Test clusters with etcd, including members that Patroni manages. */
 @NullMarked
 package dev.matriarch.multijvm.store;
 

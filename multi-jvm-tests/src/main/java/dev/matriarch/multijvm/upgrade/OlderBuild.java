@@ -13,20 +13,19 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * The distribution of another revision of these sources. It is built in a folder for temporary
- * files, and kept for the next time.
+ * Builds the distribution of another git revision in a temporary directory, and caches it.
  *
- * @param root of the sources, which are a git repository
- * @param kept has a folder for each revision
+ * @param root the git repository
+ * @param kept the cache, with one directory per revision
  */
 record OlderBuild(Path root, Path kept, Consumer<String> say) {
   private static final Duration BUILD = Duration.ofMinutes(15);
 
   /**
-   * The program that starts its agent.
+   * The launcher of that revision.
    *
    * @throws IllegalArgumentException if there is no such revision
-   * @throws IllegalStateException if it cannot be built; the message names the log
+   * @throws IllegalStateException if the build fails; the message names the log
    */
   Path program(String revision) throws IOException {
     var commit = commit(revision);
@@ -63,7 +62,7 @@ record OlderBuild(Path root, Path kept, Consumer<String> say) {
       git("archive", "--format=tar", "--output=" + archive, commit);
       OsProcess.require(List.of("tar", "-x", "-C", sources.toString(), "-f", archive));
       maven(sources, log);
-      // Under its name only when it is whole.
+      // Copy and then rename, so that the cache never has a partial build.
       var copy = home.resolveSibling(home.getFileName() + ".new").toString();
       var made = sources.resolve("deploy/target/matriarch").toString();
       OsProcess.require(List.of("rm", "-rf", copy));

@@ -17,14 +17,13 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Restarts the nodes of a whole cluster one after the other while clients work, as an operator
- * does: the leader's last, after it has handed over. Nobody but the leader that hands over may keep
- * a client waiting.
+ * Performs a rolling restart under client load. The leader comes last, after a switchover, and only
+ * that switchover may cause a noticeable outage.
  */
 final class Rolling {
-  /** What a restart is of. */
+  /** What is restarted. */
   enum Part {
-    /** The agent alone: PostgreSQL goes on, and does not notice. */
+    /** Only the agent; PostgreSQL keeps running. */
     AGENT("agent"),
     /** The agent, which stops its PostgreSQL and starts it again. */
     NODE("agent and PostgreSQL");
@@ -41,12 +40,11 @@ final class Rolling {
   }
 
   /**
-   * One of them, until all was whole and clients had worked on.
+   * The measurements of one restart or switchover.
    *
-   * @param outage the longest time without an acknowledgement
-   * @param unknown requests to the leader of the beginning to which no answer came that says what
-   *     was done
-   * @param bound of the outage
+   * @param outage the longest time without an acknowledged write
+   * @param unknown the requests to the stage's initial leader whose outcome is unknown
+   * @param bound the limit for the outage
    */
   record Stage(String what, Duration outage, long unknown, Duration whole, Duration bound) {
     Optional<String> problem(boolean mayLoseAnswers) {
@@ -66,15 +64,18 @@ final class Rolling {
     }
   }
 
-  /** What a client may notice of a busy machine, and of the synchronous set that changes. */
+  /** The outage allowed for a busy machine and for a change of the synchronous set. */
   private static final Duration UNNOTICED = Duration.ofSeconds(2);
 
-  /** Shorter than the lease: if that had run out it would have been a fail-over. */
-  private static final Duration HAND_OVER = Bounds.LEASE.minusMillis(500);
+  /**
+   * The outage allowed for a switchover. It is shorter than the lease, whose expiry would mean a
+   * failover.
+   */
+  private static final Duration SWITCHOVER_OUTAGE = Bounds.LEASE.minusMillis(500);
 
   private static final Duration PATIENCE = Duration.ofSeconds(40);
 
-  /** So many acknowledged writes follow each stage. */
+  /** The number of acknowledged writes to wait for after each stage. */
   private static final int AFTERWARDS = 200;
 
   private final TestCluster cluster;
@@ -95,23 +96,22 @@ final class Rolling {
     return List.copyOf(stages);
   }
 
-  /** What was not as it should be. */
   List<String> problems() {
     return List.copyOf(problems);
   }
 
   /**
-   * Restarts all.
+   * Restarts all nodes.
    *
-   * @param prepare is given each node that is down, before it is started
-   * @throws AssertionError when the cluster does not come back
+   * @param prepare is called for each node while it is down
+   * @throws AssertionError if the cluster does not recover
    */
   void restartAll(Part part, Consumer<JvmNode> prepare) {
     var leader = cluster.awaitPrimary();
     for (var node : cluster.others(leader)) {
       restart(part, node, prepare);
     }
-    handOver(leader);
+    switchOver(leader);
     restart(part, leader, prepare);
   }
 
@@ -146,10 +146,10 @@ final class Rolling {
     }
   }
 
-  private void handOver(JvmNode leader) {
+  private void switchOver(JvmNode leader) {
     stage(
         "hand-over of " + leader,
-        HAND_OVER,
+        SWITCHOVER_OUTAGE,
         true,
         () -> {
           var answer =
@@ -158,8 +158,8 @@ final class Rolling {
         });
     var next = cluster.awaitPrimary();
     expect("%s does not lead any more".formatted(leader), !next.equals(leader));
-    // HAProxy takes the new leader for a replica that may stream again soon, and then ends its
-    // readers.
+    // HAProxy keeps the new leader in the replica pool for a while, and then closes its readers'
+    // sessions.
     Await.until(
         "readers that HAProxy sends elsewhere than to " + next,
         Bounds.now(PATIENCE),

@@ -12,7 +12,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The program; {@code multi-jvm-tests/upgrade} starts it. */
+/** The main class of {@code multi-jvm-tests/upgrade}. */
 @Command(
     name = "multi-jvm-tests/upgrade",
     usageHelpWidth = 120,

@@ -27,19 +27,19 @@ import java.util.function.Consumer;
 /** A cluster whose nodes are restarted one after the other, on another build or the same one. */
 public final class UpgradeRun {
   /**
-   * What is to be done.
+   * The parameters of a run.
    *
-   * @param from the program that the agents are of at first; empty: the same as afterwards
-   * @param to the program that they are of then
-   * @param servers whether PostgreSQL is restarted too, in a second pass
+   * @param from the launcher before the upgrade; empty for the current build
+   * @param to the launcher after the upgrade
+   * @param servers whether a second pass also restarts PostgreSQL
    */
   record Plan(
       long seed, Mode mode, Members members, Optional<Path> from, Path to, boolean servers) {}
 
   /**
-   * What came of it.
+   * The result of a run.
    *
-   * @param problems what is not as it should be; empty if all is well
+   * @param problems empty if the run passed
    */
   record Result(List<String> problems, List<Rolling.Stage> stages, Path folder) {
     Result {
@@ -63,10 +63,10 @@ public final class UpgradeRun {
   }
 
   /**
-   * Runs it.
+   * Performs the run.
    *
-   * @param folder of the report
-   * @param say is given a line for each stage
+   * @param folder the report's directory
+   * @param say receives one line per stage
    */
   static Result run(Plan plan, Path folder, Consumer<String> say) throws IOException {
     var run = new UpgradeRun(plan, new Report(folder), say);
@@ -93,7 +93,7 @@ public final class UpgradeRun {
         work(cluster, rolling);
         problems.addAll(rolling.problems());
         Checks.run(history, ends, plan.mode()).forEach(it -> problems.add(it.toString()));
-        problems.addAll(strangers(cluster));
+        problems.addAll(notUpgraded(cluster));
         var left = new Leftovers(cluster);
         problems.addAll(left.inWholeCluster());
         problems.addAll(left.afterStop());
@@ -115,9 +115,9 @@ public final class UpgradeRun {
     }
   }
 
-  /** Agents that are not of the build that they should be of at the end. */
-  private List<String> strangers(TestCluster cluster) {
-    // Its jars are beside its bin.
+  /** Reports the agents that are not running the new build. */
+  private List<String> notUpgraded(TestCluster cluster) {
+    // The agent's command line names the jars in this directory.
     var home = plan.to().resolve("../..").normalize() + "/";
     return cluster.nodes().stream()
         .filter(it -> it.agentPid().stream().noneMatch(pid -> OsProcess.title(pid).contains(home)))

@@ -11,15 +11,14 @@ import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
 
 /**
- * What an answer, or none, says of what became of an operation. An error counts as a failure only
- * if the server reports it before it could have committed; whatever else goes wrong, nobody knows.
+ * Classifies the outcome of an operation. An error is a definite failure only if the server reports
+ * it before it could have committed; otherwise the outcome is unknown.
  */
 final class Answers {
 
   /**
-   * Classes of errors that a server meets while it works on a statement, or while it checks whether
-   * it can commit: the transaction is rolled back. Left out on purpose: 57, for a session that is
-   * cancelled or ended may be told so just after its commit; 08, 58 and XX, where it depends.
+   * The SQLSTATE classes that imply a rollback. Class 57 is omitted because a session may be
+   * canceled or terminated just after its commit; 08, 58 and XX are ambiguous too.
    */
   private static final Set<String> ROLLED_BACK = Set.of("22", "23", "25", "40", "42", "53", "55");
 
@@ -28,26 +27,25 @@ final class Answers {
   private Answers() {}
 
   /**
-   * Of a statement that was answered, and has committed.
+   * The outcome of a statement that has committed.
    *
-   * @param warning a server that gives up waiting for its standbys has committed nevertheless, and
-   *     answers with a warning: the commit is seen at once, and a fail-over may lose it. So that is
-   *     not acknowledged, and it has not failed either
+   * @param warning sent by a server that has stopped waiting for its standbys. The commit is
+   *     visible but a failover may lose it, so its outcome is unknown
    */
   static Outcome committed(Value value, Optional<SQLWarning> warning) {
     return warning
-        .<Outcome>map(it -> new Outcome.Unknown("done, with a warning: " + told(it)))
+        .<Outcome>map(it -> new Outcome.Unknown("done, with a warning: " + describe(it)))
         .orElseGet(() -> new Outcome.Ok(value));
   }
 
-  /** Of a statement that commits by itself, or of a commit. */
+  /** The outcome of an error in a COMMIT or an autocommit statement. */
   static Outcome broken(SQLException e) {
-    return isRolledBack(e) ? new Outcome.Failed(told(e)) : new Outcome.Unknown(told(e));
+    return isRolledBack(e) ? new Outcome.Failed(describe(e)) : new Outcome.Unknown(describe(e));
   }
 
-  /** Of a statement in a transaction for which no commit has been sent. */
+  /** The outcome of an error before COMMIT was sent. */
   static Outcome notCommitted(SQLException e) {
-    return new Outcome.Failed(told(e));
+    return new Outcome.Failed(describe(e));
   }
 
   static boolean isReadOnly(Outcome outcome) {
@@ -56,8 +54,9 @@ final class Answers {
 
   private static boolean isRolledBack(SQLException e) {
     var severity =
-        e instanceof PSQLException told
-            ? Optional.ofNullable(told.getServerErrorMessage()).map(ServerErrorMessage::getSeverity)
+        e instanceof PSQLException server
+            ? Optional.ofNullable(server.getServerErrorMessage())
+                .map(ServerErrorMessage::getSeverity)
             : Optional.<String>empty();
     var state = Optional.ofNullable(e.getSQLState()).orElse("");
     return severity.filter("ERROR"::equals).isPresent()
@@ -66,7 +65,7 @@ final class Answers {
         && !state.equals(COMPLETION_UNKNOWN);
   }
 
-  private static String told(SQLException e) {
+  private static String describe(SQLException e) {
     var state = Optional.ofNullable(e.getSQLState()).map(it -> it + " ").orElse("");
     return state + Optional.ofNullable(e.getMessage()).orElse("").lines().findFirst().orElse("");
   }

@@ -12,8 +12,8 @@ import java.util.Random;
 import java.util.stream.Stream;
 
 /**
- * Moves money. Balances are computed here and written as they are to become, so that a lost update
- * changes the sum: only serializable isolation keeps it.
+ * Transfers money between accounts. The client computes the new balances, so a lost update changes
+ * the total; serializable isolation must prevent that.
  */
 final class Bank implements Work {
   private static final String BALANCES =
@@ -37,7 +37,7 @@ final class Bank implements Work {
     return new Request(transfer, connection -> transfer(connection, transfer));
   }
 
-  /** One snapshot, since it is one statement. */
+  /** Reads all balances in one statement, and so in one snapshot. */
   static Request balances() {
     return new Request(new Kind.Balances(), Step.of(BALANCES, Bank::accounts));
   }
@@ -96,7 +96,7 @@ final class Bank implements Work {
     }
   }
 
-  /** Back to statements that commit by themselves; without a commit all is rolled back. */
+  /** Rolls back any open transaction, and returns to autocommit. */
   private static void end(Connection connection) {
     try {
       if (!connection.isClosed()) {
@@ -112,7 +112,7 @@ final class Bank implements Work {
     try {
       connection.abort(Runnable::run);
     } catch (SQLException gone) {
-      // That is what was wanted.
+      // The connection is closed either way.
     }
   }
 }

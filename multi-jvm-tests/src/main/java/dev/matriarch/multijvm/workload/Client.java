@@ -12,10 +12,9 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Does one request after the other over a connection that it keeps: at one node, whatever that is;
- * at the primary, for which it tries its nodes in turn; or where a router sends it. After an answer
- * that says nothing of what was done it connects anew, so that the next answer cannot be the one
- * that was due.
+ * Sends one request at a time over a persistent connection: to a fixed node, to the primary that it
+ * finds by trying each node, or through HAProxy. After an unknown outcome it reconnects, so that a
+ * late response cannot be mistaken for the next one.
  */
 final class Client {
   private static final long REFUSED_NANOS = Duration.ofMillis(50).toNanos();
@@ -65,8 +64,8 @@ final class Client {
   }
 
   /**
-   * A login costs milliseconds of a processor, and a dozen clients that look for a primary would
-   * keep the agents from starting that are to make one: who finds nobody asks less often.
+   * Backs off after failed attempts. Logins cost CPU time, and a dozen clients searching for a
+   * primary would starve the agents that must elect one.
    */
   private static long pause(int inVain) {
     return RECONNECT_NANOS << Math.min(inVain / 4, 3);
@@ -102,7 +101,7 @@ final class Client {
       }
       switch (outcome) {
         case Outcome.Ok _ -> {
-          // It goes on.
+          // Continue with the next request.
         }
         case Outcome.Failed _ -> {
           if (connection.isClosed() || (part.follows() && Answers.isReadOnly(outcome))) {
@@ -119,7 +118,10 @@ final class Client {
     }
   }
 
-  /** A writer that stays at a node is refused there while that is a standby. */
+  /**
+   * Whether the server responded as expected. A writer pinned to a standby expects read-only
+   * errors.
+   */
   private boolean isAnswer(Outcome outcome) {
     return outcome instanceof Outcome.Ok || (!part.follows() && Answers.isReadOnly(outcome));
   }

@@ -20,10 +20,13 @@ import java.util.concurrent.atomic.AtomicLong;
  * servers, the agents and the clients share one machine.
  */
 final class ClientPlan {
-  /** A client that looks for the primary leaves one that does not answer. */
+  /** The timeout after which a client that follows the primary tries another node. */
   private static final Duration MOVE = Duration.ofSeconds(2);
 
-  /** One that stays gives up late: each that gives up leaves a backend that still waits. */
+  /**
+   * The timeout of a client pinned to a node. It is long, because each timeout leaves a waiting
+   * backend.
+   */
   private static final Duration STAY = Duration.ofSeconds(10);
 
   private static final Duration WRITER_PAUSE = Duration.ofMillis(30);

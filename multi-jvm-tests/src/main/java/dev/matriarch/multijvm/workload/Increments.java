@@ -3,7 +3,7 @@ package dev.matriarch.multijvm.workload;
 import dev.matriarch.multijvm.history.Kind;
 import dev.matriarch.multijvm.history.Value;
 
-/** Counts. */
+/** Increments the counter. */
 record Increments() implements Work {
   private static final String INCREMENT =
       "UPDATE chaos_counter SET count = count + 1 RETURNING count, %s".formatted(Tables.TIMELINE);

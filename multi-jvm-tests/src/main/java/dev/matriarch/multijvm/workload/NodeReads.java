@@ -8,8 +8,8 @@ import java.util.Random;
 /** Reads at one node: the counter, the accounts, and on a primary also registers. */
 final class NodeReads implements Work {
   /**
-   * The checkpointer lives from one recovery to the next: when a backend is killed the postmaster
-   * stays, and starts all others anew.
+   * Identifies the server's last start or crash recovery by the checkpointer's start time. The
+   * postmaster's is not enough, because it survives a backend crash.
    */
   private static final String LIFE =
       """

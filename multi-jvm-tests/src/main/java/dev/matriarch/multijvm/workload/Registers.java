@@ -10,17 +10,17 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Writes, reads, and compares and sets a few registers, and later a few others. */
+/** Writes, reads and compare-and-sets a small, changing set of registers. */
 final class Registers implements Work {
   private static final String WRITE =
       "UPDATE chaos_registers SET value = ? WHERE id = ? RETURNING %s".formatted(Stored.COLUMNS);
 
-  /** Without an answer from a replica, which may be far behind. */
+  /** Returns no row on a replica, which may lag. */
   private static final String READ =
       "SELECT value, %s FROM chaos_registers WHERE id = ? AND NOT pg_is_in_recovery()"
           .formatted(Tables.TIMELINE);
 
-  /** The change of nothing has to be replicated as any other, and what it read before it. */
+  /** The no-op update is replicated like any write, and with it the value that was read. */
   private static final String CONFIRMED_READ =
       "UPDATE chaos_registers SET value = value WHERE id = ? RETURNING value, %s"
           .formatted(Tables.TIMELINE);
@@ -33,8 +33,8 @@ final class Registers implements Work {
           .formatted(Tables.TIMELINE);
 
   /**
-   * What the clients share. Each register is used for a while only: that keeps few operations whose
-   * outcome is unknown on each, and so keeps checking easy.
+   * The registers that the clients share. Each is used only for a while, which limits its
+   * indeterminate operations and so the cost of the linearizability check.
    */
   static final class Pool {
     private static final int AT_A_TIME = 4;

@@ -7,21 +7,21 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Optional;
 
-/** Asks a server one thing. */
+/** The SQL of one operation. */
 interface Step {
   /**
-   * Does it.
+   * Executes the operation.
    *
-   * @throws SQLException if a statement that commits by itself goes wrong
+   * @throws SQLException if an autocommit statement fails
    */
   Outcome take(Connection connection) throws SQLException;
 
-  /** Makes a value of the row where a result stands. */
+  /** Converts the current row to a value. */
   interface Reading {
     Value of(ResultSet row) throws SQLException;
   }
 
-  /** One statement that commits by itself and answers with one row. */
+  /** An autocommit statement that returns one row. */
   static Step of(String sql, Reading reading, Object... parameters) {
     return connection -> {
       try (var statement = connection.prepareStatement(sql)) {

@@ -4,7 +4,7 @@ import dev.matriarch.multijvm.history.Value;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 
-/** How a statement that stores something tells where. */
+/** The RETURNING columns with which a write reports its timeline and WAL position. */
 final class Stored {
   static final String COLUMNS = Tables.TIMELINE + ", pg_current_wal_insert_lsn() - '0/0'::pg_lsn";
 

@@ -18,17 +18,17 @@ import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The tables that the clients use, and the role by which they do.
+ * The clients' tables and role.
  *
- * @param schema of this run alone: what a client of an earlier one has sent, and a healed link or a
- *     thawed host delivers late, finds no table any more
+ * @param schema unique to this run, so that a delayed statement of an earlier run, delivered by a
+ *     healed link or a thawed host, finds no table
  */
 record Tables(String schema) {
   private static final AtomicInteger RUNS = new AtomicInteger();
 
   static final int REGISTERS = 20_000;
 
-  /** Of the server, also while it recovers: the newest of all that it knows of. */
+  /** SQL for the server's timeline; in recovery, the newest that it knows. */
   static final String TIMELINE =
       """
       CASE WHEN pg_is_in_recovery()
@@ -46,12 +46,12 @@ record Tables(String schema) {
       """;
 
   /**
-   * Makes them, on the leader, and takes those of earlier runs away.
+   * Creates the tables on the leader, and drops those of earlier runs.
    *
-   * <p>The clients are no superusers: connections that wait for a standby in vain must leave those
-   * that are reserved to the agent. A lock that such a connection holds is not waited for long
-   * either, a server notices soon that a client has gone whose good-bye was lost on a cut link, and
-   * that a write is refused is no news for its log.
+   * <p>The clients are not superusers, so that sessions stuck waiting for a standby cannot use the
+   * agent's reserved connections. Their role has a short lock timeout because such sessions hold
+   * locks, fast keepalives to detect clients lost in a partition, and no logging of rejected
+   * writes.
    */
   static Tables make(JvmNode leader) {
     var tables = new Tables("chaos" + RUNS.incrementAndGet());
@@ -96,10 +96,10 @@ record Tables(String schema) {
   }
 
   /**
-   * A connection as a client has it.
+   * Connects as a client.
    *
-   * @param namespace the network in which the client lives
-   * @param patience with an answer
+   * @param namespace the client's network namespace
+   * @param patience the timeout for each response
    */
   Connection connect(Place place, Optional<String> namespace, Duration patience)
       throws SQLException {
@@ -143,7 +143,7 @@ record Tables(String schema) {
     return node.tryQuery(question).map(Long::valueOf);
   }
 
-  /** All of one snapshot. */
+  /** Reads all tables in one snapshot. */
   FinalState read(JvmNode node) {
     try (var connection = node.connect()) {
       connection.setSchema(schema);

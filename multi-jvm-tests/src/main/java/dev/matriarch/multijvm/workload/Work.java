@@ -2,10 +2,10 @@ package dev.matriarch.multijvm.workload;
 
 import dev.matriarch.multijvm.history.Operation;
 
-/** What one client does, one request after the other. */
+/** Generates one client's requests. */
 interface Work {
   Request next();
 
-  /** Told of each request's end. */
+  /** Called with the outcome of each request. */
   default void done(Operation operation) {}
 }

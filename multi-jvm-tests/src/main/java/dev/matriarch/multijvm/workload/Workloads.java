@@ -13,9 +13,9 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * All clients of a run. Writers insert rows, of which some follow the primary and one stays at each
- * node; others use registers, a counter and accounts; one reader stays at each node. One more
- * writer and one more reader go through a HAProxy.
+ * All clients of a run. Some row writers follow the primary, and each node has pinned writers and
+ * readers. Other clients use registers, a counter and accounts. One more writer and one more reader
+ * connect through HAProxy.
  */
 public final class Workloads implements AutoCloseable {
   private final List<JvmNode> nodes;
@@ -31,7 +31,7 @@ public final class Workloads implements AutoCloseable {
   }
 
   /**
-   * Creates the tables on the leader of a cluster at a switch, and starts the clients.
+   * Creates the tables on the leader of a cluster on a virtual network, and starts the clients.
    *
    * @param seed determines the requests and their order
    */
@@ -39,7 +39,10 @@ public final class Workloads implements AutoCloseable {
     return new Workloads(cluster, seed, history);
   }
 
-  /** A client that never gets through is told nothing, and so no other check would notice. */
+  /**
+   * Waits until every client gets a response. One that never connects records nothing, so no other
+   * check would notice.
+   */
   static void awaitAnswers(List<Client> clients, Duration patience) {
     clients.forEach(Client::forgetAnswers);
     Await.until(
@@ -53,7 +56,7 @@ public final class Workloads implements AutoCloseable {
                 .collect(Collectors.joining(", ", "there was none to ", "")));
   }
 
-  /** Ends all clients; answers that are under way are not waited for long. Can be called twice. */
+  /** Stops all clients, waiting only briefly for pending responses. May be called twice. */
   @Override
   public void close() {
     clients.forEach(Client::stop);
@@ -64,11 +67,10 @@ public final class Workloads implements AutoCloseable {
   }
 
   /**
-   * Waits until each client of the whole cluster has been answered once more, ends them all, waits
-   * until every node has replayed what the leader has written, and reads.
+   * Waits for one more response to each client, stops the clients, waits until all nodes have
+   * replayed the leader's WAL, and reads their final states.
    *
-   * @throws AssertionError if a client is not answered in time, or a node does not get there; it
-   *     says which, and how far it has come
+   * @throws AssertionError if a client or a node times out
    */
   public List<FinalState> readAll(JvmNode leader, Duration patience) {
     awaitAnswers(clients, patience);

@@ -1,7 +1,7 @@
 /**
- * Clients of a cluster, each with one operation under way at a time, that tell a {@link
- * dev.matriarch.multijvm.history.History} of each. {@link
- * dev.matriarch.multijvm.workload.Workloads} starts and ends them.
+ * The clients of a chaos run. Each has one operation in flight, and records it in a {@link
+ * dev.matriarch.multijvm.history.History}. {@link dev.matriarch.multijvm.workload.Workloads} starts
+ * and stops them.
  */
 @NullMarked
 package dev.matriarch.multijvm.workload;

@@ -10,7 +10,7 @@ import java.util.List;
  * @param absent the longest time for which no running host had it
  */
 record AddressMove(Duration absent, boolean onTwoHosts) {
-  /** The last change must be one that gave it to a host. */
+  /** Evaluates the changes. The last one must have assigned the address to a host. */
   static AddressMove of(List<VirtualIp.Change> changes) {
     var absent = 0L;
     for (var index = 1; index < changes.size(); index++) {

@@ -14,7 +14,7 @@ sealed interface Installation permits MatriarchInstallation, PatroniInstallation
   /** Waits until the cluster is healthy and its PgBouncers are ready, and returns the primary. */
   JvmNode awaitReady();
 
-  /** A PgBouncer that outlives every host but this one. */
+  /** A PgBouncer that keeps running as long as this host does. */
   Place pgbouncer(JvmNode survivor);
 
   /** Empty if nothing manages one. */

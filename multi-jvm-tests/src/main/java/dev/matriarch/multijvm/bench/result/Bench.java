@@ -5,14 +5,14 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * What all runs of one call have in common.
+ * The parameters of all runs of one invocation.
  *
  * @param freeze how long an agent stays frozen
- * @param soak how long pgbench works
- * @param scale of pgbench's tables
- * @param writers that go to where rows are taken
- * @param quiet how long {@link dev.matriarch.multijvm.os.Processors#workMs} may take when a run
- *     begins
+ * @param soak how long pgbench runs
+ * @param scale pgbench's scale factor
+ * @param writers the number of writers that follow the primary
+ * @param quiet the highest {@link dev.matriarch.multijvm.os.Processors#workMs} at which a run may
+ *     begin
  * @param newClusters whether each run gets a new cluster
  */
 public record Bench(

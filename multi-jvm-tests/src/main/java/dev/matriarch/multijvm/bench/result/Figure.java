@@ -40,14 +40,14 @@ public enum Figure {
     return unit;
   }
 
-  /** The worst value is the last. */
+  /** Sorts from best to worst. */
   Comparator<Double> order() {
     return this == ROWS || this == TRANSACTIONS
         ? Comparator.reverseOrder()
         : Comparator.naturalOrder();
   }
 
-  /** In JSON, with its unit if it is a time. */
+  /** The JSON key, with the suffix {@code _ms} for a time. */
   public String key() {
     var name = name().toLowerCase(Locale.ROOT);
     return unit.equals("ms") ? name + "_ms" : name;

@@ -6,7 +6,7 @@ import java.util.Optional;
 
 /** What the figures should be, with default settings, on a machine where nothing else runs. */
 final class Goals {
-  /** Both in the figure's unit. */
+  /** Upper limits for the median and the worst run, in the figure's unit. */
   record Limit(double median, double worst) {
     static Limit both(double limit) {
       return new Limit(limit, limit);
@@ -100,14 +100,14 @@ final class Goals {
     };
   }
 
-  /** Where commits wait for nobody, a lost primary's lease alone keeps it from going on. */
+  /** Whether the failover must wait for the old lease, the only fencing in asynchronous mode. */
   private static boolean waitsForTheLease(Scenario scenario, Mode mode) {
     return !mode.isSynchronous()
         && scenario != Scenario.SWITCHOVER
         && scenario != Scenario.POSTGRES_CRASH;
   }
 
-  /** An asynchronous primary may take its last rows along, unless it is asked to hand over. */
+  /** Whether acknowledged rows may be lost, as in an unplanned asynchronous failover. */
   private static boolean mayLose(Scenario scenario, Mode mode) {
     return !mode.isSynchronous()
         && scenario != Scenario.SWITCHOVER

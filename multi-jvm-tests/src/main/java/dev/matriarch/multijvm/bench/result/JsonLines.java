@@ -8,7 +8,7 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** One object a line: first what was measured on, then each run. */
+/** Writes one JSON object per line: a header that describes the machine, then each run. */
 public final class JsonLines {
   private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -64,7 +64,7 @@ public final class JsonLines {
     print(line);
   }
 
-  /** All that the scenario measures; null: it did not happen while it was waited for. */
+  /** All figures of the scenario; null for an event that did not occur in time. */
   private static Map<String, Object> values(Scenario scenario, Map<Figure, Double> figures) {
     var values = new LinkedHashMap<String, Object>();
     for (var figure : scenario.figures()) {

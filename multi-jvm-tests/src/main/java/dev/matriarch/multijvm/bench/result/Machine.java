@@ -8,9 +8,9 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * What figures depend on besides the code.
+ * The environment of a measurement.
  *
- * @param processors that the JVM may use
+ * @param processors the number of CPUs available to the JVM
  */
 public record Machine(
     String matriarch, String postgres, String java, String kernel, int processors) {
@@ -28,7 +28,7 @@ public record Machine(
     return stripped.substring(stripped.lastIndexOf(' ') + 1);
   }
 
-  /** Processes that ran or waited, on average of 1, 5 and 15 minutes. */
+  /** The load averages over 1, 5 and 15 minutes. */
   public static List<Double> load() {
     var words = UncheckedFiles.read(Path.of("/proc/loadavg")).split(" ", -1);
     return List.of(words).subList(0, 3).stream().map(Double::valueOf).toList();

@@ -4,18 +4,13 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** A table that can be read as it is, and be pasted into a page. */
+/** Formats a Markdown table with aligned columns. */
 public final class Markdown {
   private static final String RULE = "---";
 
   private Markdown() {}
 
-  /**
-   * Its text.
-   *
-   * @param heads a cell for each column
-   * @param rows with as many cells
-   */
+  /** Renders the table. Each row must have as many cells as {@code heads}. */
   public static String table(List<String> heads, List<List<String>> rows) {
     var widths = new int[heads.size()];
     Arrays.fill(widths, RULE.length());

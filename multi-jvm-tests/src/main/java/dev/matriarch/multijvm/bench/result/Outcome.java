@@ -5,11 +5,11 @@ import java.util.Map;
 /** How a run ended. */
 public sealed interface Outcome {
   /**
-   * It was measured.
+   * A completed run.
    *
-   * @param from the primary before, and {@code to} the one after
-   * @param figures those that there were: a client that was never cut off has no time for it
-   * @param phases milliseconds from the fault, as the agents tell them; may be empty
+   * @param from the primary before the run, and {@code to} the one after
+   * @param figures omits events that did not occur, such as a client that was never cut off
+   * @param phases milliseconds since the fault, as reported by the agents; may be empty
    */
   record Measured(String from, String to, Map<Figure, Double> figures, Map<String, Double> phases)
       implements Outcome {}
@@ -17,6 +17,6 @@ public sealed interface Outcome {
   /** The agents cannot do what the scenario needs. */
   record NotSupported(String why) implements Outcome {}
 
-  /** The cluster did not come to where the run could go on. */
+  /** The cluster did not reach a state that the run was waiting for. */
   record Failed(String why) implements Outcome {}
 }

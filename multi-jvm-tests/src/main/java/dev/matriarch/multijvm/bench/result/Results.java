@@ -38,7 +38,7 @@ public final class Results {
                     || scenario.figures().stream().noneMatch(figure -> misses(scenario, figure)));
   }
 
-  /** By how fast the processors were. */
+  /** Summarizes the CPU speed measured before each run. */
   public String work() {
     var all = runs.stream().mapToDouble(Run::workMs).sorted().toArray();
     return "a fixed piece of work took %.0f ms before the runs, median; %.0f to %.0f"
@@ -62,7 +62,7 @@ public final class Results {
         figure.order());
   }
 
-  /** Whether a goal is missed; what did not happen in a run misses any goal. */
+  /** Whether a goal is missed. A figure that is absent from any run counts as a miss. */
   boolean misses(Scenario scenario, Figure figure) {
     var goal = Goals.of(scenario, mode, timeouts, figure);
     var summary = summary(scenario, figure);
@@ -82,10 +82,7 @@ public final class Results {
     return Markdown.table(HEADS, rows);
   }
 
-  /**
-   * Where the time went: the median of each phase that new primaries told, in milliseconds; empty
-   * if none did.
-   */
+  /** The table of each failover phase's median, in milliseconds; empty if none was reported. */
   public Optional<String> phases() {
     var names =
         Stream.of(Scenario.values())
@@ -143,7 +140,7 @@ public final class Results {
     return String.format(Locale.ROOT, "%.0f %s", value, figure.unit()).strip();
   }
 
-  /** The runs that gave no figures; why is told below the table. */
+  /** The row for runs without figures. The reasons appear below the table. */
   private Optional<List<String>> notMeasured(Scenario scenario) {
     var whys = whys(scenario);
     var failed = whys.stream().anyMatch(it -> it.startsWith(FAILED));

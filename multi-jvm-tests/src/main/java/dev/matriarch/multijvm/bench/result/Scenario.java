@@ -44,11 +44,11 @@ public enum Scenario implements Choice {
   PGBENCH_SOAK(Expect.NOTHING, 0),
   IDLE(Expect.NOTHING, 0);
 
-  /** What must come before the cluster is healed. */
+  /** What the run waits for before it heals the fault. */
   public enum Expect {
     /** Another node is the primary. */
     SUCCESSOR,
-    /** Any node is, over a new connection. */
+    /** Any node accepts writes over a new connection. */
     PRIMARY,
     NOTHING
   }
@@ -68,7 +68,7 @@ public enum Scenario implements Choice {
     return expect;
   }
 
-  /** So long after the fault it is not healed, whatever has happened by then. */
+  /** The minimum time between the fault and its healing. */
   public Duration watch() {
     return Duration.ofSeconds(watchSeconds);
   }
@@ -108,7 +108,7 @@ public enum Scenario implements Choice {
     return this == SWITCHOVER_BY_HAND || this == POSTGRES_CRASH_BY_HAND;
   }
 
-  /** Whether the agents have to answer something. */
+  /** Whether the scenario injects a fault that the agents must handle. */
   public boolean isFault() {
     return fault().isPresent();
   }
@@ -123,7 +123,7 @@ public enum Scenario implements Choice {
     return this == PARTITION_TWO_WAY || this == PARTITION_ONE_WAY;
   }
 
-  /** What a run gives, in the order of the table. */
+  /** The figures of a run, in table order. */
   public List<Figure> figures() {
     var own =
         switch (this) {

@@ -1,4 +1,4 @@
-/** What the benchmark measured, and how it is written down. */
+/** The benchmark's results and their output formats. */
 @NullMarked
 package dev.matriarch.multijvm.bench.result;
 

@@ -3,14 +3,14 @@ package dev.matriarch.multijvm.check.evidence;
 import java.util.OptionalLong;
 
 /**
- * An operation on one register as the search for an order sees it.
+ * An operation on one register, as input to the linearizability check.
  *
- * @param completed {@link #NEVER} if nobody knows whether it took effect
+ * @param completed {@link #NEVER} if its outcome is unknown
  */
 public record Access(Effect effect, long invoked, long completed) {
   public static final long NEVER = Long.MAX_VALUE;
 
-  /** What it does to the register, and what that must hold for the answer to be true. */
+  /** The operation's precondition and effect on the register. */
   public sealed interface Effect {
     record Write(long value) implements Effect {}
 
@@ -24,7 +24,7 @@ public record Access(Effect effect, long invoked, long completed) {
     return completed != NEVER;
   }
 
-  /** What the register has to hold before. */
+  /** The value that the register must hold before the operation; empty for any. */
   OptionalLong needs() {
     return switch (effect) {
       case Effect.Write _ -> OptionalLong.empty();
@@ -33,7 +33,7 @@ public record Access(Effect effect, long invoked, long completed) {
     };
   }
 
-  /** What it holds after. */
+  /** The value that the register holds after the operation. */
   long leaves() {
     return switch (effect) {
       case Effect.Write(var value) -> value;

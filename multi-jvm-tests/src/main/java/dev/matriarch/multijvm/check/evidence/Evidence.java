@@ -12,12 +12,12 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * What the checks look at.
+ * The input of the checks.
  *
- * @param operations in the order of their completion
- * @param copied when all that was acknowledged was everywhere
- * @param ends of the nodes; may be empty
- * @param timelines those on which somebody was told that something is stored, and those of the end
+ * @param operations in order of completion
+ * @param copied the moments at which all acknowledged writes were on all members
+ * @param ends the nodes' final states; may be empty
+ * @param timelines those with an acknowledged write or a final state
  */
 public record Evidence(
     List<Operation> operations,
@@ -47,27 +47,24 @@ public record Evidence(
     return new Acknowledgements<>(operations).where(Operation::isAcknowledgedWrite).periods();
   }
 
-  /**
-   * Whether all that was acknowledged must be there: not if it was acknowledged asynchronously and
-   * another node has taken over since.
-   */
+  /** Whether every acknowledged write must survive. False after an asynchronous failover. */
   public boolean keepsAll() {
     return promises.mode().isSynchronous() || timelines.size() <= 1;
   }
 
-  /** Whether every member had it at some moment: then no fail-over can have lost it. */
+  /** Whether the write reached all members, so that no failover can have lost it. */
   public boolean wasEverywhere(Operation acknowledged) {
     return copied.stream()
         .filter(it -> it.timeline() == acknowledged.timeline())
         .anyMatch(it -> acknowledged.completed() < it.moment());
   }
 
-  /** What is taken for the end: a node on the newest timeline. */
+  /** The reference final state: that of a node on the newest timeline. */
   public Optional<FinalState> end() {
     return ends.stream().max(Comparator.comparingInt(FinalState::timeline));
   }
 
-  /** After all that was asked. */
+  /** A time after the last operation. */
   public long afterwards() {
     return operations.isEmpty() ? 0 : operations.getLast().completed() + 1;
   }

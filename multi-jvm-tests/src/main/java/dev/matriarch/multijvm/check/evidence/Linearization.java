@@ -13,41 +13,41 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * The search for an order in which the accesses to one register could have taken effect, each
- * between its invocation and its answer, so that all answers are true.
+ * Checks linearizability: searches for an order of the accesses to one register that explains all
+ * responses, with each taking effect between its invocation and its response.
  *
- * <p>It is the search of Wing and Gong (Testing and Verifying Concurrent Objects, Journal of
- * Parallel and Distributed Computing 17, 1993) with the memory of Lowe (Testing for
- * Linearizability, Concurrency and Computation 29, 2017): what was reached once, the same accesses
- * taken and the same value held, is not tried again. Each register is searched by itself, which
- * Horn and Kroening (Faster Linearizability Checking via P-Compositionality, FORTE 2015) justify.
+ * <p>This is the algorithm of Wing and Gong (Testing and Verifying Concurrent Objects, Journal of
+ * Parallel and Distributed Computing 17, 1993) with Lowe's memoization (Testing for
+ * Linearizability, Concurrency and Computation 29, 2017): a state with the same linearized accesses
+ * and the same value is explored only once. Each register is checked separately, as Horn and
+ * Kroening justify (Faster Linearizability Checking via P-Compositionality, FORTE 2015).
  *
- * <p>An access of unknown outcome may be taken at any time after its invocation, or not at all.
+ * <p>An access with an unknown outcome may take effect at any time after its invocation, or never.
  */
 public final class Linearization {
-  /** The end of a search. */
+  /** The result of a search. */
   public enum Result {
     FOUND,
     IMPOSSIBLE,
-    /** It has remembered as much as it may. */
+    /** The limit on cached states was reached. */
     GAVE_UP
   }
 
-  /** About 100 bytes each. */
+  /** The default limit on cached states, which take about 100 bytes each. */
   public static final int MEMORY = 400_000;
 
   private static final int HEAD = 0;
 
   private record Reached(BitSet taken, OptionalLong held) {}
 
-  /** One access taken, and what the register held before. */
+  /** A linearized access, with the previous value for backtracking. */
   private record Taken(int access, OptionalLong before) {}
 
   private final List<Access> accesses;
   private final int memory;
 
-  // A list, linked both ways, of the events of the accesses that are not taken, in order of time.
-  // Event 0 is its head; an event beyond the accesses is an answer, of access event - size.
+  // A doubly linked list of the events not yet linearized, in time order. Event 0 is the head,
+  // events 1 to size are invocations, and event size + n is the response to invocation n.
   private final int[] next;
   private final int[] previous;
 
@@ -66,26 +66,26 @@ public final class Linearization {
   }
 
   /**
-   * Searches.
+   * Searches for a linearization.
    *
-   * @param first what the register holds at first; empty: anything
+   * @param first the register's initial value; empty if unknown
    */
   static Result of(List<Access> accesses, OptionalLong first) {
     return of(accesses, first, MEMORY);
   }
 
   /**
-   * As the other.
+   * Searches with another limit.
    *
-   * @param memory how much may be remembered
+   * @param memory the maximum number of cached states
    */
   public static Result of(List<Access> accesses, OptionalLong first, int memory) {
     return new Linearization(withoutUnseen(accesses), first, memory).search();
   }
 
   /**
-   * Without those of unknown outcome that nobody needs to have taken effect: whatever order has one
-   * in it is as good without, since the next access in it must be one that needs no value.
+   * Drops indeterminate accesses whose value was never observed. Any linearization stays valid
+   * without them, because only an unconditional write can follow one.
    */
   private static List<Access> withoutUnseen(List<Access> accesses) {
     var seen =
@@ -106,7 +106,7 @@ public final class Linearization {
         events.add(answer(access));
       }
     }
-    // At the same moment an access may still overlap with one that is just answered.
+    // On equal times invocations come first, so that the two accesses count as concurrent.
     events.sort(Comparator.comparingLong(this::moment).thenComparing(Comparator.naturalOrder()));
     var last = HEAD;
     for (var event : events) {
@@ -137,7 +137,7 @@ public final class Linearization {
     var event = next[HEAD];
     while (open > 0) {
       if (event == HEAD || event > accesses.size()) {
-        // All that could have been next, before this answer, has been tried.
+        // All invocations before this response have been tried, so backtrack.
         if (path.isEmpty()) {
           return Result.IMPOSSIBLE;
         }
@@ -159,7 +159,7 @@ public final class Linearization {
     return Result.FOUND;
   }
 
-  /** Whether the access can be next, and leads where the search has not been. */
+  /** Whether the access is legal now and leads to an unvisited state, which is then cached. */
   private boolean isNew(int access) {
     var needs = accesses.get(access).needs();
     if (needs.isPresent() && held.isPresent() && needs.getAsLong() != held.getAsLong()) {
@@ -183,7 +183,7 @@ public final class Linearization {
   private void giveBack(Taken last) {
     taken.clear(last.access());
     held = last.before();
-    // In the opposite order of taking, so that each finds its neighbours as it left them.
+    // Relink in reverse order, so that each event's saved neighbors are valid.
     if (accesses.get(last.access()).isKnown()) {
       relink(answer(last.access()));
     }

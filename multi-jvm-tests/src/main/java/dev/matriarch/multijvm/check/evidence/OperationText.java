@@ -11,7 +11,7 @@ import java.util.Collection;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** Operations in words, with the times of the picture and of the logs. */
+/** Describes operations, with times that match the timeline chart and the logs. */
 public record OperationText(History.Origin origin) {
   private static final int FEW = 12;
   private static final DateTimeFormatter CLOCK =
@@ -41,7 +41,7 @@ public record OperationText(History.Origin origin) {
             of(operation.outcome()));
   }
 
-  /** One a line, and not more than can be read. */
+  /** Lists the first few operations, one per line. */
   public String of(Collection<Operation> operations) {
     var lines =
         operations.stream().limit(FEW).map(it -> "\n  " + of(it)).collect(Collectors.joining());

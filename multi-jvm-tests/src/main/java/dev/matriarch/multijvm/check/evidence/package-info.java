@@ -1,4 +1,4 @@
-/** What checks conclude from: who could have read and written what, and when. */
+/** The input of the checks, and the linearizability search. */
 @NullMarked
 package dev.matriarch.multijvm.check.evidence;
 

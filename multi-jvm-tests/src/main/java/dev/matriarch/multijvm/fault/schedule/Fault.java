@@ -1,16 +1,16 @@
 package dev.matriarch.multijvm.fault.schedule;
 
-/** What is done to a cluster. */
+/** A fault that can be injected into a cluster. */
 public sealed interface Fault {
   /** A signal to one of the processes of a node. */
   record Signal(Victim victim, Name name) implements Fault {}
 
-  /** Whom a signal meets. */
+  /** The process that receives a signal. */
   enum Victim {
     AGENT,
     GUARDIAN,
     POSTMASTER,
-    /** A session of a client, of the agent too. */
+    /** The backend of a client or of the agent. */
     BACKEND,
     WAL_RECEIVER,
     WAL_SENDER,
@@ -29,16 +29,16 @@ public sealed interface Fault {
   /** A host without power: its link is down, and what ran on it is gone. */
   record PowerLoss() implements Fault {}
 
-  /** The host on which the long work of another one depends loses power in the middle of it. */
+  /** The source host loses power during another member's long operation. */
   record PowerLossIn(Work work) implements Fault {}
 
-  /** What takes a member long. */
+  /** A long operation of a member. */
   enum Work {
-    /** It copies all data of the leader. */
+    /** A base backup from the leader. */
     COPY,
-    /** It has led, and takes back what it has alone: it is rewound to what the new leader has. */
+    /** The rewind of a diverged former leader. */
     REWIND,
-    /** It has to replay much before it can lead. */
+    /** The replay of a large WAL backlog before a promotion. */
     REPLAY
   }
 
@@ -55,61 +55,61 @@ public sealed interface Fault {
     AGENTS_KILLED
   }
 
-  /** Links that lose what is sent over them. Clients are reached, unless the cable is out. */
+  /** A network fault between nodes. Clients are affected only if a node's link is down. */
   record Links(Shape shape) implements Fault {}
 
   /** Which links are broken. */
   enum Shape {
-    /** The cable of one node. */
+    /** One node's link is down. */
     CABLE,
-    /** The cable of one node, in and out. */
+    /** One node's link goes down and up repeatedly. */
     FLAPPING,
-    /** The others do not hear one node. */
+    /** Packets from one node to the others are dropped. */
     MUTE,
-    /** One node does not hear the others. */
+    /** Packets from the others to one node are dropped. */
     DEAF,
-    /** One node and the others do not hear each other. */
+    /** One node is partitioned from the others in both directions. */
     ISOLATED,
-    /** One node stands between two groups that do not hear each other. */
+    /** Two groups are partitioned from each other, but one node reaches both. */
     BRIDGE,
-    /** Each node hears itself and as many of those before it as make a majority. */
+    /** Each node receives only from its neighbors, so each sees a different majority. */
     RING,
-    /** No node hears any other. */
+    /** Every node is partitioned from every other. */
     SHATTERED,
     /** Three of ten packets from and to one node are lost. */
     LOSSY
   }
 
-  /** The disk of PostgreSQL's data. */
+  /** A fault of the disk that holds PostgreSQL's data. */
   record Disk(Trouble trouble) implements Fault {}
 
-  /** What a disk suffers from. */
+  /** The kinds of disk fault. */
   enum Trouble {
     FULL,
-    /** Nothing that is written to it returns. */
+    /** All writes block. */
     HANGING,
-    /** It hangs for most of the time, in short pieces. */
+    /** Writes block most of the time, in short intervals. */
     SLOW,
-    /** All that is read from it or written to it is an I/O error, until its host starts again. */
+    /** All I/O fails until the host restarts. */
     BROKEN
   }
 
   /** The wall clock of a node jumps; the monotonic one goes on. */
   record Clock(Jump jump) implements Fault {}
 
-  /** Where to a clock jumps. */
+  /** The direction of a clock jump. */
   enum Jump {
     FORWARD,
     BACK
   }
 
-  /** A host that loses what it has stored, and is started again. */
+  /** A host loses its data directory, its voter state or both, and is restarted. */
   record Wipe(boolean data, boolean votes) implements Fault {}
 
   /** What an operator asks for, through the REST API. */
   record Request(Order order) implements Fault {}
 
-  /** An operator's word. */
+  /** The kinds of operator request. */
   enum Order {
     SWITCHOVER,
     FAILOVER,

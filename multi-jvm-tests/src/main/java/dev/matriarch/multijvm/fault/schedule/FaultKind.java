@@ -3,7 +3,10 @@ package dev.matriarch.multijvm.fault.schedule;
 import dev.matriarch.multijvm.os.Choice;
 import java.time.Duration;
 
-/** All that can be drawn: the fault, whom it may meet, and how long it may last. */
+/**
+ * The faults that a schedule can contain, each with its possible targets and its range of
+ * durations.
+ */
 @SuppressWarnings("ImmutableEnumChecker") // A fault is a record of enums.
 public enum FaultKind implements Choice {
   AGENT_KILLED(signal(Fault.Victim.AGENT, Fault.Name.KILL), Aim.ANY, 1, 15),
@@ -65,7 +68,7 @@ public enum FaultKind implements Choice {
   SHORT_ISOLATION(new Fault.Links(Fault.Shape.ISOLATED), Aim.PRIMARY, Duration.ofSeconds(1)),
   SHORT_NETWORK_OUTAGE(new Fault.Links(Fault.Shape.SHATTERED), Aim.ALL, Duration.ofSeconds(3));
 
-  /** Whom a kind may meet. */
+  /** The nodes that a fault can target. */
   public enum Aim {
     ANY,
     PRIMARY,
@@ -122,28 +125,27 @@ public enum FaultKind implements Choice {
   }
 
   /**
-   * Whether nothing else may happen meanwhile: a member that has lost what it stored is one of
-   * those whose loss a cluster survives, and another that is away might be the one too many. Two
-   * short disturbances could add up to a long one.
+   * Whether it must be the only fault of its round. A member that has lost its data already uses up
+   * the cluster's fault tolerance, and two short disturbances could add up to a long one.
    */
   public boolean isAlone() {
     return isShort || fault instanceof Fault.Wipe || fault instanceof Fault.PowerLossIn;
   }
 
-  /** Whether the other nodes are a majority that hears each other, and so must go on. */
+  /** Whether the other nodes form a connected majority, so that the cluster must stay available. */
   public boolean leavesMajority() {
     return switch (fault) {
       case Fault.Everywhere _ -> false;
-      // Nor has the member that is being rebuilt its data.
+      // During a clone or rewind, a second member has no usable data.
       case Fault.PowerLossIn(var work) -> work == Fault.Work.REPLAY;
       case Fault.Links(var shape) -> shape != Fault.Shape.SHATTERED && shape != Fault.Shape.RING;
-      // In a pause nobody takes over.
+      // There is no failover during a pause.
       case Fault.Request(var order) -> order != Fault.Order.PAUSE;
       case Fault.Signal _, Fault.PowerLoss _, Fault.Disk _, Fault.Clock _, Fault.Wipe _ -> true;
     };
   }
 
-  /** Whether the agent of whom it meets ends, at the latest when it is healed. */
+  /** Whether the target's agent exits, at the latest when the fault is healed. */
   public boolean endsAgents() {
     return switch (fault) {
       case Fault.Signal(var victim, var name) ->
@@ -154,7 +156,7 @@ public enum FaultKind implements Choice {
     };
   }
 
-  /** Whether it is nothing to a host that only votes. */
+  /** Whether the fault has no effect on a witness. */
   public boolean needsPostgres() {
     return switch (fault) {
       case Fault.Signal(var victim, _) ->

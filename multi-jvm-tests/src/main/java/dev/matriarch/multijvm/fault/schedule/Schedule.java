@@ -10,24 +10,24 @@ import java.util.Random;
 import java.util.stream.Collectors;
 
 /**
- * Rounds of strikes, drawn from a seed. A round depends on seed, kinds, limit and its own number
- * alone, so any of them can be had again without those before it.
+ * Rounds of faults, generated from a seed. A round depends only on the seed, the kinds, the overlap
+ * and its number, so it can be replayed without the earlier ones.
  *
- * <p>The kinds are shuffled like a pack of cards, and each round is led by the next one: every kind
- * has had its turn before one comes a second time.
+ * <p>The first fault of each round comes from a shuffled list of the kinds, so every kind is used
+ * before any repeats.
  */
 public final class Schedule {
-  /** Of ten rounds so many have one strike only, if more are allowed. */
+  /** Out of ten rounds, how many have a single fault although more are allowed. */
   private static final int ALONE_OF_TEN = 6;
 
-  /** So long after the first one the others begin, at the latest, and while it lasts. */
+  /** Further faults begin within this time after the first, and while it lasts. */
   private static final Duration LATEST = Duration.ofSeconds(6);
 
   /**
-   * What happens before the cluster is let alone.
+   * The faults between two recoveries of the cluster.
    *
-   * @param number from 1
-   * @param strikes in the order of their beginning
+   * @param number counted from 1
+   * @param strikes the faults in order of their start
    */
   public record Round(int number, List<ScheduledFault> strikes) {
     public Round {
@@ -48,10 +48,10 @@ public final class Schedule {
   private final int overlap;
 
   /**
-   * A schedule.
+   * Creates a schedule.
    *
-   * @param kinds those that are drawn; in which order they are given does not matter
-   * @param overlap how many strikes a round may have
+   * @param kinds the kinds to choose from, in any order
+   * @param overlap the maximum number of faults in a round
    */
   public Schedule(long seed, Collection<FaultKind> kinds, int overlap) {
     if (kinds.isEmpty() || overlap < 1) {
@@ -103,7 +103,7 @@ public final class Schedule {
     return new ScheduledFault(kind, whom, begin, hold, random.nextLong());
   }
 
-  /** Neighbouring seeds of {@link Random} begin alike, so they are spread first. */
+  /** Hashes the seed first, because adjacent seeds of {@link Random} give similar first values. */
   private Random random(int stream) {
     var mixed = (seed + stream * 0x9E3779B97F4A7C15L) * 0xBF58476D1CE4E5B9L;
     return new Random(mixed ^ (mixed >>> 31));

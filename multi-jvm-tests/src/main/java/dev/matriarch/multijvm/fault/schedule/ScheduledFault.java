@@ -4,16 +4,16 @@ import java.time.Duration;
 import java.util.Locale;
 
 /**
- * One fault of a round, as it was drawn.
+ * One planned fault of a round.
  *
- * @param whom whom it meets; who that is, is found out at the moment
- * @param begin after the beginning of the round
+ * @param whom the target's role, which is resolved to a node at injection
+ * @param begin the delay after the start of the round
  * @param hold how long it lasts
- * @param chance decides what is left open: which standby, which of several processes
+ * @param chance a random value for the remaining choices, such as which standby or process
  */
 public record ScheduledFault(
     FaultKind kind, Whom whom, Duration begin, Duration hold, long chance) {
-  /** Whom a strike meets. */
+  /** The target of a fault. */
   public enum Whom {
     PRIMARY,
     /** Any other node; a witness too, where that makes sense. */

@@ -1,4 +1,4 @@
-/** Which faults there are, and which of them come when, drawn from a seed. */
+/** The kinds of fault, and their schedule for a seed. */
 @NullMarked
 package dev.matriarch.multijvm.fault.schedule;
 

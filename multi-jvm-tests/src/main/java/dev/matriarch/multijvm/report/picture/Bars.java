@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** Spans that may overlap, in as few rows as there must be. */
+/** Lays out overlapping spans in as few rows as possible. */
 final class Bars {
   private static final int ROWS_MAX = 5;
   private static final double LETTER = 6;
@@ -33,7 +33,10 @@ final class Bars {
     this.beside = beside;
   }
 
-  /** Where there is no room for all labels there are none beside bars: they would hide the bars. */
+  /**
+   * Places the spans. If not all labels fit, those beside the bars are omitted, because they would
+   * hide other bars.
+   */
   static List<Bar> of(List<Span> spans, Scale scale) {
     var sorted =
         spans.stream()

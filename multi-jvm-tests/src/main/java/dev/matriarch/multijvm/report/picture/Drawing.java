@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/** Draws a timeline: from above, the title, what the colours mean, lanes, and the time. */
+/** Draws a timeline chart. From the top: title, legend, lanes and time axis. */
 final class Drawing {
   private static final double WIDTH = 1200;
   private static final double LEFT = 84;
@@ -19,7 +19,7 @@ final class Drawing {
   private static final double BAR_STEP = 15;
   private static final double GAP = 14;
 
-  /** Acknowledgements of so many pixels are counted together. */
+  /** The width, in pixels, of a histogram bin for acknowledged writes. */
   private static final double BIN = 2;
 
   private static final String DARK = "fill=\"#333333\"";
@@ -59,7 +59,7 @@ final class Drawing {
     return spans.stream().filter(it -> bars == (it.look() != Look.VIOLATION)).toList();
   }
 
-  /** Of everything down to the axis. */
+  /** The height of everything above the axis. */
   private double height(List<Bars.Bar> bars) {
     var above = bars.isEmpty() ? 0 : Bars.rows(bars) * BAR_STEP + GAP;
     return HEAD
@@ -126,14 +126,14 @@ final class Drawing {
   private void role(Span span) {
     var x = scale.x(span.from());
     var width = scale.x(span.until()) - x;
-    svg.rectangle(x, y, width, ROLE, fill(span.look()), told(span));
+    svg.rectangle(x, y, width, ROLE, fill(span.look()), tooltip(span));
     if (!span.label().isEmpty() && Bars.labelWidth(span) <= width) {
       var colour = span.look() == Look.PRIMARY ? WHITE : DARK;
       svg.text(x + 3, y + 12.5, Anchor.START, colour, span.label());
     }
   }
 
-  private String told(Span span) {
+  private String tooltip(Span span) {
     return String.format(
         Locale.ROOT,
         "%s%s, %.2f s to %.2f s",
@@ -145,7 +145,7 @@ final class Drawing {
         (span.until() - timeline.from()) / 1e9);
   }
 
-  /** One shape: bars that hang from the roles would need an element for each. */
+  /** Draws the histogram of acknowledged writes as a single path, to avoid one element per bar. */
   private void density(Lane lane) {
     var bottom = y + DENSITY;
     var bins = bins(lane);
@@ -187,7 +187,7 @@ final class Drawing {
   private void faults(List<Bars.Bar> bars) {
     for (var bar : bars) {
       var top = y + bar.row() * BAR_STEP + 3;
-      svg.rectangle(bar.x(), top, bar.width(), BAR, fill(bar.span().look()), told(bar.span()));
+      svg.rectangle(bar.x(), top, bar.width(), BAR, fill(bar.span().look()), tooltip(bar.span()));
       if (bar.labelled()) {
         var x = bar.isLabelInside() ? bar.x() : bar.x() + bar.width();
         var colour = bar.isLabelInside() ? WHITE : DARK;

@@ -5,11 +5,11 @@ import dev.matriarch.multijvm.history.Operation;
 import java.util.List;
 
 /**
- * One node over time.
+ * One node's row in the chart.
  *
- * @param roles one after the other
- * @param faults and commands; they may overlap
- * @param acknowledgements moments at which clients were told that something is stored
+ * @param roles consecutive spans
+ * @param faults faults and commands, which may overlap
+ * @param acknowledgements the times of its acknowledged writes
  */
 public record Lane(String name, List<Span> roles, List<Span> faults, List<Long> acknowledgements) {
   public Lane {
@@ -18,7 +18,7 @@ public record Lane(String name, List<Span> roles, List<Span> faults, List<Long> 
     acknowledgements = List.copyOf(acknowledgements);
   }
 
-  /** With the acknowledgements that a history has of the node. */
+  /** Creates a lane with the node's acknowledged writes from the history. */
   public static Lane of(String node, List<Span> roles, List<Span> faults, History history) {
     var acknowledgements =
         history.snapshot().stream()

@@ -17,10 +17,10 @@ public enum Look {
   FAULT("fault", "#c8443c"),
   /** An operator's command, which is no fault. */
   COMMAND("command", "#8a63a8"),
-  /** A promise that was broken: a line through everything. */
+  /** A violated invariant, drawn as a line across all lanes. */
   VIOLATION("violation", "#000000");
 
-  /** Those of roles, in which a lane is painted; the others are bars. */
+  /** The styles that fill a lane; the others are drawn as bars. */
   static final Set<Look> ROLES = EnumSet.range(PRIMARY, SILENT);
 
   private final String title;

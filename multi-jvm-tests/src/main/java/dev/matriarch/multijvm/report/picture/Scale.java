@@ -18,7 +18,7 @@ record Scale(long from, long until, double left, double right) {
     return left + (right - left) * (within - from) / Math.max(1.0, (double) (until - from));
   }
 
-  /** Seconds since the begin at which there is a line: round ones, and not too many. */
+  /** The positions of the grid lines, in round seconds since the start. */
   List<Long> ticks() {
     var seconds = TimeUnit.NANOSECONDS.toSeconds(until - from);
     var step =

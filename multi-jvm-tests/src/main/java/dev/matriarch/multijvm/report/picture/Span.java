@@ -1,10 +1,10 @@
 package dev.matriarch.multijvm.report.picture;
 
 /**
- * Something that lasts.
+ * A time interval in the chart.
  *
- * @param from a moment of {@link System#nanoTime}, and {@code until} the end
- * @param label what it is; shown where there is room, else when the pointer is over it
+ * @param from its start by {@link System#nanoTime}, and {@code until} its end
+ * @param label shown if there is room, and as a tooltip
  */
 public record Span(Look look, long from, long until, String label) {
   public Span {

@@ -2,18 +2,18 @@ package dev.matriarch.multijvm.report.picture;
 
 import java.util.Locale;
 
-/** Elements of a picture, one a line. Lengths are pixels. */
+/** Builds an SVG document with one element per line. Lengths are in pixels. */
 final class Svg {
   private final StringBuilder text = new StringBuilder();
 
-  /** How a text stands: where it begins, in the middle, or where it ends. */
+  /** The SVG {@code text-anchor}. */
   enum Anchor {
     START,
     MIDDLE,
     END
   }
 
-  /** With a title, which is shown when the pointer is over it; an empty one is none. */
+  /** Draws a rectangle, with {@code title} as its tooltip unless that is empty. */
   void rectangle(double x, double y, double width, double height, String style, String title) {
     var shape =
         "<rect x=\"%s\" y=\"%s\" width=\"%s\" height=\"%s\" %s"

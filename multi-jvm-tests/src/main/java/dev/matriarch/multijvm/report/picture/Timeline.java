@@ -3,11 +3,10 @@ package dev.matriarch.multijvm.report.picture;
 import java.util.List;
 
 /**
- * The picture of a run.
+ * The timeline chart of a run.
  *
- * @param from the moment of {@link System#nanoTime} at the left, and {@code until} that at the
- *     right
- * @param faults of no single node, above all lanes
+ * @param from the {@link System#nanoTime} at the left edge, and {@code until} that at the right
+ * @param faults cluster-wide faults, drawn above the lanes
  */
 public record Timeline(String title, long from, long until, List<Span> faults, List<Lane> lanes) {
   public Timeline {
@@ -15,7 +14,7 @@ public record Timeline(String title, long from, long until, List<Span> faults, L
     lanes = List.copyOf(lanes);
   }
 
-  /** The same input gives the same text. */
+  /** Renders the chart deterministically. */
   public String svg() {
     return new Drawing(this).svg();
   }

@@ -110,7 +110,7 @@ final class Pages {
     return text(String.join(" ", spec.usageMessage().description()));
   }
 
-  /** As groff reads it: a hyphen would be a typographic one, and a dot in front a command. */
+  /** Escapes text for groff, which converts hyphens and reads a leading dot as a command. */
   private static String text(String plain) {
     var escaped =
         Ansi.OFF.string(plain).replace("\\", "\\e").replace("-", "\\-").replace("\"", "\\(dq").replace("%n", " ");

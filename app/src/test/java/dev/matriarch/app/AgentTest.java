@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class AgentTest {
   @TempDir private Path folder = Path.of("");
 
-  /** Members by address, each with a certificate for the name of its host alone. */
+  /** The members are configured by address, but each certificate has only a host name. */
   @Test
   void agentsWithCertificatesOfTheirHostsHearEachOther() throws Exception {
     var authority = Authority.root(folder, "root");

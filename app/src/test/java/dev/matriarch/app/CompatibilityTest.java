@@ -22,7 +22,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** What the manual says of Patroni's calls and commands, against the program. */
+/** Checks the manual's tables of Patroni endpoints and commands against the program. */
 final class CompatibilityTest {
   private static final Path PAGE = Path.of("../docs/migration/compatibility.md");
   private static final Pattern CALL =

@@ -9,9 +9,9 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** In a process of its own, started as the launcher starts an agent. */
+/** Tests SIGHUP handling in a separate process, started as the launcher starts an agent. */
 final class HangUpTest {
-  /** The process. */
+  /** The main class of that process. */
   static final class Listening {
     private Listening() {}
 

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The launcher of the distribution with a Java that tells how it was called. The probe of a cache
- * ends with the status that the file {@code probe} says.
+ * Tests the launcher script with a fake {@code java} that prints its arguments. The file {@code
+ * probe} sets the exit status of the AOT cache check.
  */
 final class LauncherTest {
   @TempDir private Path folder = Path.of("");
@@ -134,15 +134,13 @@ final class LauncherTest {
     assertThat(started.usesCache()).isFalse();
   }
 
-  /**
-   * PostgreSQL would tell systemd that it is ready, and its children inherit what the agent has.
-   */
+  /** If PostgreSQL inherited NOTIFY_SOCKET, it would report its own readiness to systemd. */
   @Test
   void systemdIsToldByTheAgentAlone() throws Exception {
     assertThat(launch("run", "a.yml").out()).contains("-Dmatriarch.notify=@systemd", "notify=");
   }
 
-  /** Where this test itself has been told to outlive one, as by nohup, all others do too. */
+  /** If the test itself ignores SIGHUP, as under nohup, all commands inherit that. */
   @Test
   void onlyTheAgentOutlivesAHangUp() throws Exception {
     var inherited = ignoresHangUp(Files.readAllLines(Path.of("/proc/self/status")), "SigIgn:");
@@ -151,7 +149,10 @@ final class LauncherTest {
     assertThat(ignoresHangUp(launch("list").out(), "ignored=")).isEqualTo(inherited);
   }
 
-  /** It waits while it looks for Java, as its file about the version is a pipe without a writer. */
+  /**
+   * The launcher blocks while it looks for Java, because the JDK's release file is a pipe without a
+   * writer.
+   */
   @Test
   void aHangUpDoesNotEndAnAgentThatIsBeingStarted() throws Exception {
     var release = folder.resolve("jdk/release");
@@ -248,7 +249,7 @@ final class LauncherTest {
 
     assertThat(launch("run", "a.yml").usesCache()).isTrue();
     assertThat(probes()).isZero();
-    assertThat(launch("run", "a.yml").usesCache()).isFalse(); // at once again: it may be to blame
+    assertThat(launch("run", "a.yml").usesCache()).isFalse(); // a quick restart suspects the cache
   }
 
   @Test

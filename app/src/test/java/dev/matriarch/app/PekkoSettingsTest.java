@@ -10,8 +10,8 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /**
- * What the agent asks of Pekko. A {@code reference.conf} wins over another one only where its jar
- * comes earlier on the class path, which nobody decides.
+ * Checks that the agent's Pekko settings are in effect. Between two {@code reference.conf} files,
+ * the arbitrary class path order decides.
  */
 class PekkoSettingsTest {
   @Test

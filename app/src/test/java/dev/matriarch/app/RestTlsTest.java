@@ -96,7 +96,7 @@ final class RestTlsTest {
     }
   }
 
-  /** What it complains of. */
+  /** Runs a command that must fail, and returns its standard error. */
   private static String command(String... words) {
     var said = new StringWriter();
     assertThat(Matriarch.commandLine().setErr(new PrintWriter(said)).execute(words)).isEqualTo(1);

@@ -10,9 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Which PostgreSQL the demo takes, where programs on the PATH say that they are of some version.
- */
+/** Tests which PostgreSQL the demo selects, with fake binaries on the PATH. */
 final class ServerProgramsTest {
   @TempDir private Path folder = Path.of("");
 

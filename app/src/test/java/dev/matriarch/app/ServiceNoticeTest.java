@@ -63,7 +63,7 @@ final class ServiceNoticeTest {
         .hasMessage("\"vsock:2:1\" is not a valid socket address");
   }
 
-  /** Java cannot listen to datagrams at such an address either. */
+  /** Receives with native calls, because Java has no Unix datagram sockets. */
   private static String heardAt(String address) throws Throwable {
     var socket = FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT);
     var bind = FunctionDescriptor.of(JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);

@@ -12,7 +12,10 @@ import dev.matriarch.config.settings.ReloadedSettings;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Each typed setting is used by the program; {@code UnreadKeysTest} covers the way there. */
+/**
+ * Checks that every typed setting is used. {@code UnreadKeysTest} checks that every key reaches a
+ * setting.
+ */
 class UnreadSettingsTest {
   /** The reader itself reports these as keys without effect. */
   private static final Set<String> REPORTED =
@@ -37,7 +40,10 @@ class UnreadSettingsTest {
     assertThat(settings.stream().filter(it -> !isUsed(it)).map(JavaField::getFullName)).isEmpty();
   }
 
-  /** Through its accessor from outside, or by a method of its record that is more than a copy. */
+  /**
+   * Whether another class calls the accessor, or the record uses the field for more than copying
+   * it.
+   */
   private static boolean isUsed(JavaField setting) {
     var owner = setting.getOwner();
     var outside =

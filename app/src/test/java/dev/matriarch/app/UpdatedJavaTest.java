@@ -26,7 +26,7 @@ final class UpdatedJavaTest {
   private static final int START = 's';
   private static final int LOG_IN = 'l';
 
-  /** Does what an agent does, when it is told to. */
+  /** Starts a program or loads the login cryptography on request, as an agent would. */
   static final class Starter {
     private Starter() {}
 
@@ -58,7 +58,7 @@ final class UpdatedJavaTest {
       putHelperOfAnotherVersion(java);
       assertThat(answer(START, orders, said)).isEqualTo("status 0");
 
-      // As where each version has a directory of its own, and the old one is removed.
+      // Simulates an update that removes the old version's directory.
       remove(java);
       assertThat(answer(START, orders, said)).isEqualTo("status 0");
       assertThat(answer(LOG_IN, orders, said)).isEqualTo("PBKDF2WithHmacSHA256");
@@ -98,7 +98,10 @@ final class UpdatedJavaTest {
     return type.getProtectionDomain().getCodeSource().getLocation().toString();
   }
 
-  /** What is large and never changed is linked; a JVM finds its home by the place of the others. */
+  /**
+   * Copies the JDK, with links for large files that stay unchanged. The JVM derives its home from
+   * the copied files.
+   */
   private Path copyOfJava() throws IOException {
     var original = Path.of(System.getProperty("java.home")).toRealPath();
     var copy = folder.resolve("java");

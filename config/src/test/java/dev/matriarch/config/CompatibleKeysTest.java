@@ -22,9 +22,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * The table of Patroni's keys in the manual. What becomes of a key is asked of the readers; a key
- * that they use may be "yes", or "differs" with a sentence that stands in the page alone. {@code
- * -Dkeys.update} writes the rest anew.
+ * Checks the manual's table of Patroni keys against the configuration readers. A supported key is
+ * marked "yes", or "differs" with a note that is maintained in the page. {@code -Dkeys.update}
+ * regenerates the rest.
  */
 class CompatibleKeysTest {
   private static final Path PAGE = Path.of("../docs/migration/compatibility.md");
@@ -114,7 +114,7 @@ class CompatibleKeysTest {
     return why.equals(IgnoredKeys.NEEDLESS) ? new Row("not needed", "") : new Row("no", why);
   }
 
-  /** A section that is empty in the file has keys of anybody's choice. */
+  /** Lists the key paths. An empty section stands for arbitrary keys. */
   private static List<String> keys(YamlValue value, String path) {
     if (value instanceof Mapping(var entries, _) && !entries.isEmpty()) {
       return entries.entrySet().stream()

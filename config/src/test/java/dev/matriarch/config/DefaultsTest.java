@@ -36,7 +36,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Records every default: whoever changes one changes what running clusters do. */
+/** Pins every default, because changing one changes the behavior of running clusters. */
 class DefaultsTest {
 
   @Test

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Files that leave the lease to etcd, as Patroni's members have them. */
+/** Configurations with an {@code etcd3} section, as written for Patroni. */
 class EtcdTest {
   private static final String FILE =
       """

@@ -14,8 +14,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Every file in {@code good} and {@code bad} says exactly what stands in the text file beside it.
- * {@code -Dgolden.rewrite=true} writes those texts anew; a person reads the difference.
+ * Compares the messages for each file in {@code good} and {@code bad} with the text file next to
+ * it. {@code -Dgolden.rewrite=true} regenerates those texts; review the diff.
  */
 class GoldenFilesTest {
   private static final Path RESOURCES = Path.of("src/test/resources");

@@ -27,8 +27,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * The tables of keys in the manual. Keys and kinds are those that the readers ask for; defaults and
- * meanings stand in the page alone, and a default in backquotes must be what the readers take.
+ * Checks the manual's tables of keys. Keys and types come from the configuration readers. Defaults
+ * and descriptions are maintained in the page, and a default in backquotes must match the real one.
  */
 class KeyTablesTest {
   private static final Path OF_FILE = Path.of("../docs/reference/configuration-file.md");
@@ -36,9 +36,7 @@ class KeyTablesTest {
   private static final Pattern ROW =
       Pattern.compile("\\| `(\\S+)` \\| (.*?) \\| (.*?) \\| (.*) \\|");
 
-  /**
-   * Sections that are read only if they are there, and values without which others are not read.
-   */
+  /** Contains the optional sections and values that make the readers visit all keys. */
   private static final String FILE =
       """
       cluster: {data_dir: /a, tls: {certfile: /a, keyfile: /a, cafile: /a}}

@@ -9,7 +9,7 @@ import dev.matriarch.config.yaml.Problem;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Loads what a test expects to be good, or bad. */
+/** Loads configurations that a test expects to be valid or invalid. */
 public final class Loading {
   private Loading() {}
 

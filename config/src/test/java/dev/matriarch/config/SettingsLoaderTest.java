@@ -52,7 +52,7 @@ class SettingsLoaderTest {
           .usingRecursiveComparison()
           .ignoringFields("parameters", "synchronous", "ttl")
           .isEqualTo(defaults);
-      // What is written for Patroni keeps its meaning; what is written for us loses nothing.
+      // The default mode is Patroni's, for compatibility; the sample chooses one without data loss.
       assertThat(written.synchronous())
           .usingRecursiveComparison()
           .ignoringFields("mode")

@@ -13,9 +13,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Files that can be read and do not mean what their author believes. */
+/** Configurations that parse, but do not mean what their author intended. */
 class SilentMistakesTest {
-  /** Of node alpha, which votes together with beta and gamma. */
+  /** The voter state of node alpha, in a cluster with beta and gamma. */
   private static final Path VOTER_FILE =
       Path.of("../persistence/src/test/resources/voter-state.json");
 

@@ -52,7 +52,7 @@ class UnreadKeysTest {
       postgresql: {listen: 10.0.0.1, data_dir: /f, authentication: {replication: {username: g}}}
       """;
 
-  /** Each key takes at least one of these. */
+  /** Each key accepts at least one of these values. */
   private static final List<Object> VALUES =
       List.of(
           true,
@@ -103,7 +103,10 @@ class UnreadKeysTest {
         .isEmpty();
   }
 
-  /** The last resort is a key that has only one valid value, as {@code name} has. */
+  /**
+   * Whether the key has an effect. A key that rejects every other value, as {@code name} does,
+   * counts too.
+   */
   private static boolean isRead(Map<String, Object> file, String key) {
     var before = typed(Loading.loaded(SettingsLoader.parse(json(file))).settings());
     var isEverAccepted = false;

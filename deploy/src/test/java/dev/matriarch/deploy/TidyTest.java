@@ -17,11 +17,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What the compiler does not see: left-overs, and links between documents. */
+/** Finds what the compiler cannot: leftover markers, sleeping tests and broken links. */
 class TidyTest {
   private static final Set<String> NOT_SOURCES = Set.of("target", ".git", ".idea", ".vscode");
 
-  // In pieces, so that they are not found here.
+  // Split up, so that the pattern does not match this file.
   private static final Pattern LEFT_OVER =
       Pattern.compile("\\b(TO" + "DO|FIX" + "ME|X" + "XX)\\b|@Dis" + "abled");
   private static final Pattern SLEEP = Pattern.compile("\\b(Thread|SECONDS)\\s*\\.\\s*sleep\\b");
@@ -86,14 +86,14 @@ class TidyTest {
 
   private static boolean leadsSomewhere(Path document, String link) {
     if (link.matches("[a-z]+:.*")) {
-      return true; // of another place, which a build must not depend on
+      return true; // the build must not depend on external sites
     }
     var parts = link.split("#", 2);
     var target = parts[0].isEmpty() ? document : document.resolveSibling(parts[0]).normalize();
     return Files.exists(target) && (parts.length == 1 || hasHeading(target, parts[1]));
   }
 
-  /** The names that GitHub gives to headings. */
+  /** Whether a heading has this anchor, by GitHub's rules. */
   private static boolean hasHeading(Path document, String anchor) {
     return HEADING
         .matcher(prose(document))
@@ -103,7 +103,7 @@ class TidyTest {
         .anyMatch(anchor::equals);
   }
 
-  /** Without what is shown as it is. */
+  /** The document without its code blocks. */
   private static String prose(Path document) {
     return FENCE.matcher(text(document)).replaceAll("");
   }

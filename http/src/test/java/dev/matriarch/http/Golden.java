@@ -7,8 +7,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Compares with {@code src/test/resources/golden}; {@code -Dgolden.rewrite=true} writes the files
- * anew, for a person to read the difference.
+ * Compares output with {@code src/test/resources/golden}. {@code -Dgolden.rewrite=true} regenerates
+ * the files; review the diff.
  */
 public final class Golden {
   private static final Path FOLDER = Path.of("src/test/resources/golden");

@@ -211,7 +211,7 @@ class HaproxyTest {
     }
   }
 
-  /** How many of so many clients, all connected at once, hear from the server. */
+  /** Opens the given number of connections at once, and counts those that reach the server. */
   private static int greeted(int port, int clients) throws IOException {
     var open = new ArrayList<Socket>();
     try {
@@ -231,7 +231,7 @@ class HaproxyTest {
     }
   }
 
-  /** Keeps every client, and says a byte to each. */
+  /** Sends one byte to each client, and keeps the connection open. */
   private static final class GreetingServer implements AutoCloseable {
     private final ServerSocket server = new ServerSocket(0, 256, InetAddress.getLoopbackAddress());
     private final List<Socket> clients = new CopyOnWriteArrayList<>();
@@ -308,7 +308,7 @@ class HaproxyTest {
         .start();
   }
 
-  /** Waits until both backends see the servers so. */
+  /** Waits until both HAProxy backends report these server states. */
   private void awaitStates(Process process, String primary, String replicas) throws Exception {
     await(
         process,
@@ -324,7 +324,7 @@ class HaproxyTest {
     var deadline = System.nanoTime() + TIMEOUT.toNanos();
     var seen = "";
     while (!seen.equals(expected)) {
-      // Waiting for the end of the process is the pause between two looks.
+      // waitFor() also serves as the polling interval.
       assertThat(process.waitFor(50, TimeUnit.MILLISECONDS)).as(this::log).isFalse();
       seen = look.call();
       assertThat(System.nanoTime())

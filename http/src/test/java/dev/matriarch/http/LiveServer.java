@@ -76,7 +76,7 @@ public final class LiveServer implements AutoCloseable {
   }
 
   public static ActorTestKit newKit(String config) {
-    // A server needs no other agents: without their transport no port is taken but its own.
+    // Disable remoting, so that only the REST port is bound.
     var alone = "pekko.actor.provider = local\n" + config;
     var own = ConfigFactory.parseString(alone).withFallback(ConfigFactory.load());
     return ActorTestKit.create("rest", own);
@@ -104,7 +104,7 @@ public final class LiveServer implements AutoCloseable {
     return sources(view, Optional::empty);
   }
 
-  /** Whose standby says how far it is. */
+  /** An agent whose standby reports the given WAL positions. */
   public static AgentAccess sources(
       Supplier<Optional<NodeView>> view, Supplier<Optional<Progress>> progress) {
     return sources(
@@ -193,7 +193,7 @@ public final class LiveServer implements AutoCloseable {
       return new String(in.readAllBytes(), StandardCharsets.UTF_8);
     }
 
-    /** Whether the server ends the connection, in order or by a reset, without another byte. */
+    /** Whether the server closes or resets the connection without sending more data. */
     boolean ends() throws IOException {
       socket.setSoTimeout(5_000); // with a longer wait, the server could end it for being idle
       try {
@@ -205,7 +205,7 @@ public final class LiveServer implements AutoCloseable {
       }
     }
 
-    /** Reads the head of one answer, up to the empty line. */
+    /** Reads the status line and headers of one response. */
     String head() throws IOException {
       var head = new StringBuilder();
       while (head.indexOf("\r\n\r\n") < 0) {
@@ -218,7 +218,7 @@ public final class LiveServer implements AutoCloseable {
       return head.toString();
     }
 
-    /** What comes up to that text, which ends it. */
+    /** Reads up to and including the given text. */
     String until(String end) throws IOException {
       var text = new StringBuilder();
       while (text.length() < end.length()

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The page and its events over a real port. */
+/** The web UI and its event stream over a real port. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class PageTest {
   private static final int STREAMS_MAX = 64;
@@ -40,7 +40,10 @@ class PageTest {
     return server.exchange("GET %s HTTP/1.0\r\n\r\n".formatted(path));
   }
 
-  /** One that has left counts until the next word to it is lost. */
+  /**
+   * Opens an event stream, with retries: a closed one counts toward the limit until a write to it
+   * fails.
+   */
   private LiveServer.Connection watch() throws IOException {
     for (var end = System.nanoTime() + TIMEOUT.toNanos(); System.nanoTime() < end; ) {
       var reader = server.connect();

@@ -61,7 +61,7 @@ class PeerCallsTest {
     assertThat(answer.tags().mayLead()).isFalse();
   }
 
-  /** What it shows besides may be older than its being cut off. */
+  /** The member's other WAL positions may predate its fencing. */
   @Test
   void whoReceivesNoWalCountsByWhatItHadMeasuredThen() throws JsonProcessingException {
     var fenced =
@@ -80,7 +80,7 @@ class PeerCallsTest {
     assertThat(answer("[]").running()).isFalse();
   }
 
-  /** One that is cut off from the store, for example. Patroni's members do not tell. */
+  /** For example, a member that cannot reach etcd. Patroni members do not report this. */
   @Test
   void whoSaysThatItCouldNotLeadKeepsNobodyBack() throws JsonProcessingException {
     var cutOff = STANDBY.replace("\"tags\"", "\"matriarch\": {\"could_lead\": false}, \"tags\"");
@@ -90,7 +90,10 @@ class PeerCallsTest {
     assertThat(answer(cutOff.replace("false}", "true}")).running()).isTrue();
   }
 
-  /** Its watchdog is required, and absent. Ours say the same, and besides whether they could. */
+  /**
+   * Its required watchdog is missing. Matriarch sets the same field, but also reports {@code
+   * could_lead}.
+   */
   @Test
   void aMemberOfPatroniThatItsOwnKindDisregardsKeepsNobodyBack() throws JsonProcessingException {
     var failed = STANDBY.replace("\"tags\"", "\"watchdog_failed\": true, \"tags\"");

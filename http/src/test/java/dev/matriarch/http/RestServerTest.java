@@ -35,7 +35,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Speaks to the server by bytes, as probes do that know little of HTTP. */
+/** Sends raw bytes to the server, like health checkers with minimal HTTP support. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RestServerTest {
   private static final Pattern LENGTH = Pattern.compile("(?i)content-length: (\\d+)");
@@ -44,7 +44,7 @@ class RestServerTest {
 
   @BeforeAll
   void start() throws Exception {
-    // The authorities that Java trusts are not read, so they may be damaged.
+    // The server must not load Java's trust store, so an invalid one does no harm.
     System.setProperty("javax.net.ssl.trustStore", "pom.xml");
     try {
       server = LiveServer.start(Views.leader().view());

@@ -172,7 +172,7 @@ public final class Views {
     return this;
   }
 
-  /** Of this node, which is the only one that reports any. */
+  /** Sets this node's replication slots. The other nodes report none. */
   public Views slots(ReplicationSlot... own) {
     slots = Optional.of(new SlotReport(List.of(own), Set.of()));
     return detail(
@@ -207,7 +207,7 @@ public final class Views {
     return this;
   }
 
-  /** Commits wait for nobody: the leader is the only member of the set. */
+  /** No synchronous standby: the leader is the only member of the synchronous set. */
   public Views alone(Object mode) {
     sync = Optional.of(new SyncSet(Set.of(new Incarnation(DB1, 1)), 1));
     config = Map.of("ttl", 5, "synchronous_mode", mode);
@@ -222,7 +222,7 @@ public final class Views {
     return replicationState("");
   }
 
-  /** Of this node; the number in the name without. */
+  /** Sets the ID of this node's data directory. The default is the number in its name. */
   public Views incarnation(long number) {
     incarnation = Optional.of(number);
     return this;
@@ -243,7 +243,7 @@ public final class Views {
     return this;
   }
 
-  /** The hand-over from db2 to db1. */
+  /** A switchover from db2 to db1. */
   public static Failover won(long term) {
     var phases = new TreeMap<FailoverPhase, Duration>();
     phases.put(FailoverPhase.SUSPECTED, Duration.ofMillis(12));
@@ -284,14 +284,14 @@ public final class Views {
     return this;
   }
 
-  /** That node is not heard any more; what it has said is remembered for a while. */
+  /** Makes the node unreachable, and keeps its last status. */
   public Views silent(NodeId node) {
     var last = Optional.ofNullable(view().members().get(node));
     silent.put(node, new Silence(Instant.ofEpochSecond(1_772_360_402, 7), last));
     return this;
   }
 
-  /** What db3 does. */
+  /** Sets the clone or rewind that db3 is running. */
   public Views rebuilding(Rebuilding work) {
     rebuilding = Optional.of(work);
     return this;
@@ -328,7 +328,7 @@ public final class Views {
     return this;
   }
 
-  /** Of this node. */
+  /** Schedules a restart of this node. */
   public Views scheduledRestart(Map<String, Object> planned) {
     scheduledRestart = Optional.of(planned);
     return this;
@@ -373,7 +373,7 @@ public final class Views {
     return Optional.of(new NodeSnapshot(view(), now));
   }
 
-  /** As PostgreSQL shows it in synchronous mode. */
+  /** A row of {@code pg_stat_replication} in synchronous mode. */
   public static ReplicationRow sender(NodeId node) {
     return new ReplicationRow(
         "replicator",

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** An agent is put beside a PostgreSQL that was there before. */
+/** Agents take over PostgreSQL servers that are already running. */
 @Tag("operations")
 class AdoptionTest {
   private final TestCluster cluster = TestCluster.inQuorumMode("adoption", 3);
@@ -25,10 +25,12 @@ class AdoptionTest {
     cluster.close();
   }
 
-  /** As Patroni leaves it: two members run, and the settings are not those of the file. */
+  /**
+   * The state that Patroni leaves: two running members, with settings that differ from the file.
+   */
   @Test
   void runningServersAreAdoptedWithTheirSettingsAndTheRestCopiesThem() throws IOException {
-    // The last by name: were the three alike, another would begin.
+    // The last by name, which would not bootstrap if all three were equal.
     var first = cluster.node(3);
     ForeignData.make(first);
     Files.writeString(
@@ -65,7 +67,7 @@ class AdoptionTest {
         .as("not the 30 of bootstrap.dcs")
         .containsExactly("40");
     assertThat(first.query("SHOW work_mem")).as("of its own configuration").containsExactly("5MB");
-    // A test of the guardian: it is the adopted PostgreSQL that it stops.
+    // The guardian must also be able to stop an adopted PostgreSQL.
     first.killAgent();
     var next = cluster.awaitPrimary(cluster.others(first), Duration.ofSeconds(30));
     cluster.await(
@@ -84,7 +86,7 @@ class AdoptionTest {
     last.start();
     assertThat(cluster.awaitWhole()).as("though its agent comes last").isEqualTo(last);
 
-    // A new host in the place of an old one, with somebody else's server.
+    // A replacement host that runs the PostgreSQL of another cluster.
     var stranger = cluster.node(2);
     stranger.crash();
     ForeignData.clear(stranger);

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Test;
 /** A cluster whose WAL archive hangs, and that is given settings with which no server starts. */
 @Tag("operations")
 class BrokenSettingsTest {
-  /** Without the cancellation each step takes {@link JvmNode#PG_CTL_TIMEOUT}, or forever. */
+  /**
+   * Unless the hanging command is canceled, each step takes {@link JvmNode#PG_CTL_TIMEOUT} or never
+   * ends.
+   */
   private static final Duration PROMPT = JvmNode.PG_CTL_TIMEOUT.dividedBy(2);
 
   /** Hangs while the file exists, which is beside the nodes' directories. */
@@ -179,7 +182,10 @@ class BrokenSettingsTest {
     }
   }
 
-  /** No trial shows this one: the server opens its sockets after it has created shared memory. */
+  /**
+   * A trial start misses this error: the server opens its sockets after it has created shared
+   * memory.
+   */
   @Test
   void theRestartStopsAtTheFirstStandbyThatDoesNotComeBack() throws IOException {
     var leader = CLUSTER.awaitWhole();

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Nodes in networks of their own, whose cables are pulled. */
+/** Network partitions, made by taking the nodes' links down. */
 @Tag("failover")
 class CutLinksTest {
   private static final Duration LONG_CUT = Duration.ofSeconds(16);
@@ -72,7 +72,7 @@ class CutLinksTest {
     var cluster = cluster();
     var leader = cluster.awaitWhole();
     var timeline = cluster.timeline();
-    // The first by name is who would found a cluster when it believes to be alone.
+    // The first node by name is the one that might form a new cluster when isolated.
     var cutOff = leader.equals(cluster.node(1)) ? cluster.node(2) : cluster.node(1);
     cluster.network().unplug(cluster.number(cutOff));
     cutOff.crash();
@@ -88,7 +88,7 @@ class CutLinksTest {
     assertThat(cluster.timeline()).isEqualTo(timeline);
   }
 
-  /** The kernels' own attempts get rarer the longer a cut lasts. */
+  /** TCP retransmissions back off during a long partition. */
   @Test
   void afterALongCutItTakesNoLongerToBeHeardAgain() {
     var cluster = cluster();
@@ -112,7 +112,7 @@ class CutLinksTest {
     assertThat(cluster.timeline()).isGreaterThan(timeline);
   }
 
-  /** The primary's sender would hold the slot until its kernel has given up. */
+  /** The old WAL sender would hold the slot until its TCP connection times out. */
   @Test
   void aStandbyThatWasCutOffStreamsAgainSoonAfterHealing() {
     var cluster = cluster();

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The leader's PostgreSQL or its agent is lost, hangs, or is stopped in order; or all are lost. */
+/** The leader's PostgreSQL or agent crashes, hangs or is stopped cleanly, or all members fail. */
 @Tag("failover")
 class FailoverTest {
   private static final Duration TTL = Duration.ofSeconds(5);
@@ -55,7 +55,7 @@ class FailoverTest {
       var first = trial.writes().firstOfLaterSession(session).orElseThrow();
       report("PostgreSQL killed to first row", first.acknowledged() - killed);
       assertThat(first.node()).isEqualTo(leader.name());
-      // How fast is for the benchmark to say; a fail-over would have taken longer than a lease.
+      // The benchmark measures the speed. This only rules out a failover, which takes over a lease.
       assertThat(Duration.ofNanos(first.acknowledged() - killed)).isLessThan(TTL);
       trial.judge();
       assertThat(CLUSTER.leader()).isEqualTo(leader);
@@ -100,7 +100,7 @@ class FailoverTest {
       report("without a writable primary", first.acknowledged() - last.acknowledged());
       old.start();
       trial.judge();
-      // The other phases are work, and take as long as the CPUs need for it.
+      // The other phases depend on CPU speed.
       var all = CLUSTER.leader().rest().json("/failovers").orElseThrow();
       var phases = all.get(all.size() - 1).get("phases_ms");
       assertThat(phases.get("suspected").asLong() + phases.path("waited").asLong())
@@ -108,8 +108,6 @@ class FailoverTest {
           .isLessThan(TTL.dividedBy(2).toMillis());
     }
   }
-
-  // --- agent and guardian -----------------------------------------------------------------------
 
   @Test
   void theGuardianOfAKilledAgentStopsPostgresBeforeAnotherNodeIsPrimary() {
@@ -217,8 +215,6 @@ class FailoverTest {
     }
   }
 
-  // --- all of them ------------------------------------------------------------------------------
-
   @Tag("timing-cluster")
   @Test
   void afterAPowerFailureOfAllTheyAreOneCluster() {
@@ -231,7 +227,7 @@ class FailoverTest {
     assertThat(CLUSTER.timeline()).isBetween(before, before + 1);
   }
 
-  /** The others follow one by one: the first by name, who would found a cluster, comes last. */
+  /** The others start one by one. The first by name, which could form a new cluster, comes last. */
   @Tag("timing-cluster")
   @Test
   void aNodeThatStartsAloneNeitherLeadsNorMakesAClusterOfItsOwn() {
@@ -261,7 +257,7 @@ class FailoverTest {
     var leader = CLUSTER.awaitWhole();
     if (!leader.equals(node)) {
       var wish = "{\"leader\": \"%s\", \"candidate\": \"%s\"}".formatted(leader, node);
-      // One whose PostgreSQL has crashed again and again rests first: for a lease, and 5 s.
+      // After repeated PostgreSQL crashes, a node is not a candidate for one lease plus 5 s.
       CLUSTER.await(
           "a switchover to " + node,
           TTL.plusSeconds(20),
@@ -284,10 +280,9 @@ class FailoverTest {
     System.out.printf("one Pekko cluster %d ms after all answered%n", took.toMillis());
   }
 
-  // --- words ------------------------------------------------------------------------------------
-
   /**
-   * Waits until another node writes; the old one wrote for a while, and for the last time before.
+   * Waits until another node accepts writes, and checks that the old primary's writes ended before
+   * that.
    */
   private static JvmNode awaitSuccessor(Trial trial, JvmNode old, long lost) {
     var next = CLUSTER.awaitPrimary(CLUSTER.others(old), Duration.ofSeconds(30));

@@ -19,7 +19,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Each kind of evidence, with the default timeouts, on hosts with networks of their own. */
+/**
+ * Each way of detecting a failed leader, with the default timeouts and one network namespace per
+ * host.
+ */
 @Tag("failover")
 class FailureDetectionTest {
   private static final Duration SUSPICION = Duration.ofSeconds(2);

@@ -15,12 +15,12 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** In asynchronous mode the only standby lacks more than may be lost. */
+/** In asynchronous mode, the only standby lags by more than {@code maximum_lag_on_failover}. */
 @Tag("failover")
 class LaggingStandbyTest {
   private static final Duration TTL = Duration.ofSeconds(3);
 
-  /** Within it the standby has heard what the leader holds. */
+  /** Long enough for heartbeats to tell the standby the leader's WAL position. */
   private static final Duration BEATS = Duration.ofSeconds(1);
 
   @Test
@@ -42,7 +42,7 @@ class LaggingStandbyTest {
             "a standby that lacks too much", TestCluster.PATIENCE, () -> saysWhy(lagging, old));
         Await.holdsFor(BEATS, () -> true, cluster::state);
         old.crash();
-        // Without the limit it would lead soon after the end of the lease.
+        // Without the limit, the standby would be promoted soon after the lease expires.
         Await.holdsFor(
             TTL.multipliedBy(3),
             () -> cluster.primary(cluster.others(old)).isEmpty(),

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 /** Three hosts with passwords, and settings that would lock the agents out. */
 @Tag("operations")
 class LockoutTest {
-  /** Of the first release's example: no replication from 127.0.0.1. */
+  /** The rules of the first release's example, which allow no replication from 127.0.0.1. */
   private static final String OLD_EXAMPLE =
       """
         pg_hba:

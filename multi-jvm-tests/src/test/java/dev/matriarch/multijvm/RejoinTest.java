@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Former primaries with WAL that the cluster has left behind, a standby that was left behind, and
- * data of somebody else.
+ * Members rejoin with diverged WAL, after the WAL that they need was removed, or with another
+ * cluster's data.
  */
 @Tag("failover")
 class RejoinTest {
@@ -35,7 +35,10 @@ class RejoinTest {
   /** More than the leader keeps without a slot. */
   private static final int SEGMENTS_KEPT = 8;
 
-  /** The configuration is outside of the data, as on Debian, and a script hears of each role. */
+  /**
+   * Puts the configuration outside the data directory, as on Debian, and adds a callback that
+   * records each role.
+   */
   @BeforeAll
   static void configure() throws IOException {
     for (var node : CLUSTER.nodes()) {
@@ -110,7 +113,7 @@ class RejoinTest {
       var mark = old.logMark();
       trial.writes().expectLossOf(old);
       partWithWalOfItsOwn(old);
-      // pg_rewind looks in it for the last checkpoint before the fork.
+      // pg_rewind needs this WAL to find the last checkpoint before the fork.
       removeWal(old.dataDir().resolve("pg_wal"));
       old.start();
       trial.judge();
@@ -145,7 +148,10 @@ class RejoinTest {
     assertThat(asideOf(standby)).hasSize(before.size() + 1);
   }
 
-  /** While it refuses them, the leader removes the WAL that its own would need next. */
+  /**
+   * While the member refuses the foreign data, the leader removes the WAL that its original data
+   * needs.
+   */
   @Test
   void dataOfAnotherClusterAreRefusedAndOwnOnesThatWereLeftBehindAreCopiedAnew()
       throws IOException {
@@ -192,7 +198,7 @@ class RejoinTest {
   }
 
   private static void leaveBehind(JvmNode leader, JvmNode standby) {
-    // A slot that the agent makes anew keeps WAL from the last checkpoint on.
+    // A slot that the agent recreates retains WAL from the last checkpoint on.
     leader.execute("SELECT pg_logical_emit_message(false, 'trial', ''), pg_switch_wal()");
     leader.execute("CHECKPOINT");
     CLUSTER.await(
@@ -210,8 +216,8 @@ class RejoinTest {
   }
 
   /**
-   * The leader is lost after its senders were frozen for a moment, so that it certainly holds WAL
-   * that nobody else has; another node leads afterwards. Returns when it was lost.
+   * Freezes the leader's WAL senders so that it has unreplicated WAL, crashes it, and waits for a
+   * new leader. Returns the time of the crash.
    */
   private static long partWithWalOfItsOwn(JvmNode old) {
     var others = CLUSTER.others(old);

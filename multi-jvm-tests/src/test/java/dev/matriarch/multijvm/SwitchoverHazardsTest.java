@@ -23,14 +23,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * What may go wrong while an operator lets another node lead; in synchronous mode, with writers.
- */
+/** Faults during a switchover, in synchronous mode and under write load. */
 @Tag("operations")
 class SwitchoverHazardsTest {
   private static final Duration ANSWER = Duration.ofSeconds(60);
 
-  /** What a failed switchover may cost clients on a loaded machine. */
+  /** The longest write outage of a failed switchover on a loaded machine. */
   private static final Duration OUTAGE_MAX = Duration.ofSeconds(10);
 
   private static final String NOT_DRAINED = "not every standby or subscriber had received all WAL";
@@ -51,9 +49,7 @@ class SwitchoverHazardsTest {
     CLUSTER.close();
   }
 
-  // --- the candidate ----------------------------------------------------------------------------
-
-  /** As soon as PostgreSQL is to stop, so that it cannot take what is handed to it. */
+  /** The candidate dies as the primary begins to stop, so it cannot take over. */
   @ParameterizedTest(name = "PostgreSQL dies as well: {0}")
   @ValueSource(booleans = {false, true})
   void aCandidateThatDiesLeavesTheOldPrimaryInCharge(boolean withPostgres) throws Exception {
@@ -114,7 +110,8 @@ class SwitchoverHazardsTest {
   }
 
   /**
-   * Its PostgreSQL is gone, so that nothing waits for it any more; the agent cannot repair that.
+   * The candidate has left the synchronous set because its PostgreSQL is down, and its agent cannot
+   * restart it.
    */
   @Test
   void aCandidateOutsideOfTheSetIsRefused() throws Exception {
@@ -135,8 +132,6 @@ class SwitchoverHazardsTest {
       assertThat(CLUSTER.leader()).isEqualTo(old);
     }
   }
-
-  // --- the drain --------------------------------------------------------------------------------
 
   @Tag("timing-cluster")
   @Test
@@ -175,8 +170,8 @@ class SwitchoverHazardsTest {
       var subscriber = subscriber(old);
       try {
         OsProcess.signal("STOP", subscriber.pid());
-        // More than the sockets between them hold: its sender cannot even send it all.
-        // Nor is it vacuumed: the candidate would lack the WAL of that for a moment.
+        // More WAL than the socket buffers hold, so the WAL sender blocks. Autovacuum is off,
+        // because its WAL would briefly make the candidate lag.
         old.execute("CREATE TABLE much (x text) WITH (autovacuum_enabled = false)");
         // In batches, because the connections of the test kit are meant for short statements.
         for (var batch = 0; batch < 20; batch++) {
@@ -196,7 +191,10 @@ class SwitchoverHazardsTest {
     }
   }
 
-  /** Whether the leader has heard so: one that lacks too much is no candidate. */
+  /**
+   * Whether the leader knows that the standby has this position. A lagging standby is not a
+   * candidate.
+   */
   private static boolean isKnownToHave(JvmNode leader, JvmNode standby, String lsn) {
     return TestCluster.view(leader)
         .flatMap(it -> it.member(standby.name()))
@@ -248,8 +246,6 @@ class SwitchoverHazardsTest {
             node.query("SELECT slot_name FROM pg_replication_slots WHERE active").contains("sub"));
     return process;
   }
-
-  // --- words ------------------------------------------------------------------------------------
 
   private static CompletableFuture<Rest.Answer> switchover(JvmNode leader, JvmNode candidate) {
     return CompletableFuture.supplyAsync(() -> ask(leader, candidate));

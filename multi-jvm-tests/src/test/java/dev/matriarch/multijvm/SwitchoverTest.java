@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** An operator lets another node lead, or makes it; in synchronous mode, with writers. */
+/** Switchovers and manual failovers, in synchronous mode and under write load. */
 @Tag("operations")
 class SwitchoverTest {
   private static final Duration ANSWER = Duration.ofSeconds(60);
@@ -48,7 +48,7 @@ class SwitchoverTest {
       var candidate = CLUSTER.others(old).getFirst();
       var third = CLUSTER.others(old).getLast();
       var asked = System.nanoTime();
-      // A node that does not lead passes the request on.
+      // A standby forwards the request to the leader.
       var answer =
           third
               .rest()
@@ -95,7 +95,9 @@ class SwitchoverTest {
     }
   }
 
-  /** Balancers ask so; some 8 MB are written a second, in a moment of which a standby has them. */
+  /**
+   * Polls as a load balancer does, while about 8 MB per second are written and promptly replicated.
+   */
   @Test
   void aStandbyThatKeepsUpKeepsItsReadersWhileThePrimaryWrites() throws Exception {
     var primary = CLUSTER.leader();
@@ -155,8 +157,6 @@ class SwitchoverTest {
       assertThat(CLUSTER.leader()).isEqualTo(candidate);
     }
   }
-
-  // --- failover, which asks for less ------------------------------------------------------------
 
   @Test
   void whereANodeLeadsItHandsOver() {

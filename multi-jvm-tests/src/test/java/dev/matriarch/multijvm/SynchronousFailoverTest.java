@@ -31,8 +31,8 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Members of a synchronous cluster are lost while clients write. The lease is so long that nobody
- * who waits for its end is within any bound here.
+ * Members of a synchronous cluster fail under write load. The lease is so long that waiting for its
+ * expiry would exceed every limit here.
  */
 @ParameterizedClass
 @EnumSource(SynchronousFailoverTest.Mode.class)
@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class SynchronousFailoverTest {
   private static final Duration LEASE = Duration.ofSeconds(20);
 
-  /** From the fault to a row on another node; a machine with nothing else to do needs one. */
+  /** The limit from the fault to a commit on another node. An idle machine needs one second. */
   private static final Duration FAIL_OVER_MAX = Duration.ofSeconds(5);
 
   private static final int FENCE_TIMEOUT_SECONDS = 2;
@@ -48,10 +48,12 @@ class SynchronousFailoverTest {
   /** Beyond {@code fence_timeout}, this is the time for stopping on a loaded machine. */
   private static final Duration CUT_OFF_MAX = Duration.ofSeconds(FENCE_TIMEOUT_SECONDS + 2);
 
-  /** Before a standby that is silent leaves the set. */
+  /** Shorter than the time after which an unresponsive standby leaves the synchronous set. */
   private static final Duration SENDERS_FROZEN_MAX = Duration.ofMillis(900);
 
-  /** How clients that stay would be seen to be served for good. */
+  /**
+   * How long a client keeps querying the old primary; long enough to show that it was not fenced.
+   */
   private static final Duration STAY = CUT_OFF_MAX.multipliedBy(2);
 
   private static final String WAITING_COMMITS =
@@ -75,11 +77,11 @@ class SynchronousFailoverTest {
     private final Duration stallMax;
 
     /**
-     * A mode.
+     * Describes a mode.
      *
-     * @param check the health check of a standby that commits wait for
-     * @param standbys how many of two these are
-     * @param stallMax for how long the loss of one may hold up commits
+     * @param check the health check of a synchronous standby
+     * @param standbys how many of the two standbys are synchronous
+     * @param stallMax how long the loss of one may stall commits
      */
     Mode(String yaml, String role, String check, int standbys, Duration stallMax) {
       this.yaml = yaml;
@@ -189,7 +191,7 @@ class SynchronousFailoverTest {
     }
   }
 
-  /** At its end it has a commit that nobody else has: no client may have been told of it. */
+  /** The leader dies with an unreplicated commit, which must not have been acknowledged. */
   @Test
   void aLeaderThatIsLostTakesNothingAlongThatWasAcknowledged() {
     try (var trial = Trial.on(cluster())) {
@@ -218,7 +220,7 @@ class SynchronousFailoverTest {
       awaitFullSet(next);
       var told = ToldFailover.of(cluster(), "fail-over", old, next);
       assertThat(told.path("cause").asText()).startsWith("the leader is lost");
-      // Whoever was asked to stand by another candidate has no pre-vote of its own.
+      // A winner that another candidate asked to campaign has no pre-vote phase.
       assertThat(told.path("phases_ms").properties())
           .extracting(Map.Entry::getKey)
           .as("%s", told)
@@ -232,7 +234,10 @@ class SynchronousFailoverTest {
     }
   }
 
-  /** Where commits wait for one chosen standby, another leader's would have to wait at first. */
+  /**
+   * With a single synchronous standby, a new leader's first commits would have to wait, so a
+   * restart is faster.
+   */
   @Test
   void aPrimaryWhoseServerHasEndedIsLeftToAnotherIfThatIsTheFasterWay() {
     try (var trial = Trial.on(cluster())) {
@@ -250,8 +255,8 @@ class SynchronousFailoverTest {
       assertThat(cluster().timeline()).isEqualTo(handsOver ? timeline + 1 : timeline);
       awaitFullSet(cluster().leader());
       if (handsOver) {
-        // The member that was named may be overtaken: nobody waits long for it. For the other one
-        // the leader is lost, and not handed over.
+        // The others wait only briefly for the named successor. If another member wins, it reports
+        // a lost leader instead of one that stepped down.
         assertThat(ToldFailover.by(cluster().leader()).path("cause").asText())
             .startsWith("the leader ")
             .contains(": PostgreSQL is down");
@@ -281,9 +286,9 @@ class SynchronousFailoverTest {
     }
   }
 
-  // --- who is synchronous -----------------------------------------------------------------------
-
-  /** Waits until the leader names as many as the mode asks for, and these say so themselves. */
+  /**
+   * Waits until the leader reports the mode's number of synchronous standbys, and they confirm it.
+   */
   private void awaitFullSet(JvmNode leader) {
     cluster()
         .await(
@@ -299,7 +304,10 @@ class SynchronousFailoverTest {
             });
   }
 
-  /** A lease that was granted during the bootstrap, before synchronous mode began, is not cut. */
+  /**
+   * Waits until fence_timeout applies. A lease granted during the bootstrap, before synchronous
+   * mode began, is not shortened.
+   */
   private static void awaitFenceTimeout(JvmNode leader) {
     cluster()
         .await(
@@ -313,14 +321,12 @@ class SynchronousFailoverTest {
                     .isPresent());
   }
 
-  /** For whom commits wait, as the leader says. */
+  /** The synchronous standbys, as the leader reports them. */
   private List<JvmNode> set(JvmNode leader) {
     return cluster().withRole(leader, mode.role);
   }
 
-  // --- faults and clients -----------------------------------------------------------------------
-
-  /** Standbys get nothing any more from this primary; returns when that was certainly so. */
+  /** Freezes the primary's WAL senders, and returns a time by which they were frozen. */
   private static long freezeSenders(JvmNode primary) {
     var senders =
         LongStream.of(OsProcess.of(primary.dataDir()))
@@ -331,7 +337,7 @@ class SynchronousFailoverTest {
     return System.nanoTime();
   }
 
-  /** When a client that stays where it is, as long as it may, got its last answer. */
+  /** Queries over one connection as long as possible, and returns the time of the last response. */
   private static long lastAnswer(Connection client) {
     var begin = System.nanoTime();
     var last = begin;
@@ -342,7 +348,7 @@ class SynchronousFailoverTest {
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
       }
     } catch (SQLException cutOff) {
-      // The last answer was before.
+      // The server has ended the session.
     }
     return last;
   }

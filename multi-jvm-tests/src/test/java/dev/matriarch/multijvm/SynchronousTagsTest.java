@@ -26,12 +26,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.postgresql.PGConnection;
 
-/** In {@code synchronous_mode: on}: for how many standbys commits wait, and for which. */
+/** The number and choice of synchronous standbys with {@code synchronous_mode: on}. */
 @Tag("failover")
 class SynchronousTagsTest {
   private static final String ROLE = "sync_standby";
 
-  /** Together less than a second: a standby that is silent for so long leaves the set. */
+  /**
+   * These two total less than a second, after which an unresponsive standby leaves the synchronous
+   * set.
+   */
   private static final Duration FROZEN_MAX = Duration.ofMillis(600);
 
   private static final Duration FROZEN_STILL = Duration.ofMillis(200);
@@ -41,7 +44,10 @@ class SynchronousTagsTest {
 
   private static final long LAG_MAX = 1 << 20;
 
-  /** The narrow link needs more than {@link #LONG} for it, even if the other standby stalls. */
+  /**
+   * The throttled link needs more than {@link #LONG} for this much WAL, even if the other standby
+   * stalls.
+   */
   private static final long BACKLOG = 14 * LAG_MAX;
 
   @Test
@@ -59,7 +65,7 @@ class SynchronousTagsTest {
         for (var standby : both) {
           assertCommitsWaitFor(leader, standby);
         }
-        // One that a busy host has kept silent for longer has left the set, and comes back.
+        // On a busy host the freeze may last longer; the standby then leaves the set and rejoins.
         awaitSet(cluster, leader, both);
         var never = both.getFirst();
         var other = both.getLast();
@@ -89,7 +95,7 @@ class SynchronousTagsTest {
     }
   }
 
-  /** Behind means: its disk has not got what the best standby's disk has. */
+  /** Lag is the distance from the highest flush position of any standby. */
   @Test
   void theHigherPriorityIsSynchronousUnlessItIsTooFarBehind() {
     assumeTrue(Network.isPossible(), "network namespaces need root and iproute2");
@@ -133,9 +139,7 @@ class SynchronousTagsTest {
     }
   }
 
-  // --- who is synchronous -----------------------------------------------------------------------
-
-  /** Waits until the leader, its PostgreSQL and the standbys themselves say so. */
+  /** Waits until the leader, its PostgreSQL and the standbys all report this synchronous set. */
   private static void awaitSet(TestCluster cluster, JvmNode leader, List<JvmNode> set) {
     cluster.await(
         set + " as " + ROLE,
@@ -151,7 +155,7 @@ class SynchronousTagsTest {
     return nodes.stream().map(JvmNode::name).collect(Collectors.toCollection(TreeSet::new));
   }
 
-  /** For whom PostgreSQL waits. */
+  /** The synchronous standbys in {@code pg_stat_replication}. */
   private static Set<String> synchronous(JvmNode leader) {
     return new TreeSet<>(
         leader.query(

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What a cluster lives through, on each PostgreSQL; all other tests run on one version. */
+/** A cluster's lifecycle on each PostgreSQL version. The other tests use only one version. */
 @Tag("upgrade")
 class VersionsTest {
   private static final Duration ANSWER = Duration.ofSeconds(60);
@@ -65,7 +65,7 @@ class VersionsTest {
     return IntStream.of(13, 14, 16, 17, 18).filter(it -> !usual.startsWith(it + "."));
   }
 
-  /** Its senders stand still while it commits for itself alone. */
+  /** Freezes the leader's WAL senders, commits locally, and crashes the leader. */
   private static void crashWithWalOfItsOwn(JvmNode leader) {
     OsProcess.signal(
         "STOP",

@@ -20,7 +20,10 @@ class ScriptLaneTest {
   private Path script = Path.of("");
   private final ScriptLane lane = new ScriptLane();
 
-  /** It tells its arguments, a line each; asked to stay it tells who waits, and waits. */
+  /**
+   * Writes a script that reports its arguments to a pipe. On request it also reports a pid and
+   * keeps running.
+   */
   @BeforeEach
   void write() throws IOException, InterruptedException {
     told = folder.resolve("told");

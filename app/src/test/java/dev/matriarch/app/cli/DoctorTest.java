@@ -38,7 +38,7 @@ final class DoctorTest {
     }
   }
 
-  /** Of member a or b. */
+  /** Writes the configuration file of member a or b. */
   private Path file(String name, String moreOfCluster, String more) throws IOException {
     return Files.writeString(
         folder.resolve(name + ".yml"),

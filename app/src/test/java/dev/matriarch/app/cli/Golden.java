@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Files of this package's test resources; {@code -Dgolden.rewrite=true} writes outputs anew. */
+/** The golden files of this package. {@code -Dgolden.rewrite=true} regenerates them. */
 final class Golden {
   private static final Path FOLDER = Path.of("src/test/resources/dev/matriarch/app/cli");
 

@@ -14,10 +14,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Pattern;
 
 /**
- * An HTTP server that answers with what an agent once said; everything else with status 503. It
- * calls itself {@code http://AGENT}, and has got so many {@code ORDERS}. An answer may begin with a
- * status, {@code 409 too late}, and be for one method, {@code PUT /config}. With the status 000 the
- * connection ends instead.
+ * An HTTP server that replays recorded agent responses, and returns 503 for other paths. In a
+ * response, {@code http://AGENT} becomes its own URL and {@code ORDERS} the number of change
+ * requests so far. A response may begin with a status ({@code 409 too late}), and a path with a
+ * method ({@code PUT /config}). Status 000 closes the connection.
  */
 final class RecordedAgent implements AutoCloseable {
   private static final Pattern STATUS = Pattern.compile("(\\d{3}) (.*)", Pattern.DOTALL);
@@ -41,7 +41,7 @@ final class RecordedAgent implements AutoCloseable {
     return agent;
   }
 
-  /** Once it has got an order for a path, the agent says something else. */
+  /** Changes the responses after a change request to this path. */
   void after(String path, Map<String, String> said) {
     changes.put(path, said);
   }
@@ -73,12 +73,12 @@ final class RecordedAgent implements AutoCloseable {
     exchange.close();
   }
 
-  /** Path and body of each order, in their order. */
+  /** The path and body of each change request, oldest first. */
   List<String> posted() {
     return List.copyOf(posted);
   }
 
-  /** The logins that came with orders. */
+  /** The credentials sent with the change requests. */
   List<String> authorized() {
     return List.copyOf(authorized);
   }

@@ -19,9 +19,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** {@code restart} and {@code reinit} against a real HTTP server, which is all members at once. */
+/** {@code restart} and {@code reinit} against one real HTTP server that plays all members. */
 final class RestartTest {
-  /** Each order starts PostgreSQL anew. */
+  /** Each change request gives a new postmaster start time. */
   private static final String STATUS =
       """
       {"state": "running", "postmaster_start_time": "start ORDERS", "server_version": 150017,
@@ -185,7 +185,7 @@ final class RestartTest {
     }
   }
 
-  /** Agents end a connection on which nothing is said for a minute. */
+  /** An agent closes a connection that is idle for a minute. */
   @Test
   void aRestartWhoseAnswerIsLostIsLookedFor() throws IOException {
     try (var agent = agent(Map.of("/restart", "000"))) {

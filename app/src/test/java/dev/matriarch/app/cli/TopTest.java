@@ -30,7 +30,7 @@ class TopTest {
     assertThat(invoked.out()).isEmpty();
   }
 
-  /** The keys: to the second member, let it lead, yes, quit. */
+  /** The keys select the second member, request a switchover, confirm it, and quit. */
   @Test
   void anOrderIsConfirmedAndTheTerminalIsLeftAsItWas(@TempDir Path folder) throws Exception {
     try (var agent =

@@ -6,7 +6,7 @@ import java.util.regex.Pattern;
 
 /** Derives inputs from samples: other values in the same structure, or damaged text. */
 final class Mutations {
-  /** Of JSON and of YAML. */
+  /** Matches a JSON or YAML scalar. */
   private static final Pattern SCALAR =
       Pattern.compile("\"[^\"\\n]*\"|'[^'\\n]*'|[\\w./*-]+(?::\\d+)?");
 

@@ -59,7 +59,7 @@ class ReadersTest {
     var large = target.sized(10 * USUAL_ENTRIES);
     var small = new Cost(Long.MAX_VALUE, Long.MAX_VALUE);
     var big = small;
-    // The least of several turns: the first ones load classes and run interpreted.
+    // Take the best of several runs: the first ones load classes and are interpreted.
     for (var turn = 0; turn < 8; turn++) {
       small = small.least(Cost.of(target, usual));
       big = big.least(Cost.of(target, large));

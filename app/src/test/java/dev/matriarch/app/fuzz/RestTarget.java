@@ -19,7 +19,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Each route either refuses a body and asks for nothing, or makes one request of it. */
+/**
+ * Each endpoint either rejects a body without side effects, or turns it into exactly one request.
+ */
 final class RestTarget implements Target {
   private static final List<String> PATHS =
       List.of(

@@ -29,7 +29,7 @@ interface Target {
   /** Throws if the reader does, or if its result breaks a property. */
   void check(String input) throws Exception;
 
-  /** A valid input with so many entries. */
+  /** A valid input with the given number of entries. */
   String sized(int entries) throws IOException;
 
   /** The pattern with each number from 0 on, joined by commas. */

@@ -82,7 +82,7 @@ final class AgentTlsTest {
     assertTalk(peer, agent);
   }
 
-  /** Which wants a name in common. */
+  /** The first version requires a name that both certificates share. */
   @Test
   void anAgentOfTheFirstVersionIsUnderstood() throws Exception {
     var rsa = root.withRsaKeys();

@@ -12,17 +12,17 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Signs certificates with openssl.
+ * A test CA that uses openssl.
  *
- * @param folder of all files, {@code NAME.crt} and so on
- * @param keys what openssl is told of the keys that it makes
+ * @param folder holds all files, such as {@code NAME.crt}
+ * @param keys the openssl options for new keys
  */
 public record Authority(Path folder, String name, String keys) {
   private static final String ELLIPTIC = "-newkey ec -pkeyopt ec_paramgen_curve:P-256";
   private static final int DAYS = 90;
   private static final String SIGNS = "basicConstraints=critical,CA:TRUE";
 
-  /** Its certificate is signed by itself. */
+  /** Creates a self-signed CA. */
   public static Authority root(Path folder, String name) throws IOException, InterruptedException {
     Files.writeString(folder.resolve("request.cnf"), "[req]\ndistinguished_name=dn\n[dn]\n");
     var root = new Authority(folder, name, ELLIPTIC);
@@ -30,7 +30,7 @@ public record Authority(Path folder, String name, String keys) {
     return root;
   }
 
-  /** Another one, whose certificate this one has signed. */
+  /** Creates an intermediate CA. */
   Authority below(String other) throws IOException, InterruptedException {
     certify(other, DAYS, SIGNS);
     return new Authority(folder, other, keys);
@@ -40,7 +40,7 @@ public record Authority(Path folder, String name, String keys) {
     return new Authority(folder, name, "-newkey rsa:2048");
   }
 
-  /** A member whose certificate has its name and nothing in common with those of others. */
+  /** Issues a member certificate with only its own host name. */
   public ClusterSettings.Tls member(String host) throws IOException, InterruptedException {
     return member(host, DAYS, "subjectAltName=DNS:" + host);
   }
@@ -81,7 +81,7 @@ public record Authority(Path folder, String name, String keys) {
     openssl(command.toArray(String[]::new));
   }
 
-  /** Runs it in the directory. */
+  /** Runs openssl in the CA's directory. */
   public void openssl(String... arguments) throws IOException, InterruptedException {
     var command = new ArrayList<>(List.of("openssl"));
     Collections.addAll(command, arguments);

@@ -8,7 +8,7 @@ import javax.net.ssl.SSLException;
 import org.apache.pekko.remote.artery.tcp.SSLEngineProvider;
 import scala.jdk.javaapi.OptionConverters;
 
-/** What two agents say to each other before the first message, without a network. */
+/** An in-memory TLS handshake between two agents. */
 final class Handshake {
   private static final int ROOM = 1 << 16;
 
@@ -22,7 +22,7 @@ final class Handshake {
     this.server = server;
   }
 
-  /** Why no message would get from one to the other; empty if it would. */
+  /** Why the handshake fails; empty if it succeeds. */
   static Optional<String> failure(SSLEngineProvider from, SSLEngineProvider to) {
     var client = from.createClientSSLEngine("127.0.0.1", 7400);
     var server = to.createServerSSLEngine("127.0.0.1", 7400);
@@ -36,7 +36,7 @@ final class Handshake {
         .map(Throwable::toString);
   }
 
-  /** Until nobody has anything more to say. */
+  /** Exchanges data until neither side has more to send. */
   private void run() throws SSLException {
     client.beginHandshake();
     server.beginHandshake();

@@ -137,7 +137,7 @@ class EffectiveParametersTest {
     }
   }
 
-  /** It counts them in another way. */
+  /** PostgreSQL 19 needs twice the value for the same lock capacity. */
   @Test
   void thereIsAsMuchRoomForLocksInPostgresql19() {
     var name = "max_locks_per_transaction";

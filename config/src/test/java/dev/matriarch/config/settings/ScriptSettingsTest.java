@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Programs that the settings of the cluster name, for members whose own files name none. */
+/** Scripts in the dynamic configuration apply to members whose files name none. */
 class ScriptSettingsTest {
   private static final Map<String, Object> CLUSTER =
       Map.of(

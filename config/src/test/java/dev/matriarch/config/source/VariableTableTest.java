@@ -11,12 +11,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** The table of variables in the manual, which {@code -Dkeys.update} writes anew. */
+/** Checks the manual's table of environment variables. {@code -Dkeys.update} regenerates it. */
 class VariableTableTest {
   private static final Path PAGE = Path.of("../docs/reference/environment-variables.md");
   private static final Pattern ROWS = Pattern.compile("(?:\\| `PATRONI_\\w+` \\| `.*\n)+");
 
-  /** Their rows would say the same for each. */
+  /** Sections left out of the table, because their rows would be repetitive. */
   private static final Set<String> OF_STORES =
       Set.of("etcd", "etcd3", "consul", "zookeeper", "exhibitor", "kubernetes", "raft", "citus");
 

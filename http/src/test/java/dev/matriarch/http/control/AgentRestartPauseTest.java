@@ -43,7 +43,7 @@ class AgentRestartPauseTest {
     assertThat(AgentRestartRules.mustStayReachable(Views.leader().pause().view())).isFalse();
   }
 
-  /** The new agent would end it. */
+  /** Otherwise the restarted agent would end the operator's pause. */
   @Test
   void anOperatorsPauseIsLeftAlone() {
     assertThat(reason(Views.leader().pause(), 4)).isEmpty();

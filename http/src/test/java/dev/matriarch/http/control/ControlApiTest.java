@@ -47,7 +47,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Calls that change something. */
+/** The change requests of the REST API. */
 class ControlApiTest {
   private final List<OperatorRequest> asked = new ArrayList<>();
   private OperatorAnswer outcome = new OperatorAnswer(Result.DONE, "done");
@@ -243,8 +243,6 @@ class ControlApiTest {
     assertThat(api().takes("GET", "/switchover")).isFalse();
     assertThat(api().takes("DELETE", "/failover")).isFalse();
   }
-
-  // --- on the wire ------------------------------------------------------------------------------
 
   @Test
   void aLoginIsAskedForWhereOneIsConfigured() throws Exception {

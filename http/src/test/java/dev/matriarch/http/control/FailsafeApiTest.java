@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What a node says whose lease a store keeps. */
+/** The failsafe endpoint and status fields of a member that uses etcd. */
 class FailsafeApiTest {
   private final FailsafeEndpoint failsafe = new FailsafeEndpoint();
   private final AgentAccess sources = sources();

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class HealthTableTest {
   private static final Query NO_QUERY = Query.parse("");
 
-  /** A plus is 200, a point 503; columns as in {@link #situations}. */
+  /** A plus means 200 and a dot 503; the columns are those of {@link #situations}. */
   private static final String TABLE =
       """
       path                    leader expired replica silent noload stopped sync quorum pausedPrimary none

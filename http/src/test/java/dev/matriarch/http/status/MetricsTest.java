@@ -196,7 +196,7 @@ class MetricsTest {
         .containsEntry("patroni_cluster_unlocked", 1.0);
   }
 
-  /** They cut the value off by its place. */
+  /** Scripts extract the value by its position in the line. */
   @Test
   void scriptsFindTheLinesAsPatroniWritesThem() {
     var views = Views.replica().received("2/1").replayed("1/FFFFFFFF");

@@ -345,7 +345,7 @@ class StatusApiTest {
     assertThat(get("/readiness", Views.replica().leaderless())).isEqualTo(Answer.statusOnly(false));
   }
 
-  /** At the last look it lacked 16 MB; the limit of {@code /readiness} is 1 MB. */
+  /** The last sample showed a lag of 16 MB; the limit of {@code /readiness} is 1 MB. */
   @ParameterizedTest
   @CsvSource({"GET, /replica, lag=1MB", "OPTIONS, /replica, lag=1MB", "GET, /readiness, ''"})
   void aReplicaThatSeemsToLagIsLookedAtAgain(String method, String path, String query) {

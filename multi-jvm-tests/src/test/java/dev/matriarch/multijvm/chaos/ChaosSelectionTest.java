@@ -27,7 +27,7 @@ class ChaosSelectionTest {
   private static final int CLUSTERS = 2;
   private static final long SEED = 1;
 
-  /** Without synchronous standbys, most other tests of real agents judge the same. */
+  /** Only synchronous modes: most other cluster tests already cover asynchronous replication. */
   @ParameterizedTest(name = "{0}, {1} witnesses, from round {2}")
   @CsvSource({"QUORUM, 0, 1", "STRICT, 1, 15"})
   void afterEveryFaultTheClusterIsWholeAndAllThatClientsWereToldIsSo(

@@ -13,7 +13,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 class AgreementCheckTest {
-  /** With all that the others may have. */
+  /** A history whose indeterminate operations permit every final state used here. */
   private static Script script() {
     return new Script()
         .unknown("node1", 0, 1, new Kind.Insert(1))

@@ -5,9 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.multijvm.cluster.Mode;
 import org.junit.jupiter.api.Test;
 
-/** What readers of the counter see, which nothing else than they can prove. */
+/** The checks for violations that only reads can reveal. */
 class ReadChecksTest {
-  // --- one server never goes back ---------------------------------------------------------------
 
   @Test
   void aReplicaThatIsBehindAndAdvancesIsAsPromised() {
@@ -66,13 +65,11 @@ class ReadChecksTest {
     assertThat(script.broken()).containsExactly(Rule.READS_ADVANCE);
   }
 
-  // --- a primary that was replaced falls silent -------------------------------------------------
-
   private static Script replaced() {
     return new Script().insert("node1", 1, 0, 10, 1).insert("node2", 2, 90, 100, 2);
   }
 
-  /** Every 200 ms. */
+  /** Adds a read every 200 ms. */
   private static void answers(Script script, String node, long from, long until) {
     for (var moment = from; moment <= until; moment += 200) {
       script.look(node, 100, 1, false, moment, moment + 1, 0);

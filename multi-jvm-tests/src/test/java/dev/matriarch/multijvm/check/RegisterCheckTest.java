@@ -123,8 +123,6 @@ class RegisterCheckTest {
     assertThat(script.broken()).isEmpty();
   }
 
-  // --- asynchronous -----------------------------------------------------------------------------
-
   @Test
   void aFailOverInAsynchronousModeMayLoseWrites() {
     var script =
@@ -150,8 +148,6 @@ class RegisterCheckTest {
     assertThat(script.broken(Mode.OFF)).containsExactly(Rule.REGISTERS_LINEARIZABLE);
   }
 
-  // --- limits -----------------------------------------------------------------------------------
-
   @Test
   void aSearchThatWouldNeedTooMuchMemorySaysThatNothingIsDecided() {
     var script = new Script();
@@ -169,8 +165,6 @@ class RegisterCheckTest {
         .asString()
         .contains("register 1 has 38 accesses, of 24 of which");
   }
-
-  // --- plain reads ------------------------------------------------------------------------------
 
   @Test
   void aPlainReadOnAPrimaryThatWasReplacedMayBeOld() {

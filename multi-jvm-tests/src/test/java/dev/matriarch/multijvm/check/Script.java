@@ -19,15 +19,13 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** A history written down by hand. Moments are milliseconds. */
+/** Builds a history for a test. Times are in milliseconds. */
 final class Script {
   private static final long MILLI = 1_000_000;
 
   private final List<Operation> operations = new ArrayList<>();
   private final List<History.Copied> copied = new ArrayList<>();
   private final List<FinalState> ends = new ArrayList<>();
-
-  // --- operations -------------------------------------------------------------------------------
 
   Script operation(String node, long from, long to, Kind kind, Outcome outcome) {
     operations.add(new Operation("client", kind, node, from * MILLI, to * MILLI, outcome));
@@ -50,17 +48,17 @@ final class Script {
     return ok(node, from, to, new Kind.Insert(key), new Value.Stored(timeline, key));
   }
 
-  /** To register 1. */
+  /** Adds a write to register 1. */
   Script write(String node, int timeline, long from, long to, long value) {
     return ok(node, from, to, new Kind.RegisterWrite(1, value), new Value.Stored(timeline, 0));
   }
 
-  /** Of register 1. */
+  /** Adds a read of register 1. */
   Script read(String node, int timeline, long from, long to, long value, boolean confirmed) {
     return ok(node, from, to, new Kind.RegisterRead(1, confirmed), new Value.Held(value, timeline));
   }
 
-  /** Of register 1. */
+  /** Adds a compare-and-set of register 1. */
   Script cas(String node, int timeline, long from, long to, long expected, long value, long held) {
     return ok(
         node, from, to, new Kind.RegisterCas(1, expected, value), new Value.Held(held, timeline));
@@ -74,20 +72,18 @@ final class Script {
     return ok(node, from, to, new Kind.Balances(), new Value.Accounts(List.of(balances), 1));
   }
 
-  /** Of the counter. */
+  /** Adds a read of the counter. */
   Script look(
       String node, long life, int timeline, boolean recovering, long from, long to, long count) {
     return ok(
         node, from, to, new Kind.ReplicaRead(), new Value.Seen(count, life, timeline, recovering));
   }
 
-  /** All that was acknowledged on a timeline before is everywhere. */
+  /** Records that all earlier acknowledged writes of the timeline are on all members. */
   Script copied(int timeline, long at) {
     copied.add(new History.Copied(at * MILLI, timeline));
     return this;
   }
-
-  // --- the end ----------------------------------------------------------------------------------
 
   static List<Long> money() {
     return Collections.nCopies(InitialData.ACCOUNTS, InitialData.BALANCE);
@@ -105,17 +101,15 @@ final class Script {
             node, timeline, new TreeSet<>(keys), new TreeMap<>(registers), money(), counter));
   }
 
-  /** With these rows, and nothing else. */
+  /** Adds a final state with only these rows. */
   Script endRows(String node, int timeline, Long... keys) {
     return end(node, timeline, Set.of(keys), Map.of(), 0);
   }
 
-  /** With this in register 1, and nothing else. */
+  /** Adds a final state with only this value in register 1. */
   Script endRegister(int timeline, long value) {
     return end("node1", timeline, Set.of(), value == 0 ? Map.of() : Map.of(1, value), 0);
   }
-
-  // --- the verdict ------------------------------------------------------------------------------
 
   private History history() {
     var history = History.of(operations);
@@ -131,7 +125,7 @@ final class Script {
     return Checks.judge(history(), ends, new Promises(mode, Duration.ofSeconds(2)));
   }
 
-  /** In quorum mode. */
+  /** The violated rules in quorum mode. */
   List<Rule> broken() {
     return broken(Mode.QUORUM);
   }

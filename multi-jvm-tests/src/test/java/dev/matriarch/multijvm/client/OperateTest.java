@@ -21,7 +21,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** An operator's day: change a setting and a file, roll it out, copy a member anew. */
+/**
+ * Routine operations: changing the configuration, a rolling restart, and reinitializing a member.
+ */
 @Tag("operations")
 class OperateTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -47,7 +49,7 @@ class OperateTest {
         .as("somebody else came first")
         .isEqualTo(409);
 
-    // Any member takes it.
+    // Any member accepts the request.
     var patch =
         """
         {"postgresql": {"parameters": {"work_mem": "7MB", "max_connections": 60}}}\
@@ -129,7 +131,7 @@ class OperateTest {
     inAPauseOperatorsHavePostgresToThemselves(replica);
   }
 
-  /** Also without any agent the primary serves on, longer than any lease. */
+  /** During a pause the primary keeps running beyond its lease, even with no agent running. */
   private void inAPauseOperatorsHavePostgresToThemselves(JvmNode leader) {
     assertThat(leader.operate("pause", "--wait")).contains("the cluster is paused");
     var timeline = cluster.awaitTimeline(leader);
@@ -155,7 +157,7 @@ class OperateTest {
     assertThat(leader.operate("resume", "--wait")).contains("the cluster is resumed");
     assertThat(cluster.awaitWhole()).isEqualTo(successor);
 
-    // One member alone, and only as long as it takes.
+    // Maintenance mode for a single member.
     assertThat(successor.operate("maintenance", ended.name(), "on"))
         .contains("is in maintenance mode");
     assertThat(ended.rest().get("/replica").ok()).isFalse();
@@ -165,7 +167,7 @@ class OperateTest {
     goesOnWithoutAMajority(successor);
   }
 
-  /** And takes the others back should they return after all. */
+  /** Recovers from a lost majority, and readmits the other members when they return. */
   private void goesOnWithoutAMajority(JvmNode leader) {
     var others = cluster.others(leader);
     others.forEach(JvmNode::crash);
@@ -193,7 +195,7 @@ class OperateTest {
         () -> leader.rest().post("/remove", body, PATIENCE).ok());
   }
 
-  /** Nobody who writes or asks notices it. */
+  /** A reload must disturb neither SQL nor REST clients. */
   private void reloadUnderLoad(JvmNode leader) {
     var guarded = leader.guarded();
     var over = new AtomicBoolean();
@@ -233,7 +235,7 @@ class OperateTest {
     assertThat(leader.guarded()).as("the same PostgreSQL").isEqualTo(guarded);
   }
 
-  /** Over one session, and of the REST API; none may fail. */
+  /** Sends SQL over one session, and REST requests. None may fail. */
   private static int requests(JvmNode leader, AtomicBoolean over) {
     var done = 0;
     try (var connection = leader.connect();

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 class RoleWatchTest {
-  /** The first answer arrives 2 after its question. */
+  /** The first response arrives two time units after its request. */
   private static RoleWatch.Period<Boolean> primary(long asked, long lastAsked) {
     return new RoleWatch.Period<>("node", true, asked, asked + 2, lastAsked);
   }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The leader's agent is well, and its PostgreSQL runs, but lets no newcomers in. */
+/** The leader's agent is healthy and its PostgreSQL is running, but accepts no new connections. */
 @Tag("failover")
 class FrozenPostmasterTest {
   private static final TestCluster CLUSTER =
@@ -66,14 +66,14 @@ class FrozenPostmasterTest {
     }
   }
 
-  /** Its disk does not answer, and with it neither does any commit. */
+  /** The leader's disk hangs, and so does every commit. */
   @Tag("timing-cluster")
   @Test
   void aHungDiskCostsItsNodeTheLeadershipSoonAfterTheTimeout() {
     HungDiskTest.hang(CLUSTER, DISKS, "quorum");
   }
 
-  /** SIGTERM to a postmaster: nobody is let in any more, and who is there may stay. */
+  /** A smart shutdown refuses new connections, but keeps the existing ones. */
   @Test
   void aServerThatWaitsForItsClientsToGoCostsItsNodeTheLeadershipAndNobodyARow() {
     try (var trial = Trial.on(CLUSTER)) {
@@ -103,7 +103,7 @@ class FrozenPostmasterTest {
     }
   }
 
-  /** The postmaster lives on, and begins its recovery again each time. */
+  /** The postmaster survives, and restarts crash recovery each time. */
   @Test
   void aServerThatCrashesInEachOfItsRecoveriesCostsItsNodeTheLeadershipAndNobodyARow()
       throws IOException {
@@ -111,7 +111,7 @@ class FrozenPostmasterTest {
       var old = CLUSTER.leader();
       CLUSTER.awaitQuorum(old, 2);
       var begun = System.nanoTime();
-      // No checkpoint can remove it, and no recovery ends without one.
+      // This directory makes every checkpoint fail, including the one at the end of recovery.
       var obstacle = old.dataDir().resolve("pg_logical/replorigin_checkpoint.tmp");
       Files.createDirectory(obstacle);
       assertThatIllegalStateException().isThrownBy(() -> old.execute("CHECKPOINT"));

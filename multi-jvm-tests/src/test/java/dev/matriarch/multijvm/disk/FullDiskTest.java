@@ -16,24 +16,24 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The disk of the leader's WAL is full, and a slot whose client is gone keeps what could be reused:
- * PostgreSQL crashes, and cannot go on after its restart. The others have room.
+ * The leader's WAL disk fills up while an inactive slot prevents recycling. PostgreSQL crashes and
+ * cannot restart. The other members have free space.
  */
 @Tag("failover")
 class FullDiskTest {
-  /** The smallest that can be set. */
+  /** The minimum of {@code disk_full_leads_at_least}. */
   private static final Duration LEADS_AT_LEAST = Duration.ofSeconds(10);
 
   /**
-   * Once it may go: the start that is under way, the pause after it, the room that is measured, an
-   * election and a promotion. A machine with nothing else to do needs one or two.
+   * The limit once the leader may step down: a start attempt, the retry delay, the free space
+   * check, an election and a promotion. An idle machine needs one or two seconds.
    */
   private static final Duration HAND_OVER = Duration.ofSeconds(6);
 
   /** A crash, and two starts that fail, two seconds apart. */
   private static final Duration SECOND_CRASH = Duration.ofSeconds(10);
 
-  /** More than a server keeps for reuse. */
+  /** More WAL segments than a server keeps for recycling. */
   private static final int SEGMENTS = 40;
 
   @Tag("timing-cluster")
@@ -69,7 +69,7 @@ class FullDiskTest {
         assertThat(Duration.ofNanos(first.acknowledged() - Math.max(led, full)))
             .isLessThan(LEADS_AT_LEAST.plus(HAND_OVER));
         assertThat(next.rest().get("/history").body())
-            .contains(", and the disk of its WAL is full"); // it crashes, or begins to for ever
+            .contains(", and the disk of its WAL is full"); // after a crash or a crash loop
         disks.get(cluster.number(old) - 1).makeRoom();
         trial.judge();
         assertThat(cluster.leader()).isEqualTo(next);
@@ -118,7 +118,7 @@ class FullDiskTest {
     return TestCluster.onLoopback("full-disk-" + onDiskFull, 3, settings);
   }
 
-  /** Returns who leads from now on. */
+  /** Returns the new leader. */
   private static JvmNode switchOver(TestCluster cluster) {
     var leader = cluster.leader();
     var candidate = cluster.others(leader).getFirst();
@@ -134,9 +134,8 @@ class FullDiskTest {
   }
 
   /**
-   * Takes all room, and uses up what WAL has already got, until the leader says what it makes of
-   * that, or has already gone for it. A crash may leave some room, on which PostgreSQL goes on for
-   * a while.
+   * Fills the disk and uses up the preallocated WAL, until the leader reports the reason or has
+   * stepped down. It repeats that, because a crash may free some space.
    */
   private static void fill(TestCluster cluster, JvmNode leader, SmallDisk disk, String why) {
     leader.execute("SELECT pg_create_physical_replication_slot('gone', true)");
@@ -150,7 +149,7 @@ class FullDiskTest {
         });
   }
 
-  /** By a session that was there before: a full disk lets nobody in. */
+  /** Connects first, because a full disk prevents new logins. */
   private static void useUp(JvmNode node, SmallDisk disk) {
     try (var session = node.connect();
         var statement = session.createStatement()) {
@@ -163,7 +162,10 @@ class FullDiskTest {
     }
   }
 
-  /** What is there can be used, and a copy of it would need as much room again. */
+  /**
+   * Asserts that the data directory was not moved aside: it is usable, and a clone would double the
+   * space.
+   */
   private static void assertDataAreKept(JvmNode node) throws IOException {
     try (var all = Files.list(node.folder())) {
       assertThat(all.map(it -> String.valueOf(it.getFileName())))

@@ -12,17 +12,19 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The disk of the leader takes no writes any more: its PostgreSQL can be killed, and does not go
- * away.
+ * The leader's disk blocks all writes, so its PostgreSQL processes do not exit even when killed.
  */
 @Tag("timing-cluster")
 class HungDiskTest {
   private static final Duration COMMIT_TIMEOUT = Duration.ofSeconds(2);
 
-  /** From the verdict until somebody else's first row: stop, release, election, promotion. */
+  /**
+   * The limit from detection to the new primary's first commit: stop, lease release, election and
+   * promotion.
+   */
   private static final Duration HAND_OVER = Duration.ofSeconds(6);
 
-  /** {@link FrozenPostmasterTest} has one that does it in synchronous mode. */
+  /** {@link FrozenPostmasterTest} has the same test in synchronous mode. */
   @Test
   void aHungDiskCostsItsNodeTheLeadershipSoonAfterTheTimeout() {
     var settings =
@@ -36,10 +38,10 @@ class HungDiskTest {
   }
 
   /**
-   * Does it to the leader.
+   * Freezes the leader's disk, and checks the failover.
    *
    * @param cluster with a {@code commit_timeout} of two seconds
-   * @param disks in the order of the nodes
+   * @param disks in node order
    * @param mode the {@code synchronous_mode}
    */
   static void hang(TestCluster cluster, List<SmallDisk> disks, String mode) {

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What somebody sees who has the page open while the leader dies, and orders something there. */
+/** Tests the web UI in a browser: its display during a failover, and its actions. */
 @Tag("operations")
 class PageTest {
   private static final String HEADLINE = "#wellbeing h1";
@@ -71,7 +71,7 @@ class PageTest {
     }
   }
 
-  /** From a page that another member serves, or served. */
+  /** Requests a switchover from a page that was loaded from another member. */
   private void switchBack(Browser browser, JvmNode to, JvmNode from) {
     browser.click("#member-%s button[data-order=switchover]".formatted(to.name()));
     browser.awaitText("#dialog-title", "Switch over to %s?".formatted(to.name()));
@@ -93,7 +93,7 @@ class PageTest {
                 && it.endsWith("reason: a <b>new</b> kernel"));
   }
 
-  /** Nothing is sent before the difference was shown; the login is remembered. */
+  /** The UI shows the diff before it sends the change, and remembers the login. */
   private void changeASetting(Browser browser) {
     browser.click("#orders button[data-order=settings]");
     browser.value(
@@ -109,7 +109,7 @@ class PageTest {
     browser.awaitText("#facts", "(ttl 7 s)");
   }
 
-  /** For people who work on the page. */
+  /** Saves a screenshot for developers of the web UI. */
   private static void keep(Browser browser, String name) throws IOException {
     var folder = Path.of(System.getProperty("basedir", ""), "target/page");
     Files.createDirectories(folder);

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Planned work costs no client of PgBouncer an error. */
+/** Planned operations cause no errors for PgBouncer's clients. */
 @Tag("clients")
 class PgBouncerTest {
   private static final String[] LIGHT = {"-c", "4", "-R", "40"};

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 @Tag("operations")
 class PasswordsTest {
-  /** The sessions that had logged in with the old ones, but for the test's own. */
+  /** Terminates the sessions that used the old passwords, except the test's own. */
   private static final String END_SESSIONS =
       """
       SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity

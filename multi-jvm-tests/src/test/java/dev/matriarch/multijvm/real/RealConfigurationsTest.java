@@ -14,14 +14,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Clusters of one node, founded from files that people run Patroni with. The agent runs as
- * PostgreSQL's user, as theirs does.
+ * Bootstraps single-node clusters from real-world Patroni configurations. The agent runs as the
+ * PostgreSQL user, as Patroni does.
  */
 @Tag("patroni")
 class RealConfigurationsTest {
   private static final Path FILES = Path.of("src/test/resources/patroni");
 
-  /** Libraries that only its image has. */
+  /** Libraries that exist only in Spilo's image. */
   private static final String OF_SPILO =
       "'bg_mon,pg_stat_statements,pgextwlist,pg_auth_mon,set_user'";
 
@@ -80,7 +80,7 @@ class RealConfigurationsTest {
     }
   }
 
-  /** For a file that leaves the rest to variables. */
+  /** The keys missing from a file that relies on environment variables. */
   private static String rest(Path folder) {
     return """
       data_dir: %s/data

@@ -15,10 +15,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A host for somebody's own configuration: every directory that it names lies in the node's folder,
- * with its programs and certificates. A second file has the addresses, and little memory.
+ * A sandbox for a third-party configuration. All directories, scripts and certificates that it
+ * names are placed under the node's directory. A second file overrides the addresses and lowers
+ * memory use.
  *
- * @param folder in place of {@code /}
+ * @param folder replaces {@code /}
  */
 record RealHost(JvmNode node, Path folder) {
   private static final Pattern PLACE =
@@ -27,12 +28,12 @@ record RealHost(JvmNode node, Path folder) {
   private static final Pattern PATH = Pattern.compile("[\\w./@-]+");
   private static final String OWNER = "postgres";
 
-  /** Makes it, and gives the node the configuration in place of its own. */
+  /** Creates the sandbox, and replaces the node's configuration. */
   static RealHost of(TestCluster cluster, String author, String name, String more)
       throws IOException {
     var node = cluster.node(1);
     var host = new RealHost(node, node.folder().resolve("root"));
-    // Of newer versions, and of hosts with more languages.
+    // Replace options that need a newer PostgreSQL or additional locales.
     var text =
         author
             .replaceAll("en_US[.]UTF-?8", "C.UTF-8")
@@ -59,7 +60,7 @@ record RealHost(JvmNode node, Path folder) {
     return folder.resolve("told");
   }
 
-  /** Whether one of their programs was called, with these arguments first. */
+  /** Whether a configured script was called with these leading arguments. */
   boolean wasCalled(String call) {
     try {
       return Files.readAllLines(told()).stream().anyMatch(it -> it.startsWith(call));
@@ -123,7 +124,10 @@ record RealHost(JvmNode node, Path folder) {
             name);
   }
 
-  /** Asked as the owner of the data, by TCP or by the socket. */
+  /**
+   * Whether a query returns this value. It runs as the data directory's owner, over TCP or the Unix
+   * socket.
+   */
   boolean answers(String question, String answer) {
     var port = Integer.toString(node.place().postgresPort());
     return Stream.concat(Stream.of("127.0.0.1"), socket(port).stream())
@@ -149,7 +153,7 @@ record RealHost(JvmNode node, Path folder) {
         .anyMatch(it -> OsProcess.run(it).strip().equals(answer));
   }
 
-  /** Other files come and go meanwhile, which is nothing to {@code find}. */
+  /** Uses {@code find}, which tolerates files that disappear during the search. */
   private Optional<String> socket(String port) {
     return OsProcess.run(List.of("find", folder.toString(), "-name", ".s.PGSQL." + port))
         .lines()

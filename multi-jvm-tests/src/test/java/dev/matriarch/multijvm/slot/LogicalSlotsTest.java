@@ -167,7 +167,7 @@ class LogicalSlotsTest {
     try (var cluster = SlotCluster.of("slot-on-one-standby", programs)) {
       SlotCluster.start(cluster);
       var first = cluster.leader();
-      // Of equals, the first by name would be promoted.
+      // In a tie, the first by name would be promoted.
       var without = cluster.others(first).getFirst();
       var holder = cluster.others(first).getLast();
       neverSynchronize(without);

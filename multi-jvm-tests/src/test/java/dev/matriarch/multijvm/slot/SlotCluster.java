@@ -17,7 +17,7 @@ import java.util.Collections;
 final class SlotCluster {
   private SlotCluster() {}
 
-  /** Not started. */
+  /** Creates the cluster without starting it. */
   static TestCluster of(String name, PostgresPrograms programs) {
     var cluster = TestCluster.inQuorumMode(name, 3, "postgresql.parameters.wal_level", "logical");
     cluster.nodes().forEach(it -> it.setPrograms(programs));

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** Three agents whose lease an etcd of three keeps, each on a host of its own. */
+/** Three agents with the leader lease in a three-member etcd, each on its own host. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("etcd")
 class EtcdLeaseTest {
@@ -135,7 +135,7 @@ class EtcdLeaseTest {
     assertThat(answer.status()).as(answer.body()).isEqualTo(200);
   }
 
-  /** Whoever could take the leader's place agrees to wait. */
+  /** The primary keeps running because all possible successors confirm it. */
   @Tag("timing-cluster")
   @Test
   void inFailsafeModeWritesGoOnWithoutEtcd() {
@@ -221,7 +221,10 @@ class EtcdLeaseTest {
     cluster.await("the primary is bound to its lease again", PATIENCE, this::isBound);
   }
 
-  /** Until the key {@code status} says so, no other member would take over in the next test. */
+  /**
+   * Whether etcd's {@code status} key still records the failsafe state, which would prevent a
+   * failover in the next test.
+   */
   private boolean isBound() {
     var all = "{\"key\": \"AA==\", \"range_end\": \"AA==\"}";
     var answer = new Rest(etcd.places().getFirst()).post("/v3/kv/range", all, ANSWER);

@@ -15,10 +15,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A cluster whose lease etcd keeps moves to the election of its agents, while rows are written. */
+/** A cluster switches from etcd to the built-in election under write load. */
 @Tag("etcd")
 class LeaveEtcdTest {
-  /** All three agents begin anew at once, on one machine, and the leader's within its lease. */
+  /** Long enough for all three agents to restart their actor systems at once on one machine. */
   private static final Duration LEASE = Duration.ofSeconds(20);
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -44,7 +44,10 @@ class LeaveEtcdTest {
     cluster.close();
   }
 
-  /** Commits wait for standbys all the while, and none is lost when the primary dies afterwards. */
+  /**
+   * Replication stays synchronous throughout, and no commit is lost when the primary dies
+   * afterwards.
+   */
   @Test
   void thePrimaryGoesOnAndNeedsNoEtcdAnyMore() {
     commitsWait();
@@ -80,7 +83,7 @@ class LeaveEtcdTest {
     }
   }
 
-  /** Whoever then leads has each commit, without a word from the leader. */
+  /** The new leader must have every commit, without help from the old one. */
   @Test
   void aPrimaryThatDiesAsSoonAsItHasLeftIsReplacedWithAllCommits() {
     commitsWait();
@@ -100,7 +103,7 @@ class LeaveEtcdTest {
     }
   }
 
-  /** As long as one agent hangs the cluster cannot leave, and the leader dies before it has. */
+  /** A frozen agent blocks the switch, and the leader dies before it is complete. */
   @Test
   void aLeaderThatDiesOnTheWayOutLeavesTheLeaseToEtcdAndOneThatDiesAfterwardsToTheMembers() {
     try (var trial = Trial.on(cluster)) {
@@ -123,7 +126,10 @@ class LeaveEtcdTest {
     }
   }
 
-  /** It votes, cannot read etcd any more, and dies before it knows that the others have left. */
+  /**
+   * The replica becomes a voter, loses access to etcd, and dies before it learns that the switch is
+   * complete.
+   */
   @Test
   void aReplicaThatMissedTheMarkReadsItWhenItIsBack() {
     try (var trial = Trial.on(cluster)) {
@@ -190,7 +196,7 @@ class LeaveEtcdTest {
     leader.crash();
   }
 
-  /** Its agent may begin a new life before the answer has been read. */
+  /** Does not wait, because the agent may restart its actor system before the response is read. */
   private static void leaves(JvmNode leader) {
     Thread.ofVirtual().start(() -> leader.rest().post("/leave-store", "{}", PATIENCE));
   }

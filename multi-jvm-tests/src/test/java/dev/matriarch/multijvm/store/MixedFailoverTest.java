@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Agents of both kinds in a cluster whose commits wait for one standby: that one alone takes over,
- * whichever kind leads, and nothing acknowledged is lost.
+ * Patroni and Matriarch members with one synchronous standby. Only that standby is promoted,
+ * whichever agent the leader runs, and no acknowledged commit is lost.
  */
 @Tag("patroni")
 class MixedFailoverTest {
@@ -42,11 +42,11 @@ class MixedFailoverTest {
       var second = servers.others(first).getFirst();
       var third = servers.others(first).getLast();
       cluster.replaceByOurs(second);
-      // Whoever is restarted leaves the set to the other one.
+      // Restarting one standby makes the other synchronous.
       cluster.restartPatroni(third);
 
       lose(first, second);
-      // Commits wait for whoever streams first, and it has to be the one of Patroni.
+      // The first standby to stream becomes synchronous, and here that must be Patroni's.
       awaitSynchronous(second, third);
       cluster.startOurs(first);
       lose(second, third);
@@ -61,18 +61,21 @@ class MixedFailoverTest {
       assertThat(writes.unexplainedLosses(first)).as("lost rows").isEmpty();
     }
 
-    /** The leader's host dies; the other standby, of the leader's kind, does not lead. */
-    private void lose(JvmNode leader, JvmNode heir) {
-      awaitSynchronous(leader, heir);
+    /**
+     * Crashes the leader's host. The asynchronous standby, which runs the same agent as the leader,
+     * must not be promoted.
+     */
+    private void lose(JvmNode leader, JvmNode successor) {
+      awaitSynchronous(leader, successor);
       var died = System.nanoTime();
       cluster.crash(leader);
       var others = cluster.servers().others(leader);
       cluster.await("a row elsewhere", () -> writes.firstSince(others, died).isPresent());
       var row = writes.firstSince(others, died).orElseThrow();
-      assertThat(row.node()).isEqualTo(heir.name());
+      assertThat(row.node()).isEqualTo(successor.name());
       System.out.printf(
           "%s dead, first row of %s after %d ms%n",
-          leader, heir, Duration.ofNanos(row.acknowledged() - died).toMillis());
+          leader, successor, Duration.ofNanos(row.acknowledged() - died).toMillis());
     }
 
     private void awaitSynchronous(JvmNode leader, JvmNode standby) {

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What stands in etcd is written by a real Patroni, and read by ours. */
+/** Matriarch reads the etcd keys that a real Patroni has written. */
 @Tag("patroni")
 class PatroniOnEtcdTest {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -131,7 +131,7 @@ class PatroniOnEtcdTest {
           assertThat(it.status().apiUrl()).matches("http://10\\.77\\.0\\.\\d:8008/patroni");
         });
 
-    // The cable of etcd's leader: who asks elsewhere reads on.
+    // Disconnect etcd's leader. Reads through the other servers must keep working.
     var cut = etcd.awaitLeader(ETCD);
     network.unplug(cut);
     etcd.awaitLeader(ETCD.stream().filter(it -> it != cut).toList());

@@ -61,7 +61,7 @@ class PatronictlTest {
 
   private static Transcript onPatroni(TestCluster cluster, String ours) throws Exception {
     var folder = Files.createDirectory(cluster.folder().resolve("patroni"));
-    // Its ports are fixed, so it has a loopback address of this process alone.
+    // etcd's ports are fixed, so it gets a loopback address unique to this process.
     var pid = ProcessHandle.current().pid();
     var host = "127.%d.%d.%d".formatted(64 + (pid >> 16), (pid >> 8) & 0xff, pid & 0xff);
     var etcd =

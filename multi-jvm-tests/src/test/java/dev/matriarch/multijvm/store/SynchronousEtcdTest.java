@@ -19,9 +19,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/**
- * Where etcd keeps the lease, and commits wait for standbys: no row that was acknowledged is lost.
- */
+/** Synchronous replication with the leader lease in etcd: no acknowledged row is lost. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("etcd")
 class SynchronousEtcdTest {
@@ -42,9 +40,9 @@ class SynchronousEtcdTest {
     private final int standbys;
 
     /**
-     * A mode.
+     * Describes a mode.
      *
-     * @param standbys for how many of two commits may wait
+     * @param standbys how many of the two standbys are synchronous
      */
     Mode(String yaml, String role, int standbys) {
       this.yaml = yaml;
@@ -155,18 +153,18 @@ class SynchronousEtcdTest {
   void inStrictModeWritesWaitForAStandbyWhoeverLeads() {
     var old = begin(Mode.ON, true);
     try (var writes = writes(old)) {
-      var heir = cluster.withRole(old, Mode.ON.role).getFirst();
-      // The other one first, or it would be chosen in the heir's place.
-      cluster.others(old).stream().filter(it -> !it.equals(heir)).forEach(JvmNode::crash);
-      heir.crash();
+      var successor = cluster.withRole(old, Mode.ON.role).getFirst();
+      // Crash the other standby first, or it would become synchronous in the successor's place.
+      cluster.others(old).stream().filter(it -> !it.equals(successor)).forEach(JvmNode::crash);
+      successor.crash();
       var alone = System.nanoTime();
       assertNothingIsAcknowledged(writes, alone);
       old.crash();
-      heir.start();
-      cluster.await(heir + " as primary", PATIENCE, () -> isPromoted(heir));
+      successor.start();
+      cluster.await(successor + " as primary", PATIENCE, () -> isPromoted(successor));
       assertNothingIsAcknowledged(writes, alone);
       cluster.startAll();
-      var _ = firstRow(writes, List.of(heir), alone);
+      var _ = firstRow(writes, List.of(successor), alone);
       judge(writes);
     }
   }

@@ -7,7 +7,7 @@ import dev.matriarch.multijvm.cluster.Network;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Agents of both kinds in one cluster. */
+/** Patroni and Matriarch members in one cluster. */
 @Tag("patroni")
 class TakeoverTest {
   @Test

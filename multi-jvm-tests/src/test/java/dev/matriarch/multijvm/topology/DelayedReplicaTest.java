@@ -20,7 +20,7 @@ class DelayedReplicaTest {
       "  parameters:\n    recovery_min_apply_delay: 1h\n    unix_socket_directories";
   private static final String ROWS = "SELECT count(*) FROM precious";
 
-  /** Its vote is needed for the majority. */
+  /** The delayed replica's vote is needed for the majority. */
   @Test
   void keepsItsProcessAndItsOldRowsThroughAFailover() {
     try (var cluster = TestCluster.inQuorumMode("delayed", 3)) {

@@ -298,7 +298,9 @@ class StandbyClusterTest {
     assertThat(node.rest().get("/config").body()).isEqualTo(before);
   }
 
-  /** Waits until these members see one standby leader, and all others that they hear streaming. */
+  /**
+   * Waits until these members see one standby leader, and all other reachable members streaming.
+   */
   private static JvmNode awaitStandby(TestCluster cluster, List<JvmNode> living) {
     Function<JvmNode, List<ClusterView.Member>> heard =
         node ->

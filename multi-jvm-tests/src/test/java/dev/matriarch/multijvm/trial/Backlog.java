@@ -7,8 +7,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Keeps a standby behind that gets WAL more slowly than it can be written: whenever less than so
- * many bytes are missing on its disk, more are written. No commit of it waits for anybody.
+ * Keeps a standby on a slow link lagging: writes more WAL whenever its flush lag drops below a
+ * target. These writes do not wait for replication.
  */
 public final class Backlog implements AutoCloseable {
   private static final String MORE =

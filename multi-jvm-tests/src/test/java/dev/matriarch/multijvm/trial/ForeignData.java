@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 
-/** A PostgreSQL that was made and started by hand, as an installation without agents has one. */
+/** A PostgreSQL server that is created and started without an agent. */
 public final class ForeignData {
   private static final PostgresPrograms PROGRAMS = PostgresPrograms.usual();
 
@@ -38,7 +38,7 @@ public final class ForeignData {
     }
   }
 
-  /** Makes a standby of a server that runs, as whoever ran it until now had one. */
+  /** Creates a standby of a running server, without an agent. */
   public static void copy(JvmNode from, JvmNode to) {
     from.execute(
         "CREATE ROLE replicator REPLICATION LOGIN PASSWORD '%s'"
@@ -80,8 +80,8 @@ public final class ForeignData {
   }
 
   /**
-   * Leaves of a crashed node what its successor in the same place finds: nothing. The lock of the
-   * socket names a postmaster that may be a zombie yet, and no other one starts beside that.
+   * Deletes a crashed node's files, as if its host were replaced. That includes the socket's lock
+   * file, which may name a zombie postmaster and so block a new one.
    */
   public static void clear(JvmNode node) throws IOException {
     delete(node.dataDir());

@@ -9,21 +9,21 @@ import dev.matriarch.protocol.status.DisplayText;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** The newest fail-over or hand-over as a cluster tells it. */
+/** The latest failover or switchover, as the cluster reports it. */
 public final class ToldFailover {
   private ToldFailover() {}
 
-  /** As {@code /failovers} of this node has it. */
+  /** The latest entry in this node's {@code /failovers}. */
   public static JsonNode by(JvmNode node) {
     return last(node, "/failovers");
   }
 
   /**
-   * Waits until it is complete, and sees that all nodes have the same of it, and the history, the
-   * log and the metrics of its winner too.
+   * Waits until the entry is complete, and checks that all nodes agree on it, as do the winner's
+   * history, log and metrics.
    *
    * @param kind {@code fail-over} or {@code hand-over}
-   * @return as {@link #by}, for what depends on the kind
+   * @return the entry, for further assertions
    */
   public static JsonNode of(TestCluster cluster, String kind, JvmNode from, JvmNode to) {
     cluster.await(

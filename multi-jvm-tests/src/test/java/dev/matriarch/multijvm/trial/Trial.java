@@ -7,7 +7,10 @@ import dev.matriarch.multijvm.client.RoleWatch;
 import dev.matriarch.multijvm.client.WriteHistory;
 import dev.matriarch.multijvm.cluster.TestCluster;
 
-/** A whole cluster that is written to and watched, and what must be true at the end of any test. */
+/**
+ * Writes to a cluster and watches its roles during a test, and checks the safety invariants at the
+ * end.
+ */
 public final class Trial implements AutoCloseable {
   private final TestCluster cluster;
   private final WriteHistory writes;
@@ -19,7 +22,7 @@ public final class Trial implements AutoCloseable {
     this.watch = watch;
   }
 
-  /** Waits until the cluster is whole, then begins to write and to watch. */
+  /** Waits until the cluster is healthy, then starts writing and watching. */
   public static Trial on(TestCluster cluster) {
     var leader = cluster.awaitWhole();
     var trial =
@@ -41,7 +44,10 @@ public final class Trial implements AutoCloseable {
         () -> writes.firstSince(cluster.nodes(), since).isPresent());
   }
 
-  /** The cluster has become whole; nothing is lost, and there never were two primaries. */
+  /**
+   * Asserts that the cluster recovers, that no row is lost unexpectedly, and that there were never
+   * two primaries.
+   */
   public void judge() {
     var leader = cluster.awaitWhole();
     close();

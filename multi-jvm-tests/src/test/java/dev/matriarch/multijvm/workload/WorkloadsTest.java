@@ -33,7 +33,9 @@ class WorkloadsTest {
           .with("loop_wait", "1")
           .with("postgresql.parameters.shared_buffers", "16MB");
 
-  /** Reads of registers without confirmation are asked of primaries only. */
+  /**
+   * Whether every kind of operation has succeeded. Unconfirmed register reads go only to primaries.
+   */
   private static boolean hasAll(List<Operation> all, JvmNode leader, JvmNode replica, long since) {
     var operations =
         all.stream()
@@ -90,7 +92,7 @@ class WorkloadsTest {
         () -> clients(history).toString());
   }
 
-  /** The checks look at what was really done: they notice when one row of it is taken away. */
+  /** Removes one row from the final state, to show that the checks detect its loss. */
   private static List<?> withoutTheLast(History history, List<FinalState> ends) {
     var end = ends.getFirst();
     var kept =

@@ -32,8 +32,6 @@ class ResultsTest {
             Map.of()));
   }
 
-  // --- summaries --------------------------------------------------------------------------------
-
   @Test
   void theMedianOfAnOddNumberIsTheOneInTheMiddle() {
     assertThat(Summary.of(List.of(9.0, 1.0, 2.0), Figure.LOST.order()))
@@ -56,8 +54,6 @@ class ResultsTest {
   void nothingHasNoSummary() {
     assertThat(Summary.of(List.of(), Figure.LOST.order())).isEmpty();
   }
-
-  // --- goals ------------------------------------------------------------------------------------
 
   @Test
   void medianAndWorstHaveGoalsOfTheirOwn() {
@@ -129,8 +125,6 @@ class ResultsTest {
     assertThat(results.misses(Scenario.AGENT_FROZEN, Figure.CLIENT_OUTAGE)).isFalse();
     assertThat(results.misses(Scenario.AGENT_FROZEN, Figure.EARLY_STALL)).isTrue();
   }
-
-  // --- table ------------------------------------------------------------------------------------
 
   @Test
   void theTableHasALineForEachFigureAndOneForWhatWasNotMeasured() {

@@ -28,7 +28,7 @@ class LinearizationTest {
     return new Access(effect, invoked, completed);
   }
 
-  /** All orders of all choices, tried one by one. */
+  /** The brute-force reference: tries every order of every permitted subset. */
   private static boolean isPossible(List<Access> left, OptionalLong held) {
     if (left.stream().noneMatch(Access::isKnown)) {
       return true;

@@ -104,8 +104,8 @@ class UnreadKeysTest {
   }
 
   /**
-   * Whether the key has an effect. A key that rejects every other value, as {@code name} does,
-   * counts too.
+   * Whether the key has an effect or is reported as ignored. A key that rejects every other value,
+   * as {@code name} does, counts too.
    */
   private static boolean isRead(Map<String, Object> file, String key) {
     var before = typed(Loading.loaded(SettingsLoader.parse(json(file))).settings());

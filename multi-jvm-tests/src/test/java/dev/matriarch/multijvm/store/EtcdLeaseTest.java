@@ -222,7 +222,7 @@ class EtcdLeaseTest {
   }
 
   /**
-   * Whether etcd's {@code status} key still records the failsafe state, which would prevent a
+   * Whether etcd no longer marks the primary as running without a lease. That mark would prevent a
    * failover in the next test.
    */
   private boolean isBound() {

@@ -75,8 +75,7 @@ final class Logging {
       Optional.ofNullable(OWN_LEVELS.remove(logger))
           .ifPresent(it -> logger.setLevel(it.orElse(null)));
     }
-    settings
-        .loggers()
+    MovedLoggers.resolve(settings.loggers())
         .forEach((name, level) -> {
           var logger = context.getLogger(name);
           OWN_LEVELS.put(logger, Optional.ofNullable(logger.getLevel()));

@@ -22,6 +22,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** With a context of its own, configured by the distribution's logback.xml. */
 final class LoggingTest {
@@ -105,6 +107,20 @@ final class LoggingTest {
     assertThat(errors().lines()).singleElement().asString().matches(PLAIN_LINE);
     assertThat(root().isDebugEnabled()).isTrue();
     assertThat(context.getLogger("org.apache.pekko").isInfoEnabled()).isFalse();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "deploy.Agent, app.Agent, app.Launcher",
+    "deploy, app.tls.AgentTls, actors.Node",
+    "actors, postgres.PostgresHost, app.Agent",
+    "actors.postgres.data, postgres.data.Rewind, postgres.PostgresHost"
+  })
+  void aReleasedLoggerNameAppliesToTheMovedClasses(String released, String moved, String other) {
+    levels("INFO", Map.of("dev.matriarch." + released, "DEBUG"));
+
+    assertThat(context.getLogger("dev.matriarch." + moved).isDebugEnabled()).isTrue();
+    assertThat(context.getLogger("dev.matriarch." + other).isDebugEnabled()).isFalse();
   }
 
   private void levels(String level, Map<String, String> loggers) {

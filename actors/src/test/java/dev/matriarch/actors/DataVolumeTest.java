@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.TestHost;
+import dev.matriarch.postgres.TestPlace;
 import dev.matriarch.postgres.TestVolume;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
@@ -34,25 +35,33 @@ class DataVolumeTest {
             });
       }
 
-      follow(
-          host,
-          primary,
-          agent ->
-              TestHost.eventually(
-                  "the clone is refused",
-                  () ->
-                      agent
-                          .view
-                          .get()
-                          .flatMap(it -> it.self().trouble())
-                          .orElse("")
-                          .contains("is not mounted")));
+      follow(host, primary, agent -> awaitTrouble(agent, "is not mounted"));
       assertThat(host.dataDir()).isEmptyDirectory();
 
       try (var _ = mount(host)) {
         follow(host, primary, TestAgent::streams);
       }
     }
+  }
+
+  @Test
+  void aCloneEndsBeforeItFillsTheDisk() throws Exception {
+    try (var fixture = new PgFixture();
+        var host =
+            new TestHost(
+                "b", TestPlace.directory("matriarch-clone"), "", "  basebackup: {max-rate: 4M}\n");
+        var _ = TestVolume.mount(host.dataDir(), "44m")) {
+      PgFixture.own(host.dataDir());
+      var primary = fixture.primary("a");
+      primary.execute("SELECT pg_create_physical_replication_slot('b', true)");
+
+      follow(host, primary, agent -> awaitTrouble(agent, "less than 16 MB were left"));
+    }
+  }
+
+  private static void awaitTrouble(TestAgent agent, String text) throws Exception {
+    TestHost.eventually(
+        text, () -> agent.view.get().flatMap(it -> it.self().trouble()).orElse("").contains(text));
   }
 
   private static TestVolume mount(TestHost host) throws Exception {

@@ -52,6 +52,22 @@ public record CopySpace(Path dataDir, long keptBytes, Optional<String> shortage)
         .formatted(Math.ceilDiv(keptBytes, MEGABYTE), dataDir);
   }
 
+  /**
+   * Why a running copy must end before it fills the disk. The size of a copy is not known in
+   * advance if there is no old data directory, and the source may have grown.
+   */
+  public static Optional<String> exhausted(Path dataDir) {
+    var disk = dataDir.toFile();
+    var total = disk.getTotalSpace();
+    var reserve = Math.clamp(total / 100, 16 * MEGABYTE, 512 * MEGABYTE);
+    // Both values are zero while the directory does not exist.
+    return total > 0 && disk.getUsableSpace() < reserve && disk.exists()
+        ? Optional.of(
+            "not enough disk space: less than %d MB were left in %s. Enlarge the disk, or free some space"
+                .formatted(reserve / MEGABYTE, dataDir))
+        : Optional.empty();
+  }
+
   private static final class Sizes extends SimpleFileVisitor<Path> {
     private final Path wal;
     private final Map<Path, FileStore> stores = new HashMap<>();

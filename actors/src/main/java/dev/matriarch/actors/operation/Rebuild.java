@@ -82,7 +82,8 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
         var source =
             new Rewind.Source(
                 leader.postgres(), role, timeline, dynamic.standbyCluster().isPresent());
-        var result = rewind.from(source, watch("pg_rewind from", leader, leader, leads));
+        var result =
+            rewind.from(source, watch("pg_rewind from", leader, leader, leads, Optional::empty));
         yield result instanceof Rewind.Result.Done
                 && rebuilt(tools, dynamic, leader, leads, mayFollow, watching)
                     instanceof Outcome.Failed(var reason)
@@ -94,11 +95,17 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
 
   /** As long as that makes sense; see {@link SourceRules}. */
   private SourceWatch watch(
-      String work, Upstream source, Upstream leader, Supplier<Optional<NodeId>> leads) {
+      String work,
+      Upstream source,
+      Upstream leader,
+      Supplier<Optional<NodeId>> leads,
+      Supplier<Optional<String>> localObstacle) {
     return new SourceWatch(
         "%s %s".formatted(work, source.node()),
         source.postgres(),
-        silence -> SourceRules.whyEnd(source.node(), leader.node(), leads.get(), silence),
+        silence ->
+            SourceRules.whyEnd(source.node(), leader.node(), leads.get(), silence)
+                .or(localObstacle),
         copied);
   }
 
@@ -149,7 +156,12 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
                   dynamic,
                   from,
                   leader,
-                  watch("base backup from", from, leader, leads));
+                  watch(
+                      "base backup from",
+                      from,
+                      leader,
+                      leads,
+                      () -> CopySpace.exhausted(host.dataDir())));
           if (copied instanceof Outcome.Done || Thread.currentThread().isInterrupted()) {
             return copied instanceof Outcome.Failed
                 ? copied
@@ -238,7 +250,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
     var upstream = Optional.of(leader).filter(_ -> mayFollow.getAsBoolean());
     var name = host.agent().name().value();
     var started =
-        watch("start as a standby of", leader, leader, leads)
+        watch("start as a standby of", leader, leader, leads, Optional::empty)
             .during(() -> host.standby(tools, dynamic, upstream, name, watching));
     try {
       new HalfCopy(host.agentDir()).over();

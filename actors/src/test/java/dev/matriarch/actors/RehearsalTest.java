@@ -174,6 +174,16 @@ class RehearsalTest {
     assertThat(fenceFailureWith("pg_hba.conf", "nonsense")).contains("pg_hba.conf");
   }
 
+  @Test
+  void aQuotedSecretIsLeftOutOfTheFailure() throws Exception {
+    assertThat(fenceFailureWith("postgresql.base.conf", "primary_conninfo = x hunter2"))
+        .contains("syntax error")
+        .doesNotContain("hunter2");
+    assertThat(fenceFailureWith("pg_hba.conf", "host all all ::1/128 ldap ldapbindpasswd:hunter2"))
+        .contains("pg_hba.conf")
+        .doesNotContain("hunter2");
+  }
+
   private static String fenceFailureWith(String name, String line) throws Exception {
     var file = hostB.dataDir().resolve(name);
     var before = Files.readAllBytes(file);

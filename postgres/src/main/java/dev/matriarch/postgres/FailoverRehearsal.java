@@ -16,6 +16,7 @@ import dev.matriarch.postgres.sql.ReplicationProtocol;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.protocol.postgres.ServerLog;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.protocol.status.Rehearsal;
 import java.io.IOException;
@@ -74,10 +75,13 @@ public record FailoverRehearsal(
       case PostgresInstallation.Search.Found(var tools) ->
           sessions(tools)
               .or(this::configuration)
-              .or(() -> failure(host.fencedStart(tools, dynamic).readConfiguration()))
+              .or(() ->
+                  failure(host.fencedStart(tools, dynamic).readConfiguration())
+                      .map(ServerLog::redacted))
               .or(() ->
                   new StartCheck(host)
                       .ofRestart(dynamic)
+                      .map(ServerLog::redacted)
                       .map("PostgreSQL would not start again: "::concat))
               .or(() -> host.resources().guardian().rehearse());
     };

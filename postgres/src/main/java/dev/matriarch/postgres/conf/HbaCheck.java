@@ -12,9 +12,13 @@ import java.util.Optional;
 public final class HbaCheck {
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(2);
 
-  /** A line that was parsed has a type, and its error is only a warning. */
+  /**
+   * A line that was parsed has a type, and its error is only a warning. An invalid option is not
+   * quoted, because it may be a password.
+   */
   private static final String INVALID =
-      "SELECT line_number, error FROM pg_hba_file_rules WHERE type IS NULL";
+      "SELECT line_number, regexp_replace(error, '(name=value format): .*', '\\1') FROM"
+          + " pg_hba_file_rules WHERE type IS NULL";
 
   /** The line itself is left out: it may hold a password. */
   public record Invalid(int line, String error) {

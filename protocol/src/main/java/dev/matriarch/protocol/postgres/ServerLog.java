@@ -104,7 +104,8 @@ public final class ServerLog {
             : CONFIGURATION.matcher(message).lookingAt());
   }
 
-  private static String redacted(String message) {
+  /** A message of PostgreSQL up to the first quotation that could be a secret. */
+  public static String redacted(String message) {
     var shown = PUBLIC.matcher(message).region(0, Math.min(message.length(), LENGTH_MAX));
     var end = shown.lookingAt() ? shown.end() : 0;
     return message.substring(0, end).replaceAll("\\p{Cntrl}", " ")

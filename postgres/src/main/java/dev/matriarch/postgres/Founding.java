@@ -87,8 +87,7 @@ record Founding(PostgresHost host) {
       }
       return made;
     } catch (IOException e) {
-      return new Outcome.Failed(
-          "could not write to the parent directory of %s: %s".formatted(host.dataDir(), e));
+      return new Outcome.Failed("could not initialize %s: %s".formatted(host.dataDir(), e));
     }
   }
 
@@ -173,11 +172,13 @@ record Founding(PostgresHost host) {
   }
 
   private List<Path> failedBefore() throws IOException {
-    var parent = host.dataDir().toAbsolutePath().getParent();
+    // If data_dir is a symbolic link, failed attempts are beside its target.
+    var real = Files.exists(host.dataDir()) ? host.dataDir().toRealPath() : host.dataDir();
+    var parent = real.toAbsolutePath().getParent();
     if (parent == null || !Files.isDirectory(parent)) {
       return List.of();
     }
-    var name = host.dataDir().getFileName() + ".";
+    var name = real.getFileName() + ".";
     try (var entries = Files.list(parent)) {
       return entries
           .filter(it -> it.getFileName().toString().startsWith(name))

@@ -140,6 +140,17 @@ class FoundingTest {
   }
 
   @Test
+  void failedAttemptsAreCountedBesideTheTargetOfASymbolicLink() throws Exception {
+    var host = host("b", "", method("exit 3", ""));
+    for (var name : List.of("pg", "pg.1.failed", "pg.2.failed", "pg.3.failed")) {
+      Files.createDirectories(host.root().resolve("disk").resolve(name));
+    }
+    Files.createSymbolicLink(host.dataDir(), host.root().resolve("disk/pg"));
+
+    assertThat(host.postgres.restore(host.dynamic())).asString().contains("3 attempts have failed");
+  }
+
+  @Test
   void whatFailsIsKeptAndNotMultiplied() throws Exception {
     var host = host("b", "", method(copying() + "; echo no space; exit 3", ""));
 

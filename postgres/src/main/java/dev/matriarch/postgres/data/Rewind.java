@@ -113,8 +113,7 @@ public record Rewind(
       }
       return result;
     } catch (IOException e) {
-      return new Result.TryAgain(
-          "could not write to the parent directory of %s: %s".formatted(dataDir, e));
+      return new Result.TryAgain("could not prepare the rewind of %s: %s".formatted(dataDir, e));
     }
   }
 

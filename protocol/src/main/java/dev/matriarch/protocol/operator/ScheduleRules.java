@@ -82,7 +82,7 @@ public final class ScheduleRules {
     }
     return wanted
         .to()
-        .filter(it -> !view.configured().contains(it))
+        .filter(it -> !view.everybody().contains(it))
         .map(_ -> OperatorAnswer.notPossible("candidate does not exists"));
   }
 }

@@ -88,7 +88,8 @@ public final class ClusterEvents {
       return after.isPresent()
           ? Optional.empty()
           : Optional.of(
-              "%s has been %s".formatted(node, before.get().rewinds() ? "rewound" : "cloned"));
+              "The %s of %s has ended"
+                  .formatted(before.get().rewinds() ? "rewind" : "clone", node));
     }
     return after.map(it ->
         "%s is being %s from %s: %s"

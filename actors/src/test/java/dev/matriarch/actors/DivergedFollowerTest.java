@@ -27,9 +27,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A standby that holds WAL of the old leader that the new one has not, and whom the new leader's
- * commits wait for. It confirms none before it has it: whatever was confirmed is there after the
- * new leader is gone.
+ * A synchronous standby has WAL of the old leader that the new leader lacks. It must not confirm a
+ * commit of the new leader before it has received it, so every acknowledged commit survives that
+ * leader.
  */
 @Tag("postgres")
 class DivergedFollowerTest {
@@ -52,7 +52,7 @@ class DivergedFollowerTest {
     hub = new TestAgent.Hub(kit);
     hostA = new TestHost("a");
     hostB = new TestHost("b");
-    // What was measured has been shut off from its archive, without which pg_rewind does not work.
+    // Reading the WAL position disables restore_command, which pg_rewind needs afterward.
     var directory = TestPlace.directory("matriarch-actors");
     hostC = new TestHost("c", directory, ", restore_command: \"false\"");
     c = new TestAgent(kit, hostC, hub);
@@ -89,7 +89,7 @@ class DivergedFollowerTest {
     assertThatConfirmedIsThere(writer);
   }
 
-  /** pg_rewind alone would refuse it, and all data be copied. */
+  /** pg_rewind alone would refuse the directory, which would force a full clone. */
   @Test
   void oneThatWasKilledIsRewoundAndNotCopied() throws Exception {
     hostA.execute("CHECKPOINT");
@@ -119,7 +119,10 @@ class DivergedFollowerTest {
     TestHost.eventually("c follows b", () -> hostC.answers("SELECT count(*) FROM t", "0"));
   }
 
-  /** b is primary, and c has more of a's WAL than b. Nobody looks after b any more. Tells whose. */
+  /**
+   * Makes b the primary, without an agent, while c has more of a's WAL. Returns the system
+   * identifier.
+   */
   private String part() throws Exception {
     var a = new TestAgent(kit, hostA, hub);
     a.decides("loading the voter state file");
@@ -156,7 +159,7 @@ class DivergedFollowerTest {
     return c.record(term, leader, term, Optional.of(of)).withSync(Optional.of(set));
   }
 
-  /** One row after the other, each of which waits for c in the end. */
+  /** Keeps inserting rows on b, with c as the synchronous standby. */
   private CompletableFuture<Void> write() throws Exception {
     hostB.execute("ALTER SYSTEM SET synchronous_standby_names = 'c'");
     hostB.execute("SELECT pg_reload_conf()");

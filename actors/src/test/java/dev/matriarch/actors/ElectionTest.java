@@ -33,7 +33,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The shell of the election: what it does in which order. What it decides is not asked here. */
+/**
+ * The order in which the election actor saves, sends and replies. Its decisions are tested in
+ * {@code protocol}.
+ */
 class ElectionTest {
   private static final NodeId A = new NodeId("a");
   private static final NodeId B = new NodeId("b");
@@ -121,7 +124,7 @@ class ElectionTest {
   void whoWaitsForAnAnswerGetsOneFromABrokenStore() {
     var election = loaded(List.of(A, B, C));
     election.tell(new Election.Change(CHANGE, verdicts.ref()));
-    // With nobody leading, this node stands to make the change itself.
+    // Without a leader, this node campaigns in order to apply the change itself.
     save().replyTo().tell(new VoterStore.Broken("damaged"));
     assertThat(verdicts.receiveMessage()).isInstanceOf(ElectionEffect.Verdict.Unknown.class);
   }

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A cluster of one node: its election leads without anybody else, on the host's clock. */
+/** A single-member cluster that elects itself, on the real clock. */
 class LonelyElectionTest {
   private static final NodeId A = new NodeId("a");
   private static final Duration PATIENCE = Duration.ofSeconds(20);
@@ -102,7 +102,7 @@ class LonelyElectionTest {
             Optional.empty(),
             Optional.of(Duration.ofMillis(140))));
     await(LeaseView.Vacant.class::isInstance);
-    winnings.expectNoMessage(Duration.ZERO); // a new cluster is no fail-over
+    winnings.expectNoMessage(Duration.ZERO); // bootstrap is not a failover
 
     var position = new Position(1, new Lsn(100));
     election.tell(

@@ -62,7 +62,7 @@ class MembersTest {
     var second = Statuses.at(A, "0/2");
     members.tell(new Members.Publish(second));
     pass(GATHERED);
-    // Nothing in between: what did not change was not told again.
+    // No message in between: an unchanged status is not sent early.
     peer.expectMessage(new Members.Told(second));
     pass(SECOND);
     peer.expectMessage(new Members.Told(second));
@@ -161,7 +161,9 @@ class MembersTest {
     peer.receiveMessage();
   }
 
-  /** What is told each second also tells that all before has been taken in. */
+  /**
+   * Advances time. Each periodic status shows that the actor has processed all earlier messages.
+   */
   private void passAndTell(int seconds) {
     for (var i = 0; i < seconds; i++) {
       pass(SECOND);

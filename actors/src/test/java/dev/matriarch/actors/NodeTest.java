@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A witness of its own: all actors of an agent, without PostgreSQL. */
+/** A lone witness: all actors of an agent, without PostgreSQL. */
 class NodeTest {
   private final Latest<Optional<NodeView>> view = new Latest<>(Optional.empty());
   private final Latest<Node.Ending> ending = new Latest<>(Node.Ending.FAILED);

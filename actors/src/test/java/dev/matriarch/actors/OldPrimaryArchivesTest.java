@@ -61,7 +61,7 @@ class OldPrimaryArchivesTest {
     hostC.close();
   }
 
-  /** It needs the archive, for the new primary has removed what it lacks. */
+  /** The standby needs the archive, because the new primary has removed the missing WAL. */
   @Test
   void aStandbyRestoresOnlyWhatTheNewPrimaryHadToo() throws Exception {
     var identifier = superseded();
@@ -99,7 +99,7 @@ class OldPrimaryArchivesTest {
     assertThat(Files.readAllLines(archive.resolve("asked"))).contains(taken).doesNotContain(left);
   }
 
-  /** By b; a runs on, and c has stopped before. Tells the system identifier. */
+  /** Promotes b while a keeps running and c is stopped. Returns the system identifier. */
   private String superseded() throws Exception {
     var a = new TestAgent(kit, hostA, hub);
     a.leads(a.record(1, A, 1, Optional.empty()));

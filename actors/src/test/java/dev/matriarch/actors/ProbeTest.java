@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What is seen of a real PostgreSQL through its life. */
+/** The observations of a real server in each of its states. */
 @Tag("postgres")
 class ProbeTest {
   private ActorTestKit kit;

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The whole circle of one or two nodes on real PostgreSQL, under leases that the test gives. */
+/** The lifecycle of members on real PostgreSQL, with leases granted by the test. */
 @Tag("postgres")
 class SupervisorTest {
   private static final NodeId A = new NodeId("a");
@@ -59,7 +59,7 @@ class SupervisorTest {
     var identifier = bootstrap();
     var first = a.record(1, A, 1, Optional.of(identifier));
 
-    // b copies a, and streams from it.
+    // b clones a, and streams from it.
     var b = new TestAgent(kit, hostB, hub);
     b.hears(new LeaseView.Theirs(A, first));
     b.streams();
@@ -79,7 +79,8 @@ class SupervisorTest {
     b.streams();
     assertThat(checkpointsAskedFor(hostA)).as("it has made its own").isEqualTo(checkpoints);
 
-    // a loses its lease; the guardian stops it in time, and a starts it as a standby of nobody.
+    // a loses its lease; the guardian stops PostgreSQL in time, and a restarts it as a standby
+    // without an upstream.
     a.forgetTold();
     var lease = Duration.ofSeconds(3);
     a.leads(a.record(1, A, 1, Optional.of(identifier)), lease);
@@ -91,7 +92,7 @@ class SupervisorTest {
     a.toldLocal("position learnt", it -> it.position().isPresent());
     assertThat(hostA.query("SELECT pg_is_in_recovery()")).isEqualTo("t");
 
-    // b is elected: the election knows of the primary before there is one.
+    // b is elected, and reports itself as primary to the election before the promotion.
     var second = b.record(2, B, 2, Optional.of(identifier));
     b.forgetTold();
     b.wins(second, A);
@@ -109,7 +110,7 @@ class SupervisorTest {
     TestHost.eventually("a has it", () -> hostA.answers("SELECT count(*) FROM t", "2"));
     assertThat(asides()).as("nothing was copied anew").isZero();
 
-    // b has told how long that took.
+    // b has recorded the duration of the failover.
     TestHost.eventually(
         "the fail-over is complete",
         () -> b.view().failovers().last().getLast().state() == Failover.State.COMPLETE);
@@ -142,7 +143,7 @@ class SupervisorTest {
                   .isPresent());
       c.streams();
       TestHost.eventually("c has it", () -> hostC.answers("SELECT count(*) FROM t", "1"));
-      // It is not told while the agent is at work on PostgreSQL.
+      // The upstream is not reported while an operation is running.
       TestHost.eventually(
           "c streams from a", () -> c.view().self().upstream().equals(Optional.of(A)));
       kit.stop(c.supervisor);
@@ -159,7 +160,7 @@ class SupervisorTest {
     hostA.execute("CREATE TABLE t AS SELECT 1 AS x");
     TestHost.eventually("b has it", () -> hostB.answers("SELECT count(*) FROM t", "1"));
 
-    // b is elected while a still serves: it writes on, and the two part.
+    // b is elected while a still accepts writes, so their timelines diverge.
     var second = b.record(2, B, 2, Optional.of(identifier));
     b.leads(second);
     TestHost.eventually("b is primary", () -> hostB.answers("SELECT pg_is_in_recovery()", "f"));
@@ -286,7 +287,7 @@ class SupervisorTest {
     assertThat(Files.exists(hostA.dataDir().resolve("postmaster.pid"))).isFalse();
   }
 
-  /** a makes the cluster and leads it; returns the system identifier. */
+  /** Bootstraps the cluster with a as its leader, and returns the system identifier. */
   private String bootstrap() throws Exception {
     a.decides("loading the voter state file");
     a.hears(NOBODY);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A leader that is told to hand over, on real PostgreSQL, and what makes it keep the lease. */
+/** Stopping a real primary for a switchover, and the cases in which the leader keeps its lease. */
 @Tag("postgres")
 class SwitchoverStopTest {
   private static final NodeId A = new NodeId("a");
@@ -79,7 +79,7 @@ class SwitchoverStopTest {
     answers.expectNoMessage();
   }
 
-  /** Others may hear that before they hear that the lease was let go. */
+  /** The others may receive this status before they learn that the lease was released. */
   @Test
   void whoIsToFollowTheSuccessorIsSaidUntilAnotherLeads() throws Exception {
     var followers = new EarlyFollowers(B, Set.of(new NodeId("c")));
@@ -144,7 +144,7 @@ class SwitchoverStopTest {
     a.forgetTold(Election.GiveUp.class);
   }
 
-  /** Its WAL sender makes the stop take seconds. */
+  /** Starts a replication client that hangs, so that the stop takes seconds. */
   private void hangingReceiver() throws Exception {
     var tools =
         ((PostgresInstallation.Search.Found) host.postgres.resources().tools().find()).tools();

@@ -30,8 +30,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A switchover as the leader's agent carries it out on real PostgreSQL: what comes before clients
- * notice anything, and what is answered when somebody else leads in the end than was meant.
+ * A switchover on real PostgreSQL: the steps before clients are interrupted, and the reply when a
+ * member other than the candidate becomes the leader.
  */
 @Tag("postgres")
 class SwitchoverTest {
@@ -96,7 +96,7 @@ class SwitchoverTest {
     }
   }
 
-  /** Whoever has to wait is answered late, so that a slow host is no other outcome. */
+  /** A record with a long {@code loop_wait}, so that requests do not time out on a slow host. */
   private ClusterRecord record(int term, NodeId leader, Optional<String> identifier) {
     var plain = a.record(term, leader, term, identifier);
     var config = new HashMap<>(plain.config());
@@ -107,8 +107,6 @@ class SwitchoverTest {
   private ClusterRecord next(int term, NodeId leader) {
     return record(term, leader, record.systemIdentifier());
   }
-
-  // --- before clients notice anything -----------------------------------------------------------
 
   @Test
   void withoutACheckpointNobodyIsInterruptedAndTheLeaderStays() throws Exception {
@@ -162,7 +160,7 @@ class SwitchoverTest {
     a.forgetTold(Election.GiveUp.class);
   }
 
-  /** The one that was chosen first is judged again: clients were not told of another. */
+  /** Only the original candidate is checked again, because no other was announced. */
   @Test
   void anotherOneDoesNotTakeThePlaceOfACandidateThatFellBack() throws Exception {
     said(Statuses.streaming(DATA_OF_B, NOWHERE, FAR_AHEAD));
@@ -212,8 +210,6 @@ class SwitchoverTest {
     a.forgetTold(Election.GiveUp.class);
   }
 
-  // --- who leads in the end ---------------------------------------------------------------------
-
   @Test
   void aCandidateThatIsElectedAndNotPromotedLeavesTheOldLeaderInCharge() throws Exception {
     var hostB = new TestHost("b");
@@ -223,7 +219,7 @@ class SwitchoverTest {
     b.streams();
     host.execute("CREATE TABLE t AS SELECT 1 AS x");
     TestHost.eventually("b has it", () -> hostB.answers("SELECT count(*) FROM t", "1"));
-    // Where the numbers of timelines are to be noted; it runs on, and cannot be promoted.
+    // A directory in place of this file lets b keep running, but makes its promotion fail.
     var obstacle =
         Files.createDirectory(
             hostB.postgres.resources().guardian().controlDir().resolve("reserved-timelines"));
@@ -296,9 +292,7 @@ class SwitchoverTest {
         .isEqualTo(new OperatorAnswer(Result.DONE, "Switched over to \"c\" instead of \"b\""));
   }
 
-  // --- the scene --------------------------------------------------------------------------------
-
-  /** The lease is let go for b. */
+  /** Runs the switchover until the lease is released to b. */
   private void handedOver() throws Exception {
     said(Statuses.streaming(DATA_OF_B, NOWHERE, FAR_AHEAD));
     ask(Optional.of(B));
@@ -316,7 +310,7 @@ class SwitchoverTest {
     operator.tell(new Operator.Ask(request(to), answers.ref()));
   }
 
-  /** A member says this of itself, and the leader has taken it in. */
+  /** Publishes a member's status, and waits until the leader has received it. */
   private void said(MemberStatus status) throws Exception {
     hub.ref.tell(new Members.Publish(status));
     TestHost.eventually(

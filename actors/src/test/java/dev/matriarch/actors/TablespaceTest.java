@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Data outside of the data directory are copied, copied anew and rewound with the rest. */
+/** Tablespaces are cloned, reinitialized and rewound together with the data directory. */
 @Tag("postgres")
 class TablespaceTest {
   private static final NodeId A = new NodeId("a");
@@ -36,7 +36,8 @@ class TablespaceTest {
     kit = TestSystem.create();
     hub = new TestAgent.Hub(kit);
     hostA = new TestHost("a");
-    // On hosts of their own they would have the same place. It is slow enough to be ended early.
+    // The members share a host, so the location is remapped. The rate limit leaves time to
+    // interrupt the clone.
     var root = TestPlace.directory("matriarch-actors");
     var options =
         "  basebackup: {max-rate: 16M, tablespace-mapping: '%s=%s'}%n"

@@ -77,12 +77,12 @@ public final class TestAgent {
     hub.supervisors.add(supervisor);
   }
 
-  /** Everybody's status to everybody, at once. */
+  /** Delivers every member's status to all supervisors immediately. */
   public static final class Hub {
     final List<ActorRef<Supervisor.Command>> supervisors = new CopyOnWriteArrayList<>();
     public final ActorRef<Members.Command> ref;
 
-    /** What anybody has told of a PostgreSQL. */
+    /** Every PostgreSQL state that any member has published. */
     final Set<PgState> states = ConcurrentHashMap.newKeySet();
 
     public Hub(ActorTestKit kit) {
@@ -103,8 +103,6 @@ public final class TestAgent {
     }
   }
 
-  // --- the election -----------------------------------------------------------------------------
-
   public void leads(ClusterRecord record) {
     leads(record, LONG);
   }
@@ -114,7 +112,7 @@ public final class TestAgent {
     leads(record, lease, Set.of());
   }
 
-  /** Answered by these. */
+  /** Leads, with heartbeats answered by the members in {@code present}. */
   public void leads(ClusterRecord record, Set<NodeId> present) {
     leads(record, LONG, present);
   }
@@ -174,7 +172,7 @@ public final class TestAgent {
         host.agent.bootstrap().dcs());
   }
 
-  /** The next thing that the supervisor told the election of which this makes something. */
+  /** Waits for the next message to the election for which {@code wanted} returns a value. */
   public <T> T told(String what, Function<Election.Command, Optional<T>> wanted) {
     var last =
         election
@@ -199,7 +197,7 @@ public final class TestAgent {
                 : Optional.empty());
   }
 
-  /** What was told so far does not count any more. */
+  /** Discards the messages sent to the election so far. */
   public void forgetTold() {
     var mark =
         new Election.GiveUp(
@@ -212,7 +210,7 @@ public final class TestAgent {
     told("the mark", it -> it.equals(mark) ? Optional.of(it) : Optional.empty());
   }
 
-  /** As {@link #forgetTold()}; none of this was among it. */
+  /** As {@link #forgetTold()}, and asserts that none was of this type. */
   public void forgetTold(Class<? extends Election.Command> never) {
     var mark =
         new Election.GiveUp(
@@ -237,8 +235,6 @@ public final class TestAgent {
                 ? Optional.of(local)
                 : Optional.empty());
   }
-
-  // --- what others see --------------------------------------------------------------------------
 
   public NodeView view() {
     return view.get().orElseThrow();

@@ -64,7 +64,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** What agents say to each other arrives as it was sent, and fits into a frame. */
+/** Messages between agents survive serialization, and fit into a frame. */
 class WireMessageTest {
   private static final NodeId A = new NodeId("node-a");
   private static final NodeId B = new NodeId("node-b");
@@ -191,7 +191,7 @@ class WireMessageTest {
     assertThat(arrived(told, cbor.writeValueAsBytes(tree))).isEqualTo(told);
   }
 
-  /** What bytes of the type of {@code sent} are here. */
+  /** Deserializes the bytes as a message of the type of {@code sent}. */
   private static Object arrived(WireMessage sent, byte[] bytes) {
     var serializer = serialization.findSerializerFor(sent);
     return serialization
@@ -354,7 +354,7 @@ class WireMessageTest {
                 List.of("local all all peer"))));
   }
 
-  /** The newest have one each. */
+  /** Only the newest history entries have a summary. */
   private static Optional<FailoverSummary> course(int later) {
     var phasesMs = new TreeMap<String, Long>();
     for (var phase : FailoverPhase.values()) {
@@ -456,7 +456,7 @@ class WireMessageTest {
     return serialization.serialize(message).get();
   }
 
-  /** One that does not know the name of a message drops it. */
+  /** An agent drops a message whose class name it does not know. */
   @Test
   void agentsOfOtherVersionsKnowMessagesByTheNamesOfTheirClasses() {
     assertThat(

@@ -118,7 +118,7 @@ class WritePathTest {
     TestHost.eventually("no trouble", () -> a.view().self().trouble().isEmpty());
     assertThat(a.view().writePath().failingFor()).isZero();
 
-    // One that waits for its clients to go.
+    // A smart shutdown, which waits for clients to disconnect.
     var before = hostA.postmaster();
     try (var client = hostA.connect()) {
       hostA.signal("TERM");
@@ -131,7 +131,10 @@ class WritePathTest {
     a.forgetTold(Election.GiveUp.class);
   }
 
-  /** What was killed and cannot go away writes and answers no more, so nobody waits for it. */
+  /**
+   * A killed process that cannot exit neither writes nor replies, so the leader need not wait for
+   * it.
+   */
   @Tag("timing")
   @Test
   void aHungDiskIsHandedOverAlthoughItsProcessesDoNotGoAway() throws Exception {
@@ -247,7 +250,7 @@ class WritePathTest {
     withStandby();
     var settings = hostA.dataDir().resolve("postgresql.base.conf");
     Files.writeString(settings, "include_if_exists 'pipe.conf'\n", StandardOpenOption.APPEND);
-    // Whoever reads this file waits for somebody to write it.
+    // Reading a named pipe blocks until it has a writer.
     var pipe = hostA.dataDir().resolve("pipe.conf").toString();
     assertThat(new ProcessBuilder("mkfifo", "-m", "666", pipe).start().waitFor()).isZero();
     hostA.kill();

@@ -21,7 +21,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a running server is given and does not take, on one server that every test leaves clean. */
+/**
+ * Settings that a running server does not apply. The tests share one server, and each restores it.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("postgres")
 class ConfigurationReviewTest {

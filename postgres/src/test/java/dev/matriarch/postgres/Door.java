@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Clients that connect one after the other, say nothing and stay, as long as they are let in. */
+/** Keeps opening connections that send nothing and stay open, until the server stops listening. */
 public final class Door implements AutoCloseable {
   private static final long EVERY_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
@@ -36,7 +36,7 @@ public final class Door implements AutoCloseable {
         LockSupport.parkNanos(EVERY_NANOS);
       }
     } catch (IOException _) {
-      // Nobody listens any more.
+      // The server has stopped listening.
     }
   }
 

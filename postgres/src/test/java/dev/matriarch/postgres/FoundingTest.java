@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A new cluster out of a backup and an archive of another one. */
+/** Bootstrapping a cluster from another cluster's backup and WAL archive. */
 @Tag("postgres")
 class FoundingTest {
   private final List<TestHost> hosts = new ArrayList<>();
@@ -73,9 +73,7 @@ class FoundingTest {
     return host;
   }
 
-  /**
-   * @param command of a shell, to which the data directory is {@code $to}
-   */
+  /** A bootstrap method that runs this shell command, with the data directory in {@code $to}. */
   private String method(String command, String recovery) throws IOException {
     var script = shared.resolve("restore");
     Files.writeString(script, "#!/bin/sh\nto=${2#--datadir=}\n%s\n".formatted(command));

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Assumptions;
 
-/** A file system of its own, which can be frozen, so that every write waits, or filled. */
+/** A separate file system that can be filled, or frozen so that every write blocks. */
 public final class FrozenDisk implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
@@ -57,7 +57,7 @@ public final class FrozenDisk implements AutoCloseable {
     }
   }
 
-  /** Takes all room there is. */
+  /** Uses up all free space. */
   public void fill() {
     var fill = command("dd", "if=/dev/zero", "of=" + mount.resolve("fill"), "bs=1M");
     assertThat(fill).as("ends for lack of space").isInstanceOf(Outcome.Failed.class);

@@ -141,13 +141,13 @@ class LifecycleTest {
     assertThat(instance.query("SELECT pg_is_in_recovery()")).isEqualTo("f");
   }
 
-  /** As where a host goes down, and everything on it is told to end at the same time. */
+  /** A host that shuts down signals all processes at once. */
   @Test
   void aStandbyWhoseStartupProcessHasEndedFirstIsStoppedInOrder() throws Exception {
     instance.configure(new PgConf.ServerRole.Fenced());
     var postmaster = instance.standby().postmaster();
     try (var session = instance.connect()) {
-      postmaster.signal(PosixCalls.SIGTERM); // and it waits for the session
+      postmaster.signal(PosixCalls.SIGTERM); // a smart shutdown waits for the session
       PgFixture.eventually(this::letsNobodyIn);
       var startup =
           ServerProcesses.children(postmaster).stream()
@@ -186,7 +186,10 @@ class LifecycleTest {
     assertThat(ServerProcesses.orphans(instance.dataDir)).isEmpty();
   }
 
-  /** The postmaster too; a stop lets it go on, but not its children, for which it then waits. */
+  /**
+   * Suspends all server processes. A stop resumes only the postmaster, which then waits for its
+   * children.
+   */
   private static void freeze(Guardian guardian) {
     ServerProcesses.children(guardian.postmaster()).forEach(it -> it.signal(PosixCalls.SIGSTOP));
     guardian.postmaster().signal(PosixCalls.SIGSTOP);
@@ -337,7 +340,7 @@ class LifecycleTest {
     assertThat(RunningPostmaster.find(instance.root)).isEmpty();
   }
 
-  /** As the Red Hat packages do it. */
+  /** The Red Hat packages start the server under this name. */
   @Test
   void aServerThatWasStartedAsPostmasterIsFoundAndEndedWithAllItsProcesses() throws Exception {
     var guardian = startedAs("postmaster");
@@ -346,11 +349,11 @@ class LifecycleTest {
         .contains(guardian.postmaster());
     var backends = ServerProcesses.workingIn(instance.dataDir);
     assertThat(backends).isNotEmpty();
-    // They do not notice that it is gone; the guardian ends them.
+    // Suspended backends do not notice the postmaster's death, so the guardian must kill them.
     backends.forEach(it -> it.signal(PosixCalls.SIGSTOP));
     guardian.postmaster().signal(PosixCalls.SIGKILL);
     TestInstance.awaitEnd(guardian.process());
-    for (var backend : backends) { // killed by then; to end takes a busy host a moment
+    for (var backend : backends) { // already killed, but slow to exit on a busy host
       TestInstance.awaitEnd(backend);
     }
   }

@@ -18,7 +18,9 @@ import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A new cluster out of a repository of pgBackRest, which itself says how to recover. */
+/**
+ * Bootstrapping a cluster from a pgBackRest repository; pgBackRest writes the recovery settings.
+ */
 @Tag("postgres")
 class PgBackRestTest {
   private static final Path PROGRAM = Path.of("/usr/bin/pgbackrest");
@@ -92,7 +94,7 @@ class PgBackRestTest {
         argv.add(command);
         TestInstance.run(source.user.switchTo(), argv.toArray(String[]::new));
       }
-      // pgBackRest counts whole seconds, and takes a backup only for a later one.
+      // pgBackRest compares whole seconds, and selects a backup only for a later recovery target.
       var backedUp = source.query("SELECT extract(epoch FROM clock_timestamp())::bigint");
       TestHost.eventually(
           "the next second has begun",

@@ -62,13 +62,13 @@ public final class PgFixture implements AutoCloseable {
 
   private static final Duration POLL_EVERY = Duration.ofMillis(10);
 
-  /** Those that are not closed. */
+  /** The fixtures that have not been closed. */
   static final Set<PgFixture> OPEN = ConcurrentHashMap.newKeySet();
 
   private final Path root;
   private final List<Node> nodes = new ArrayList<>();
 
-  /** Made from the template, so that they are of one database cluster. */
+  /** The copies of the template, which share a system identifier. */
   private final Set<Node> related = new HashSet<>();
 
   public PgFixture() throws IOException {
@@ -85,7 +85,7 @@ public final class PgFixture implements AutoCloseable {
         .collect(Collectors.joining(System.lineSeparator()));
   }
 
-  /** One instance, not made yet. */
+  /** A server without a data directory. */
   public Node node(String name) throws IOException {
     var home = Files.createDirectory(root.resolve(name));
     own(home);
@@ -114,7 +114,7 @@ public final class PgFixture implements AutoCloseable {
     return node;
   }
 
-  /** The same, with an identifier that nobody else has. */
+  /** A running primary with a new system identifier. */
   Node newPrimary(String name) throws Exception {
     var node = node(name);
     assertDone(
@@ -127,7 +127,7 @@ public final class PgFixture implements AutoCloseable {
     return node;
   }
 
-  /** A running standby that streams from {@code upstream}, which still has all its log. */
+  /** A running standby that streams from {@code upstream}, which must still have all its WAL. */
   public Node standby(String name, Node upstream) throws Exception {
     var node = copy(name, upstream);
     node.follow(upstream);
@@ -164,7 +164,7 @@ public final class PgFixture implements AutoCloseable {
     }
   }
 
-  /** Or gone. */
+  /** Whether the process is suspended or has exited. */
   public static boolean isStopped(long pid) {
     try {
       return Files.readString(Path.of("/proc", Long.toString(pid), "stat")).contains(") T ");
@@ -177,7 +177,7 @@ public final class PgFixture implements AutoCloseable {
     assertThat(outcome).isInstanceOf(Outcome.Done.class);
   }
 
-  /** Lets a copy or rewind take as long as it likes. */
+  /** A watch that never aborts a base backup or rewind. */
   public static SourceWatch watch(Endpoint source) {
     return new SourceWatch("copy", source, _ -> Optional.empty(), _ -> {});
   }
@@ -283,7 +283,7 @@ public final class PgFixture implements AutoCloseable {
       Files.write(dataDir().resolve("postgresql.conf"), settings, StandardOpenOption.APPEND);
     }
 
-    /** Written on disk: in force at the next start. */
+    /** Configures the server as a standby of {@code upstream}, from its next start. */
     public void follow(Node upstream) throws IOException {
       var quoted = conninfo(upstream).replace("\\", "\\\\").replace("'", "''");
       configure("primary_conninfo = '%s'".formatted(quoted));
@@ -319,7 +319,10 @@ public final class PgFixture implements AutoCloseable {
               .runToSuccess(PATIENCE));
     }
 
-    /** The number of a killed server is taken until the host's first process has noticed. */
+    /**
+     * Waits until the PID in the lock file is free: a killed server keeps it until init has reaped
+     * it.
+     */
     private static void awaitFree(Path lockFile) {
       if (Files.notExists(lockFile)) {
         return;
@@ -347,7 +350,9 @@ public final class PgFixture implements AutoCloseable {
               .runToSuccess(PATIENCE));
     }
 
-    /** All its processes, as when its host is overwhelmed: the kernel still takes connections. */
+    /**
+     * Signals all server processes. While they are suspended, the kernel still accepts connections.
+     */
     public void signalAll(int signal) {
       var postmaster = RunningPostmaster.find(dataDir()).orElseThrow().process();
       postmaster.signal(signal);
@@ -365,7 +370,8 @@ public final class PgFixture implements AutoCloseable {
       if (postmaster.isEmpty() || RunningPostmaster.in(dataDir()).isEmpty()) {
         return;
       }
-      // Stopped first, it forks nobody whom the list would miss, and who would hold its memory.
+      // Suspend the postmaster first. A child forked after the listing would keep the shared
+      // memory.
       ProcessId.of(Math.toIntExact(pid)).ifPresent(it -> it.signal(PosixCalls.SIGSTOP));
       awaitStopped(pid);
       var all = new ArrayList<>(postmaster.get().descendants().toList());
@@ -381,7 +387,9 @@ public final class PgFixture implements AutoCloseable {
       }
     }
 
-    /** Until then it may still fork, and the child would keep its port. */
+    /**
+     * Waits until the postmaster is suspended, and so cannot fork a child that would keep its port.
+     */
     private static void awaitStopped(long pid) {
       try {
         eventually(() -> ProcessId.of(Math.toIntExact(pid)).isEmpty() || isStopped(pid));
@@ -412,7 +420,7 @@ public final class PgFixture implements AutoCloseable {
       }
     }
 
-    /** Of a primary. */
+    /** The timeline of a primary. */
     public int timeline() throws SQLException {
       return ((InstanceStatus.Primary) status().role()).timeline();
     }

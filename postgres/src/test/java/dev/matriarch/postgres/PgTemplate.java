@@ -12,8 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A data directory with the agents' roles, made once in a test run and stopped in order. Copies of
- * it are instances of one database cluster: any of them can be a standby of any other.
+ * A cleanly stopped data directory with the agents' roles, created once per JVM. Its copies share a
+ * system identifier, so any of them can be a standby of any other.
  */
 final class PgTemplate {
   private static @Nullable PgTemplate made;
@@ -55,7 +55,7 @@ final class PgTemplate {
             .runToSuccess(PgFixture.PATIENCE));
   }
 
-  /** With the configuration of {@code like}, as a copy over the network has it. */
+  /** Also copies the configuration files of {@code like}, as a base backup would. */
   void copyTo(Path target, Path like) throws IOException {
     copyTo(target);
     try (var files = Files.newDirectoryStream(like, "*.conf")) {

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What a standby tells that has lost its stream, or gets none. */
+/** The timeline that a standby reports while it is not streaming. */
 @ExtendWith(ServerLogsOnFailure.class)
 @Tag("postgres")
 class StandbyTimelineTest {

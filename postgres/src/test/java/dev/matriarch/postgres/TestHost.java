@@ -47,29 +47,22 @@ public final class TestHost implements AutoCloseable {
     this(name, TestPlace.directory("matriarch-actors"));
   }
 
-  /** With everything in a directory that exists; it is deleted in the end. */
+  /** Keeps all files in the existing directory {@code root}, which is deleted on close. */
   public TestHost(String name, Path root) throws IOException {
     this(name, root, "");
   }
 
-  /**
-   * @param parameters of this member, more of them: {@code ", work_mem: 1MB"}
-   */
+  /** Appends to {@code postgresql.parameters}, for example {@code ", work_mem: 1MB"}. */
   public TestHost(String name, Path root, String parameters) throws IOException {
     this(name, root, parameters, "", "");
   }
 
-  /**
-   * @param more see below
-   */
+  /** Appends the lines {@code more} to the file, whose last section is {@code postgresql}. */
   public TestHost(String name, Path root, String parameters, String more) throws IOException {
     this(name, root, parameters, "", more);
   }
 
-  /**
-   * @param bootstrap more keys of that section, each on a line of its own
-   * @param more lines at the end of the file, whose last section is {@code postgresql}
-   */
+  /** Appends the lines {@code bootstrap} to the section of that name. */
   public TestHost(String name, Path root, String parameters, String bootstrap, String more)
       throws IOException {
     this(name, root, parameters, bootstrap, more, TestPrograms.BINARIES.directory());
@@ -130,7 +123,7 @@ public final class TestHost implements AutoCloseable {
     ProcessHandle.of(postmaster()).ifPresent(ProcessHandle::destroyForcibly);
   }
 
-  /** Sends a signal to the postmaster, {@code STOP}. */
+  /** Sends a signal, such as {@code STOP}, to the postmaster. */
   public void signal(String signal) throws IOException, InterruptedException {
     signal(signal, postmaster());
   }
@@ -140,7 +133,7 @@ public final class TestHost implements AutoCloseable {
     assertThat(kill.waitFor()).isZero();
   }
 
-  /** What hangs in PostgreSQL: the checkpointer, say. */
+  /** The PID of the process with this {@code backend_type}. */
   public long process(String type) throws SQLException {
     return Long.parseLong(
         query("SELECT pid FROM pg_stat_activity WHERE backend_type = '%s'".formatted(type)));

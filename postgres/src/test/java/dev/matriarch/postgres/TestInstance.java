@@ -36,7 +36,7 @@ import java.util.TreeMap;
 public final class TestInstance implements AutoCloseable {
   public static final PgBinaries BINARIES = TestPrograms.BINARIES;
 
-  /** The program of the first protocol, as agents that are upgraded find it at work. */
+  /** The guardian of protocol version 1, which an upgraded agent may find running. */
   public static final Path FIRST_GUARDIAN =
       Path.of("../actors/src/test/resources/guardians/protocol-1").toAbsolutePath().normalize();
 
@@ -72,7 +72,7 @@ public final class TestInstance implements AutoCloseable {
     return create(GUARDIAN);
   }
 
-  /** As {@link #create()}, below another guardian than the present one. */
+  /** As {@link #create()}, with another guardian script. */
   public static TestInstance create(Path guardian) throws IOException {
     return create(TestPlace.directory("matriarch-postgres"), guardian);
   }

@@ -12,8 +12,8 @@ public final class TestPlace {
   private TestPlace() {}
 
   /**
-   * A new directory; in memory if there is room: making files on a disk would be most of a test's
-   * time.
+   * A new directory, in memory if there is enough: on a disk, creating files would take most of a
+   * test's time.
    */
   public static Path directory(String prefix) throws IOException {
     return Files.isWritable(MEMORY) && Files.getFileStore(MEMORY).getUsableSpace() >= ROOM_BYTES

@@ -12,8 +12,8 @@ import java.util.Optional;
 /** The PostgreSQL that the tests run. */
 public final class TestPrograms {
   /**
-   * Those in the folder that the system property {@code tests.postgresql} names, or else of the
-   * newest version that is installed.
+   * The binaries in the directory given by the system property {@code tests.postgresql}, or else
+   * the newest installed version.
    */
   public static final PgBinaries BINARIES =
       switch (PgBinaries.find(
@@ -25,7 +25,7 @@ public final class TestPrograms {
         case PgBinaries.Search.Missing(var reason) -> throw new IllegalStateException(reason);
       };
 
-  /** What this version cannot do is no fault, and its tests ask for what it does instead. */
+  /** The features of this version, for tests whose expectations depend on them. */
   public static final ServerTraits TRAITS = BINARIES.version().traits();
 
   private TestPrograms() {}

@@ -10,7 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A seed that somebody tells of is worth something only if it shows the same everywhere. */
+/** A reported seed is useful only if it produces the same run in every JVM. */
 @Tag("simulation")
 class ReplayTest {
   private static final int SEEDS = 12;
@@ -35,12 +35,12 @@ class ReplayTest {
     assertThat(there).isEqualTo(here);
   }
 
-  /** Prints what the walks were, for the JVM that started this one. */
+  /** Prints the hashes of the runs for the parent JVM. */
   public static void main(String[] arguments) {
     walks().forEach(IO::println);
   }
 
-  /** All that happened in each walk, as one number. */
+  /** A hash of the events of each run. */
   private static List<String> walks() {
     var walks = new ArrayList<String>();
     for (var seed = 0; seed < SEEDS; seed++) {

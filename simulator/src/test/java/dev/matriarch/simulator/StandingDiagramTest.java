@@ -10,9 +10,9 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /**
- * The picture of a node's standings in the documentation is drawn from what nodes do in walks.
+ * Checks the documentation's diagram of election roles against the transitions in simulation runs.
  *
- * <p>{@code -Ddiagrams.update} draws it anew.
+ * <p>{@code -Ddiagrams.update} rewrites it.
  */
 class StandingDiagramTest {
   private static final Path PAGE = Path.of("../docs/development/election.md");
@@ -25,7 +25,7 @@ class StandingDiagramTest {
     var page = Files.readString(PAGE);
     var from = page.indexOf(BEGIN) + BEGIN.length();
     var to = page.indexOf(END, from);
-    // Rare ways were seen in other walks.
+    // Keep the rare transitions that only other runs have reached.
     var known = page.substring(from, to).lines().map(String::strip).toList();
     if (System.getProperty("diagrams.update") != null) {
       ways.addAll(known);

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.event.Level;
 
-/** How a fail-over that this node won is followed to its end. */
+/** Tracking a failover that this node won, until it is complete. */
 class FailoverTrackerTest {
   private static final NodeId ME = new NodeId("a");
   private static final NodeId B = new NodeId("b");

@@ -195,7 +195,7 @@ class JournalTest {
     assertThat(after(Duration.ofSeconds(2))).isEmpty();
   }
 
-  /** These members say as little of themselves, and as low a version, as older ones of Patroni. */
+  /** These members publish as few fields, and as low a version, as older Patroni releases. */
   @Test
   void aLeaderWarnsOnceOfMembersThatDoNotKnowTheMode() {
     leads("quorum");
@@ -209,7 +209,7 @@ class JournalTest {
     assertThat(after(Duration.ZERO)).isEmpty();
   }
 
-  /** By a store. */
+  /** Leads with a lease in etcd. */
   private void leads(String mode) {
     var record =
         new ClusterRecord(

@@ -27,7 +27,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** When a standby makes WAL files without filling them. Here no server runs that would read it. */
+/**
+ * When a standby is configured to create WAL files without zero-filling them. No server runs in
+ * these tests.
+ */
 @Tag("postgres")
 class FirstWalFileTest {
   private static final Duration FOLLOWED = Duration.ofMinutes(1);
@@ -81,7 +84,7 @@ class FirstWalFileTest {
     TestHost.eventually("the default", () -> !configuration().contains("wal_init_zero"));
   }
 
-  /** It must not read its configuration again. */
+  /** A fenced server must not reload its configuration. */
   @Test
   void aServerThatIsFencedIsLeftAlone() throws Exception {
     fence();

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Programs of the operator that are asked, or have to end, before PostgreSQL is touched. */
+/** The operator's scripts that run before a promotion or a stop. */
 @Tag("postgres")
 class ScriptsTest {
   private static final NodeId A = new NodeId("a");
@@ -40,7 +40,7 @@ class ScriptsTest {
     kit = TestSystem.create();
     hub = new TestAgent.Hub(kit);
     var root = TestPlace.directory("matriarch-actors");
-    // Each says whether PostgreSQL runs, and does what its file says.
+    // Each script records whether PostgreSQL is running, and then runs its .does file.
     script(root, "promote");
     script(root, "stop");
     host =
@@ -98,7 +98,7 @@ class ScriptsTest {
         it -> it instanceof Election.GiveUp giveUp ? giveUp.occasion() : Optional.empty());
   }
 
-  /** Elected, and with a standby that could be promoted. */
+  /** Makes a the leader while its server runs as a standby. */
   private void isElectedIn(int term) throws Exception {
     a.hears(new LeaseView.Vacant(Optional.of(record(1))));
     TestHost.eventually("a standby", () -> host.answers("SELECT pg_is_in_recovery()", "t"));
@@ -118,7 +118,7 @@ class ScriptsTest {
         .as("why it does not stand again at once")
         .contains("pre_promote");
 
-    // What hangs is ended after the length of a lease, with all that it has started.
+    // A script that hangs is killed after one lease period, with its children.
     kit.stop(a.supervisor);
     a = new TestAgent(kit, host, hub);
     Files.writeString(host.root().resolve("promote.does"), "sleep 1234.5");
@@ -128,7 +128,7 @@ class ScriptsTest {
     assertThat(ProcessHandle.allProcesses())
         .noneMatch(it -> it.info().commandLine().orElse("").contains("sleep 1234.5"));
 
-    // One that consents is promoted.
+    // If the script succeeds, the server is promoted.
     kit.stop(a.supervisor);
     a = new TestAgent(kit, host, hub);
     Files.writeString(host.root().resolve("promote.does"), "exit 0");

@@ -26,7 +26,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** With real files; the test is the actor. */
+/** Uses real files; the test plays the actor. */
 class RestartClockTest {
   private static final Instant DUE = Instant.parse("2027-03-14T01:00:00Z");
   private static final ScheduledRestart PLANNED =

@@ -30,7 +30,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** Against a record that takes a change only in place of what the change was made from. */
+/** Uses a record that accepts a change only if it is based on the current value. */
 class SwitchoverClockTest {
   private static final NodeId A = new NodeId("a");
   private static final NodeId B = new NodeId("b");

@@ -34,7 +34,7 @@ class LeavingFileTest {
     assertThat(file.read()).isEmpty();
   }
 
-  /** The voter of the attempt may still write while it is called off. */
+  /** The attempt's voter may still write its file while the attempt is being canceled. */
   @Test
   void votesOfAnAttemptThatWasCalledOffAreForgottenWithTheNextLife() throws IOException {
     var voter = directory.resolve("voter.json");

@@ -55,7 +55,7 @@ class SlotKeeperTest {
         0, new Seen.Up(status, false), Optional.empty(), false, Optional.empty());
   }
 
-  /** They stream from it already, and would go back to a leader that is gone. */
+  /** The others already stream from the successor, and would otherwise return to the old leader. */
   @Test
   void aSuccessorKeepsTheSlotsOfTheOthersWhileNobodyLeads() {
     var followers = new EarlyFollowers(ME, Set.of(new NodeId("b")));

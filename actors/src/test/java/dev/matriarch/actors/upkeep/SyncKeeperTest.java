@@ -32,15 +32,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * In which order PostgreSQL and the record are changed, and what has to be proven in between, on a
- * real primary and its standby.
+ * The order in which PostgreSQL and the record are changed, and what is verified in between, on a
+ * real primary and standby.
  */
 @Tag("postgres")
 class SyncKeeperTest {
   private static final Map<String, Object> OFF = Map.of();
   private static final Map<String, Object> IN_ORDER = Map.of("synchronous_mode", true);
 
-  /** Strict, so that nothing is asked for a leader alone while the host is slow. */
+  /** Strict, so that a slow host does not make the leader propose a set without standbys. */
   private static final Map<String, Object> QUORUM =
       Map.of("synchronous_mode", "quorum", "synchronous_mode_strict", true);
 
@@ -48,7 +48,7 @@ class SyncKeeperTest {
   private static final String HOLDS = "ANY 1 (\"matriarch holds commits\")";
   private static final SyncSetting MEMBERS = new SyncSetting.Members(BOTH, false);
 
-  /** Longer than a standby is forgiven its silence, and than a failed step rests. */
+  /** Longer than a standby may be silent, and than the retry delay of a failed step. */
   private static final Duration A_WHILE = Duration.ofMillis(1_200);
 
   private static SyncScene scene;
@@ -71,8 +71,6 @@ class SyncKeeperTest {
     scene.settle();
   }
 
-  // --- the order of things ----------------------------------------------------------------------
-
   @Test
   void theRecordIsAskedOnceCommitsWaitAndEarlierOnesAreThere() throws Exception {
     scene.write().get(10, TimeUnit.SECONDS);
@@ -82,7 +80,8 @@ class SyncKeeperTest {
     assertThat(scene.shown()).isEqualTo(WAITS_FOR_B).isEqualTo(FOR_B.format());
     assertThat(scene.confirmed()).isGreaterThanOrEqualTo(written);
 
-    // Nobody knows yet what becomes of it: all stays as it is, also when the standby falls silent.
+    // While the proposal's outcome is unknown, nothing changes, even if the standby stops
+    // responding.
     scene.freezeReceiver();
     var commit = scene.write();
     scene.awaitHeld();
@@ -99,7 +98,7 @@ class SyncKeeperTest {
     assertThat(keeper.problems()).isEmpty();
   }
 
-  /** PostgreSQL must not cease to wait while the record still counts on it. */
+  /** Commits must keep waiting for the standby as long as the record relies on that. */
   @Test
   void switchedOffTheRecordGoesFirst() throws Exception {
     var keeper = settled();
@@ -122,7 +121,10 @@ class SyncKeeperTest {
     untilAsked(keeper);
   }
 
-  /** The next agent knows that all processes go by the value, and not who has what. */
+  /**
+   * The restarted agent knows that all processes use the value, but not which commits the standby
+   * has.
+   */
   @Test
   void anAgentThatBeginsBetweenSettingAndRecordGoesOnFromThere() throws Exception {
     bring(FOR_B);
@@ -155,8 +157,6 @@ class SyncKeeperTest {
     keeper.until("it is asked again", () -> keeper.asked().size() == 2);
   }
 
-  // --- what is not proven -----------------------------------------------------------------------
-
   @Test
   void aCheckpointerThatDoesNotReadTheSettingKeepsTheRecordAndIsNamed() throws Exception {
     scene.freezeCheckpointer();
@@ -166,7 +166,7 @@ class SyncKeeperTest {
         .containsExactly(
             "commits are not synchronous yet: the checkpointer has not read the setting");
     assertThat(keeper.asked()).isEmpty();
-    // Whoever asks is told that commits are held, and yet they are not.
+    // SHOW claims that commits are blocked, but they are not.
     assertThat(scene.shown()).isEqualTo(HOLDS);
     scene.write().get(10, TimeUnit.SECONDS);
     keeper.during(A_WHILE, "nobody", () -> keeper.inUse().contains(new SyncSetting.Unset()));
@@ -189,8 +189,6 @@ class SyncKeeperTest {
     scene.thaw();
     untilAsked(keeper);
   }
-
-  // --- what others do ---------------------------------------------------------------------------
 
   @ParameterizedTest
   @ValueSource(strings = {"", "\"somebody else\""})
@@ -243,8 +241,6 @@ class SyncKeeperTest {
     assertThat(StandbyProvisions.atRestart(keeper.node.state()).apply(theirs)).isEqualTo(theirs);
   }
 
-  // --- leaders that come and go -----------------------------------------------------------------
-
   @Test
   void aNewPrimaryHoldsCommitsUntilTheSetIsKnown() throws Exception {
     scene.stopStandby();
@@ -262,7 +258,7 @@ class SyncKeeperTest {
     commit.get(10, TimeUnit.SECONDS);
   }
 
-  /** Its PostgreSQL may run on for a while, and what was begun there comes to its end. */
+  /** PostgreSQL may keep running for a while, and the change in progress completes. */
   @Test
   void aLeaderThatIsLostInTheMiddleAsksForNothingAndBeginsNothing() throws Exception {
     scene.freezeCheckpointer();
@@ -300,7 +296,7 @@ class SyncKeeperTest {
     }
   }
 
-  /** What was seen under one leadership says nothing under the next. */
+  /** Observations from one leadership are not valid in the next. */
   @Test
   void aChangeOfAnEarlierLeadershipHoldsNothingUp() throws Exception {
     var keeper = leader(QUORUM);
@@ -339,9 +335,7 @@ class SyncKeeperTest {
     scene.awaitStreaming();
   }
 
-  // --- the scene --------------------------------------------------------------------------------
-
-  /** Leads from now on, and knows its standby; what PostgreSQL does it has to look at. */
+  /** A new leader that has its standby's status, and has not yet read PostgreSQL's setting. */
   private static TurnedKeeper leader(Map<String, Object> dynamic) {
     var keeper = new TurnedKeeper(scene.primary, A);
     keeper.hears(B, scene.standby);
@@ -369,7 +363,7 @@ class SyncKeeperTest {
     return keeper;
   }
 
-  /** As an agent does that ends right afterwards. */
+  /** Applies the value as an agent would that exits right afterward. */
   private static void bring(StandbyNames value) {
     assertThat(SyncScene.agent(scene.primary).resources().synchrony().bring(value))
         .isInstanceOf(SyncSettingRollout.Result.InForce.class);

@@ -49,10 +49,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Function;
 import org.slf4j.LoggerFactory;
 
-/**
- * One agent's keeper of the synchronous setting on a real PostgreSQL. The test turns it, as the
- * supervisor would, and plays the election.
- */
+/** Drives a {@link SyncKeeper} on a real server, in place of the supervisor and the election. */
 final class TurnedKeeper {
   private static final String NOT_APPLIED = "could not apply synchronous_standby_names yet: ";
   private static final Duration LEASE = Duration.ofMinutes(10);
@@ -70,7 +67,7 @@ final class TurnedKeeper {
   private boolean holdsOperation;
   private int pieces;
 
-  /** Begins to look after what runs at {@code of} now. */
+  /** Takes over the server that is running on {@code of}. */
   TurnedKeeper(TestHost of, Incarnation me) {
     this.me = me;
     host = SyncScene.agent(of);
@@ -82,14 +79,14 @@ final class TurnedKeeper {
     see();
   }
 
-  /** The data of {@code standby} are known, and stay as they are. */
+  /** Receives the status of a streaming standby with this incarnation. */
   void hears(Incarnation standby, TestHost at) {
     node.heard(
         new TreeMap<>(
             Map.of(standby.node(), Statuses.streaming(standby, at.endpoint(), "0/1000000"))));
   }
 
-  /** What the supervisor's probe would see now. */
+  /** Observes the server, as the supervisor's probe does. */
   void see() {
     try (var query = new StatusQuery(() -> PgConnection.local(host.settings()), QUERY_TIMEOUT)) {
       var answer = query.ask();
@@ -112,13 +109,13 @@ final class TurnedKeeper {
             record(term, me.node(), set)));
   }
 
-  /** As above, of another. */
+  /** Another member leads, under a record with this set and this dynamic configuration. */
   void follows(NodeId leader, Map<String, Object> dynamic, Optional<SyncSet> set) {
     config = dynamic;
     node.lease(new LeaseView.Theirs(leader, record(2, leader, set)));
   }
 
-  /** A majority has stored what was asked for last. */
+  /** A majority has stored the latest proposal. */
   void chosen() {
     var set = asked().getLast();
     var mine = (LeaseView.Mine) node.state().lease();
@@ -145,22 +142,22 @@ final class TurnedKeeper {
         config);
   }
 
-  /** All changes of the record that were asked for so far. */
+  /** All synchronous sets proposed so far. */
   List<Optional<SyncSet>> asked() {
     return List.copyOf(asked);
   }
 
-  /** How many pieces of its work have ended. */
+  /** The number of the keeper's background tasks that have ended. */
   int pieces() {
     return pieces;
   }
 
-  /** Why pieces of its work did not succeed, in their order. */
+  /** The reasons why background tasks have failed, oldest first. */
   List<String> problems() {
     return List.copyOf(problems);
   }
 
-  /** What the election and the planner take to be possible. */
+  /** The settings that some server process may be using, as far as the node knows. */
   Set<SyncSetting> inUse() {
     return node.state().sync().waitsFor().map(SyncView.Postgres::inUse).orElse(Set.of());
   }
@@ -238,7 +235,7 @@ final class TurnedKeeper {
         });
   }
 
-  /** It holds after every turn. */
+  /** Asserts the condition after every turn, for this long. */
   void during(Duration time, String what, Callable<Boolean> condition) throws Exception {
     var end = System.nanoTime() + time.toNanos();
     until(

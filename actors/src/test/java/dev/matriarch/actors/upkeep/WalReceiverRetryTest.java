@@ -25,7 +25,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Which standby is to ask its leader again and again. */
+/** When the agent makes a standby retry its connection to the leader. */
 class WalReceiverRetryTest {
   private static final NodeId ME = new NodeId("a");
   private static final NodeId LEADER = new NodeId("b");

@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which lines are added to an operator's; {@code AccessTest} gives some to PostgreSQL. */
+/**
+ * The lines that the agent adds to {@code pg_hba.conf}. {@code AccessTest} tries some on a real
+ * server.
+ */
 class AgentAccessTest {
   private static final String PEER = "local all all peer";
   private static final String REPLICATION = "host replication \"repl\" 10.0.0.2/32 scram-sha-256";

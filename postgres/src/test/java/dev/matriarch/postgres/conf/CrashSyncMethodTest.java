@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @ExtendWith(ServerLogsOnFailure.class)
 @Tag("postgres")
 class CrashSyncMethodTest {
-  /** With its value; 13 has none. */
+  /** The parameter and its value; empty for PostgreSQL 13, which lacks it. */
   static final Map<String, String> OF_THIS_VERSION =
       CrashSyncMethod.defaults(TestInstance.BINARIES.version(), "Linux", "5.8.0");
 

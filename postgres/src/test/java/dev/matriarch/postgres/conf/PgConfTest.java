@@ -191,7 +191,7 @@ class PgConfTest {
     assertThat(seen).isEqualTo("node 'one' \\ two");
   }
 
-  /** Without it PostgreSQL 17 and newer do not keep logical slots ready for a fail-over. */
+  /** Without {@code dbname}, PostgreSQL 17 and newer do not synchronize failover slots. */
   @Test
   void newerStandbysAreToldADatabaseOfTheirPrimary() throws IOException {
     var role =
@@ -300,7 +300,7 @@ class PgConfTest {
       statement.execute("ALTER SYSTEM SET primary_conninfo = 'host=elsewhere'");
       statement.execute("ALTER SYSTEM SET restore_command = 'cp /archive/%f %p'");
       statement.execute("ALTER SYSTEM SET work_mem = '9MB'");
-      // It belongs to the server, whatever its name begins with.
+      // Despite its prefix, this is not a recovery target or standby setting.
       for (var it : CrashSyncMethodTest.OF_THIS_VERSION.entrySet()) {
         statement.execute("ALTER SYSTEM SET %s = '%s'".formatted(it.getKey(), it.getValue()));
       }

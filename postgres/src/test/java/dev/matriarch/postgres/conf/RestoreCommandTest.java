@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Timeline 10 may come up to 2/A5000010, and 12 up to 3/0. */
+/** Timeline 10 may be restored up to 2/A5000010, and timeline 12 up to 3/0. */
 @Tag("postgres")
 class RestoreCommandTest {
   private static final int SEGMENT_BYTES = 16 << 20;
@@ -43,7 +43,7 @@ class RestoreCommandTest {
     assertThat(shell.waitFor()).isEqualTo(comes ? DONE : 1);
   }
 
-  /** What a fence or an earlier leader had the agent write does not count. */
+  /** A value that the agent wrote for a fence or for an earlier leader is ignored. */
   @Test
   void theOperatorsOwnCommandIsFoundBehindWhatIsManaged() throws IOException {
     try (var instance = TestInstance.create()) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** With a server that asks for a password by TCP, and by its socket for none. */
+/** The server requires a password over TCP, but not over its Unix socket. */
 @Tag("postgres")
 class LocalSocketTest {
   private static final Duration PATIENCE = PgFixture.PATIENCE;

@@ -23,7 +23,7 @@ class LoginKeysTest {
   @BeforeAll
   static void install() {
     LoginKeys.install();
-    LoginKeys.install(); // once more does no harm
+    LoginKeys.install(); // idempotent
   }
 
   @Test

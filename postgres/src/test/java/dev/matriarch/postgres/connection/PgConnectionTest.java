@@ -94,7 +94,10 @@ class PgConnectionTest {
         settings.pgCtlTimeout());
   }
 
-  /** The standby stands for the address that is not refused: it has a file of its own. */
+  /**
+   * The standby plays the address that accepts the login, because it has its own {@code
+   * pg_hba.conf}.
+   */
   @Test
   void whoIsRefusedAtOneAddressTriesTheOtherAndRemembersIt() throws Exception {
     var guest = new Credentials("guest", Optional.of("secret"));

@@ -116,7 +116,7 @@ class UnixSocketTest {
     }
   }
 
-  /** As a postmaster that is frozen. */
+  /** A frozen postmaster does not accept connections. */
   @Test
   void aServerThatTakesNobodyIsNotWaitedForForEver() throws Exception {
     var waiting = new ArrayList<UnixSocket>();

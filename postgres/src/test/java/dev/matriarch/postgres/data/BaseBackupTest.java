@@ -73,7 +73,7 @@ class BaseBackupTest {
     PgFixture.awaitStreaming(node, primary);
   }
 
-  /** Base backups are made at any time, also by others, and the agent may be root. */
+  /** A base backup can start at any time, and would fail on a file that is still owned by root. */
   @Test
   void fileThatIsStillBeingWrittenIsLeftOut() throws Exception {
     var node = fixture.node("beside");
@@ -109,7 +109,7 @@ class BaseBackupTest {
     assertThat(node.mark().isSet()).isFalse();
   }
 
-  /** It sends nothing any more, and its host still acknowledges what it is sent. */
+  /** The source sends nothing, but its kernel still acknowledges TCP packets. */
   @Test
   void sourceThatIsFrozenIsGivenUp() throws Exception {
     var node = fixture.node("frozen");

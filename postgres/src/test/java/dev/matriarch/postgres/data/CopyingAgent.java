@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** A process to be killed: it makes a copy that takes for ever. */
+/** A process for tests to kill while it takes a base backup that never finishes. */
 final class CopyingAgent {
   private CopyingAgent() {}
 
@@ -35,7 +35,7 @@ final class CopyingAgent {
         .start();
   }
 
-  /** The home of the copy, and the port of the source. */
+  /** Takes the home directory of the clone and the port of the source. */
   public static void main(String[] args) {
     var to = new PgFixture.Node("copy", Path.of(args[0]), 0);
     var server = new Endpoint("127.0.0.1", Integer.parseInt(args[1]));

@@ -13,7 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * What PostgreSQL does by itself, and why a standby is not told to follow before it is measured.
+ * Shows how PostgreSQL treats a diverged standby, which is why the agent compares WAL positions
+ * before it repoints one.
  */
 @ExtendWith(ServerLogsOnFailure.class)
 @Tag("postgres")

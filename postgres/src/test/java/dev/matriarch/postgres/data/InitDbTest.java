@@ -79,7 +79,7 @@ class InitDbTest {
             node.query(
                 "SELECT count(*) FROM pg_hba_file_rules WHERE auth_method <> 'scram-sha-256'"))
         .isEqualTo("0");
-    // By the socket, from this host, and from the others: PostgreSQL does not know db2 by its name.
+    // Entries for the socket, this host and the other members. The host name db2 becomes "all".
     assertThat(
             node.query(
                 """
@@ -142,7 +142,7 @@ class InitDbTest {
     }
   }
 
-  /** As with a package's own server, where the user postgres needs none. */
+  /** As with a distribution's default server, where the user postgres has peer authentication. */
   @Test
   void aSuperuserWithTheNameOfTheAgentsUserNeedsNoPassword() throws Exception {
     var node = fixture.node("peer");

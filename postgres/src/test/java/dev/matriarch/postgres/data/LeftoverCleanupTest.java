@@ -86,7 +86,7 @@ class LeftoverCleanupTest {
             OwnedFile.unfinished(node.dataDir().resolve("standby.signal")),
             OwnedFile.unfinished(node.settings().pgpass()),
             OwnedFile.unfinished(control.resolve("rebuild")));
-    // The guardian may be writing its own at this moment.
+    // The guardian may be writing one of its files at this moment.
     var others =
         List.of(
             node.dataDir().resolve("postgresql.conf"),
@@ -129,7 +129,7 @@ class LeftoverCleanupTest {
     }
   }
 
-  /** As pg_basebackup it has a child, and is told where its password is. */
+  /** Like pg_basebackup, this process has a child and a password file in its arguments. */
   private static Process program(SecretFile secret) throws IOException {
     var script = "sleep 600 & wait";
     var argv = List.of("sh", "-c", script, "program", "passfile=" + secret.path());

@@ -84,7 +84,7 @@ class PromoteTest {
     assertThat(Divergence.judge(former, new LeaderWal(4, history)))
         .isEqualTo(new Divergence.Behind());
 
-    // The files stay where it was promoted; the next start finds nothing to clear.
+    // A promoted server keeps the reserved history files; the next start does not remove them.
     PgFixture.assertDone(b.numbers().clear());
     assertThat(b.dataDir().resolve("pg_wal/00000003.history")).isEmptyFile();
 
@@ -95,7 +95,10 @@ class PromoteTest {
     assertThat(c.query("SELECT sum(n) FROM t")).isEqualTo("3");
   }
 
-  /** The order arrives when replay has asked for a WAL receiver that has not started yet. */
+  /**
+   * The promotion is requested after replay has asked for a WAL receiver, and before that has
+   * started.
+   */
   @Tag("timing")
   @Test
   void promotionDoesNotSitOutThePauseBetweenTwoLooksForAnUpstream() throws Exception {
@@ -155,7 +158,7 @@ class PromoteTest {
     }
   }
 
-  /** An archive that is slow stands for any amount of log. Large records are not read ahead. */
+  /** A slow archive simulates a large amount of WAL. Large records are not read ahead. */
   @Test
   void replayThatMovesIsWaitedForHoweverLongItTakes() throws Exception {
     b.stop();
@@ -213,7 +216,7 @@ class PromoteTest {
     b.configure("restore_command = 'cp %s/%%f %%p'".formatted(b.home()));
     b.start();
     awaitStreaming(b, a);
-    // The archive has a number that is nowhere else: PostgreSQL goes past it.
+    // Only the archive knows this timeline, and PostgreSQL skips its number.
     var archived = b.home().resolve("00000002.history");
     Files.writeString(archived, "");
     PgFixture.own(archived);

@@ -21,16 +21,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ReplicaScriptTest {
-  /** Nobody is asked: the scripts are done before. */
+  /** Never contacted, because the scripts finish first. */
   private static final Endpoint LEADER = new Endpoint("127.0.0.1", 1);
 
   @TempDir private Path folder = Path.of("");
 
   private Optional<Generation> generation = Optional.empty();
 
-  /**
-   * @param text of a shell script, in which {@code DATA} is the data directory
-   */
+  /** Runs the shell script {@code text}, in which {@code DATA} is the data directory. */
   private Outcome make(String text, String more) throws IOException {
     var data = folder.resolve("data");
     var script = folder.resolve("script");

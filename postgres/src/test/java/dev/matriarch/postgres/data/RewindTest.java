@@ -46,7 +46,10 @@ class RewindTest {
     fixture.close();
   }
 
-  /** As its agent does it, whose checkpoint others wait for who may not make one. */
+  /**
+   * Promotes b. Without {@code pg_checkpoint}, a rewind waits for the checkpoint that b's agent
+   * would request.
+   */
   private void promote(int timeline) throws SQLException {
     assertThat(b.promote(1, timeline)).isInstanceOf(Promote.Result.Promoted.class);
     if (!TestPrograms.TRAITS.hasCheckpointRole()) {
@@ -54,7 +57,7 @@ class RewindTest {
     }
   }
 
-  /** As after a restart of the host: the number of the killed server is another one's by now. */
+  /** Simulates a reboot after which another process has the killed server's PID. */
   private static void giveNumberTo(Node running, Node killed) throws IOException {
     var lines = new ArrayList<>(Files.readAllLines(killed.dataDir().resolve(PidFile.NAME)));
     lines.set(0, Files.readAllLines(running.dataDir().resolve(PidFile.NAME)).getFirst());
@@ -181,7 +184,7 @@ class RewindTest {
     assertThat(rewind(a, BIN, true, b, 2)).isInstanceOf(Result.Done.class);
   }
 
-  /** As pg_rewind leaves it where a long checkpoint was the last common one. */
+  /** pg_rewind leaves such a directory if the last common checkpoint was a long one. */
   @Test
   void aDirectoryWithoutTheLogThatReplayBeginsWithIsNotUsable() throws Exception {
     promote(2);
@@ -216,11 +219,11 @@ class RewindTest {
     assertThat(rewind(a, dying, false, b, 2)).isInstanceOf(Result.Broken.class);
     assertThat(a.mark().isSet()).isTrue();
     assertThat(a.mark().describe()).contains("rewind of " + a.dataDir());
-    // Not even a good pg_rewind repairs that.
+    // Even the real pg_rewind cannot repair it.
     assertThat(rewind(a, BIN, false, b, 2)).isInstanceOf(Result.Broken.class);
   }
 
-  /** A folder with this as pg_rewind. */
+  /** A directory with this script as pg_rewind. */
   private Path program(String text) throws IOException {
     var bin = Files.createDirectory(a.home().resolve("bin"));
     var script = Files.writeString(bin.resolve("pg_rewind"), text);

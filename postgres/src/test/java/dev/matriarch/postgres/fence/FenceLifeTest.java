@@ -37,13 +37,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A fence over stops, starts, demotions and cancelled operations. */
+/** Fencing across stops, starts, demotions and canceled operations. */
 @ExtendWith(ServerLogsOnFailure.class)
 @Tag("postgres")
 class FenceLifeTest {
   private static final Duration A_WHILE = Duration.ofMillis(400);
 
-  /** But not that which asks. */
+  /** Excludes the session that runs the query. */
   private static final String SESSIONS_OF_AGENT =
       "SELECT coalesce(string_agg(pid::text, ' '), '') FROM pg_stat_activity"
           + " WHERE backend_type = 'client backend' AND application_name = 'Patroni'"
@@ -89,7 +89,7 @@ class FenceLifeTest {
     eventually(() -> b.node.query("SELECT to_regclass('later') IS NOT NULL").equals("t"));
   }
 
-  /** As on a host that has far too much to do. */
+  /** Simulates an overloaded host. */
   @Test
   void aServerThatTakesLongToLetAnybodyInSaysWhatItHas() throws Exception {
     b.node.execute("ALTER SYSTEM SET pre_auth_delay = 1");
@@ -180,7 +180,8 @@ class FenceLifeTest {
     a.execute("CREATE TABLE t AS SELECT 1 AS n");
     var end = Lsn.parse(a.query("SELECT pg_current_wal_flush_lsn()"));
     a.kill();
-    // Of a promotion that did not take place; with them it would never be consistent.
+    // History files left by an aborted promotion; with them the server would never become
+    // consistent.
     PgFixture.assertDone(a.numbers().reserve(1, 4));
     try (var primary = new FencedNode(a)) {
       var fenced = primary.fenced();
@@ -202,7 +203,8 @@ class FenceLifeTest {
       c.node.execute("CREATE TABLE t AS SELECT 1 AS n");
       b.release(c.node);
       awaitStreaming(b.node, c.node);
-      // What is inserted by now reaches the standby soon; what is flushed may end within a record.
+      // Use the insert position: the standby reaches it soon, and the flush position may be inside
+      // a record.
       var end = new Position(2, Lsn.parse(c.node.query("SELECT pg_current_wal_insert_lsn()")));
       eventually(() -> b.replayed().compareTo(end.lsn()) >= 0);
       assertThat(b.node.query("SELECT to_regclass('t') IS NOT NULL")).isEqualTo("t");
@@ -278,7 +280,7 @@ class FenceLifeTest {
     }
   }
 
-  /** As an actor cancels an operation: by an interrupt of the thread that carries it out. */
+  /** Cancels fencing as an actor does, by interrupting its thread. */
   private Result cancelled(Duration after) {
     var result = new CompletableFuture<Result>();
     var kept = new CompletableFuture<Boolean>();
@@ -288,9 +290,9 @@ class FenceLifeTest {
         Thread.ofVirtual()
             .start(() -> {
               began.complete(System.nanoTime());
-              // An interrupt at the very beginning may come before the first change, too.
+              // An early interrupt may also arrive before the first change.
               result.complete(b.fence.fenceAnyway(FencedNode.IMPATIENT));
-              // One that comes later is of no interest.
+              // Wait for the interrupt, in case fencing has finished first.
               interrupted.join();
               kept.complete(Thread.currentThread().isInterrupted());
             });

@@ -30,13 +30,13 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** An instance of the fixture with a fence. To be closed before the fixture. */
+/** A server of the fixture that can be fenced. Close it before the fixture. */
 public final class FencedNode implements AutoCloseable {
-  /** A busy host makes no test take another way. */
+  /** Generous, so that a busy host does not change how a server is fenced. */
   static final Limits LIMITS =
       new Limits(Duration.ofSeconds(10), Duration.ofSeconds(2), PgFixture.PATIENCE);
 
-  /** Where replay is held, waiting is of no use. */
+  /** For tests that block replay, where waiting is useless. */
   static final Limits IMPATIENT =
       new Limits(Duration.ofMillis(200), Duration.ofMillis(500), PgFixture.PATIENCE);
 
@@ -47,13 +47,13 @@ public final class FencedNode implements AutoCloseable {
 
   FencedNode(Node node) throws IOException {
     this.node = node;
-    // The copy that it is made from was seen to be consistent.
+    // The data directory is a copy of a consistent one.
     node.mark().clear();
     home = new GuardianHome(TestInstance.GUARDIAN, node.controlDir(), node.dataDir());
     fence = newFence();
   }
 
-  /** As an agent has it that was started again. */
+  /** A fence without any state in memory, as after an agent restart. */
   StandbyFence newFence() {
     var place =
         new StandbyFence.Place(
@@ -74,7 +74,7 @@ public final class FencedNode implements AutoCloseable {
     return fenced(fence.fence(LIMITS));
   }
 
-  /** Of one that the fence finds hung, or held up in its replay. */
+  /** Fences a server that hangs or whose replay is blocked. */
   Fenced fencedWhileHeld() {
     assertThat(fence.prepare()).isTrue();
     return fenced(fence.fence(IMPATIENT));
@@ -85,7 +85,7 @@ public final class FencedNode implements AutoCloseable {
     return (Fenced) result;
   }
 
-  /** Follows again, as an agent does it. */
+  /** Lifts the fence and follows {@code upstream}, as an agent does. */
   public void release(Node upstream) throws Exception {
     assertThat(fence.redirect(conninfo(upstream).format()))
         .isInstanceOf(PgConf.Result.Written.class);
@@ -118,7 +118,7 @@ public final class FencedNode implements AutoCloseable {
     return new Position(identified.position().timeline(), replayed());
   }
 
-  /** It comes to this position, if it is not there yet, and stays. */
+  /** Asserts that the server reaches this position and does not pass it. */
   void assertStays(Position position) throws Exception {
     PgFixture.eventually(() -> position().equals(position));
     remains(Duration.ofMillis(400), () -> position().equals(position));

@@ -20,7 +20,7 @@ public final class FencedPair implements AutoCloseable {
     }
   }
 
-  /** One more standby of the primary, with a fence; whoever asks for it closes it. */
+  /** Adds a standby of the primary. The caller must close it. */
   public FencedNode another(String name) throws Exception {
     return new FencedNode(fixture.standby(name, primary));
   }

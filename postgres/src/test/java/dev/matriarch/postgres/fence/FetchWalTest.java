@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** One fenced standby has less than the other, and gets it from there. */
+/** A fenced standby fetches missing WAL from another fenced standby. */
 @ExtendWith(ServerLogsOnFailure.class)
 @Tag("postgres")
 class FetchWalTest {
@@ -144,7 +144,7 @@ class FetchWalTest {
     var killed = new AtomicInteger();
     var conf = c.node.dataDir().resolve("postgresql.conf");
 
-    // As soon as it streams the disk says that it is fenced.
+    // As soon as it streams, the configuration on disk must be the fenced one again.
     var result =
         new FetchWal(c.fence, FencedNode.LIMITS)
             .run(
@@ -185,7 +185,7 @@ class FetchWalTest {
         .run(c.conninfo(b.node), until, () -> true, timeout);
   }
 
-  /** Also when the source goes on, and after a restart. */
+  /** Asserts that c stays at this position, even when its source advances, and after a restart. */
   private void assertFenced(Position position) throws Exception {
     assertThat(c.position()).isEqualTo(position);
     if (position.timeline() == 1) {

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** No commit is acknowledged behind a fence: a client writes while each of them goes up. */
+/** No commit is acknowledged beyond the fenced position. A client writes during each test. */
 @ExtendWith(ServerLogsOnFailure.class)
 @Tag("postgres")
 class StandbyFenceTest {
@@ -151,7 +151,7 @@ class StandbyFenceTest {
     }
   }
 
-  /** To start again it would have to replay all since its last restartpoint. */
+  /** After a restart it would have to replay all WAL since its last restartpoint. */
   @Test
   void whileMuchIsReplayedTheStandbyGoesOn() throws Exception {
     b.node.execute("SELECT pg_wal_replay_pause()");
@@ -240,7 +240,8 @@ class StandbyFenceTest {
           .extracting(Fenced::position, Fenced::how)
           .containsExactly(fenced.position(), How.BY_STOP);
 
-      // An agent that starts later cannot know it; it must not take the replayed end for it.
+      // A restarted agent does not know the received position, and must not report the replayed one
+      // instead.
       try (var later = b.newFence()) {
         assertThat(later.fence(FencedNode.IMPATIENT))
             .isInstanceOf(StandbyFence.Result.WithoutPosition.class);
@@ -279,9 +280,9 @@ class StandbyFenceTest {
   void aStandbyThatWaitsForItsArchiveIsStopped() throws Exception {
     var hangs = b.node.home().resolve("hangs");
     b.node.configure("restore_command = 'test -e %s && sleep 1000'".formatted(hangs));
-    b.restart(); // 13 reads it only then
+    b.restart(); // PostgreSQL 13 reads restore_command only at startup
     Files.createFile(hangs);
-    // It asks the archive as soon as its stream has broken.
+    // The standby turns to the archive as soon as streaming is interrupted.
     eventually(() -> {
       ServerProcesses.walReceivers(postmaster()).forEach(it -> it.signal(PosixCalls.SIGTERM));
       return b.asksItsArchive();
@@ -370,7 +371,7 @@ class StandbyFenceTest {
                 "INSERT INTO bulk SELECT 1, repeat('x', 7000) FROM generate_series(1, 300)")) {
       var begun = 0;
       for (var round = 0; round < 8 || (begun == 0 && round < 40); round++) {
-        // Nobody writes while the standby is behind its fence, or it would lack ever more.
+        // Writing pauses while the standby is fenced, or its lag would keep growing.
         var more = new AtomicBoolean(true);
         var bulk =
             CompletableFuture.runAsync(() -> repeat(insert, more), Thread.ofPlatform()::start);

@@ -31,7 +31,7 @@ class TimelineNumbersTest {
     PgFixture.own(wal);
   }
 
-  /** PostgreSQL ends when it finds a timeline's history that it may not read. */
+  /** PostgreSQL exits if it finds a history file that it has no permission to read. */
   @Test
   void numberIsNeverSeenBeforeItIsPostgreSqls() throws Exception {
     assumeTrue(PgFixture.OS_USER.isPresent());

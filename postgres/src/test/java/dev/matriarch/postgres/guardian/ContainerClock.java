@@ -20,13 +20,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What lxcfs does to a container: {@code /proc/uptime} is a file that tells an age of its own, here
- * a hundred seconds at first. It is there for one thread, and for what that starts.
+ * Simulates lxcfs, where {@code /proc/uptime} shows the container's uptime; here it starts at 100
+ * s. Only one thread and the processes that it starts see this file.
  */
 final class ContainerClock implements AutoCloseable {
   private static final int CLONE_NEWNS = 0x20000;
 
-  /** Written in place, so that nobody reads half of it; by a process that has to be in time. */
+  /**
+   * Updates the file in place, so that readers never see a partial value. This process must run on
+   * time.
+   */
   private static final String WRITER =
       """
       exec {never}<> <(:)
@@ -53,7 +56,7 @@ final class ContainerClock implements AutoCloseable {
     }
   }
 
-  /** From now on it shows this, and stands still. */
+  /** Stops the clock at this value. */
   void show(String text) throws IOException {
     close();
     // The guardian may read at any moment: it must never find the file empty.

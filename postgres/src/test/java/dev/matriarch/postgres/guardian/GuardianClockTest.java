@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A lease ends in time where the guardian's clock is another one than the agent's. */
+/** The lease expires on time even if the guardian and the agent read different clocks. */
 @Tag("timing")
 class GuardianClockTest {
   /** Half a second of it must be left when the postmaster starts. */
@@ -76,7 +76,7 @@ class GuardianClockTest {
     assertThat(TestInstance.endOf(started)).isBetween(end - 700, end);
   }
 
-  /** What it was told by the host's clock lies hours ahead by its own. */
+  /** A deadline in the host's uptime is hours ahead in the container's. */
   @Test
   void aGuardianOfAnEarlierVersionThatWasMisledIsToldTheRightTime() throws Exception {
     var misled = start(TestInstance.FIRST_GUARDIAN, TestInstance.in(Duration.ofHours(1)));
@@ -117,7 +117,7 @@ class GuardianClockTest {
     return TestInstance.watching(container.inside(() -> launch(program, deadline)));
   }
 
-  /** A process that sleeps is the postmaster. */
+  /** Starts a guardian with a sleeping process as its postmaster. */
   private Guardian.Start launch(Path program, long deadline) throws IOException {
     var home =
         new GuardianHome(

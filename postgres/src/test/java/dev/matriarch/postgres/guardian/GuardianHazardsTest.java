@@ -27,12 +27,12 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What must not keep the guardian from ending a primary in time. */
+/** Conditions that must not keep the guardian from stopping a primary in time. */
 @Tag("timing")
 class GuardianHazardsTest {
   private static final int WRITERS = 4;
 
-  /** Masks of processors (taskset(1)): all but the first, and all. */
+  /** CPU masks for taskset(1): all but the first CPU, and all. */
   private static final String OTHERS = "fffffffe";
 
   private static final String ALL = "ffffffff";
@@ -64,7 +64,7 @@ class GuardianHazardsTest {
           acknowledged.incrementAndGet();
         }
       } catch (SQLException cutOff) {
-        // the end of every writer here
+        // Every writer ends by losing its connection.
       }
     }
 
@@ -92,12 +92,12 @@ class GuardianHazardsTest {
         .toList();
   }
 
-  /** The guardian is never taken when memory is short, and that must not pass on. */
+  /** The guardian is exempt from the OOM killer, and the server must not inherit that. */
   @Test
   void theServerGetsTheAgentsOomScoreBack() throws Exception {
     var own = Path.of("/proc/self/oom_score_adj");
     var before = Files.readString(own);
-    Files.writeString(own, "123"); // only higher, which anybody may
+    Files.writeString(own, "123"); // raising it needs no privilege
     try (var instance = TestInstance.create()) {
       var guardian = instance.primary();
       assertThat(oomScore(guardian.postmaster())).isEqualTo("123");
@@ -165,7 +165,7 @@ class GuardianHazardsTest {
     }
   }
 
-  /** All its processes; whoever else leads by now must not wait for an end in order. */
+  /** Another member may be the leader by now, so there is no time for a clean shutdown. */
   @Test
   void aServerOnAHostThatStoodStillBeyondTheDeadlineIsKilledAtOnce() throws Exception {
     try (var instance = TestInstance.create()) {
@@ -218,7 +218,7 @@ class GuardianHazardsTest {
       var writers = new Writers(instance);
       writers.awaitBusy();
       disk.freeze();
-      // Its log is on that disk: what it has to say must not stop it.
+      // The guardian's log is on the frozen disk, and logging must not block it.
       var pipe = home.controlDir().resolve("guardian.fifo");
       try (var stranger = Files.newBufferedWriter(pipe)) {
         for (var line = 0; line < 200; line++) {
@@ -252,7 +252,7 @@ class GuardianHazardsTest {
       var deadline = TestInstance.in(Duration.ofMillis(1500));
       guardian.setDeadline(deadline);
 
-      // Its processes hang in the kernel, which may not let them go before the disk comes back.
+      // The server's processes are blocked in the kernel, and may not exit before the disk thaws.
       var _ = TestInstance.survives(guardian, Duration.ofSeconds(2));
       assertThat(HostClock.bootMillis()).isBetween(deadline - 600, deadline + 1500);
       disk.thaw();
@@ -268,14 +268,14 @@ class GuardianHazardsTest {
     try (var instance = TestInstance.create()) {
       var guardian = instance.primary();
       pin("1", guardian.process().pid());
-      // It is the guardian that is tried: who is to end and who looks must not wait for that CPU.
+      // Only the guardian is starved: the server and the test run on the other CPUs.
       pin(OTHERS, guardian.postmaster().pid());
       for (var child : children(guardian.postmaster())) {
         pin(OTHERS, child.pid());
       }
       var self = Math.toIntExact(ProcessHandle.current().pid());
       pin(OTHERS, self);
-      // Each counts eighty-odd times as much as a process that has not asked for more.
+      // Each has over 80 times the scheduler weight of a normal process.
       var endless =
           List.of("nice", "-n", "-20", "taskset", "1", "bash", "-c", "while :; do :; done");
       var hogs = new ArrayList<Process>();
@@ -289,14 +289,14 @@ class GuardianHazardsTest {
 
         assertThat(TestInstance.endOf(guardian)).isBetween(deadline - 600, deadline);
       } finally {
-        // Before what is done with the instance: they would keep that from running, too.
+        // Kill them first, or they would starve the cleanup too.
         hogs.forEach(Process::destroyForcibly);
         pin(ALL, self);
       }
     }
   }
 
-  /** With all its threads, some of which may be ending. */
+  /** Pins all threads of the process, some of which may be exiting. */
   private static void pin(String mask, int pid) {
     var program =
         """

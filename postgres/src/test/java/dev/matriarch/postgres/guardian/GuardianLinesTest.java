@@ -8,12 +8,12 @@ import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What is said to the guardian is a deadline sooner or later: half a one would be another one. */
+/** The guardian must never act on a partial line: a truncated deadline is a different deadline. */
 @Tag("timing")
 class GuardianLinesTest {
   /**
-   * Has thousands of lines come about when the guardian's waiting for them ends, and keeps it from
-   * running for longer than it waits for a line's end.
+   * Sends thousands of lines just as the guardian's read times out, and suspends it for longer than
+   * it waits for the rest of a line.
    */
   private static final String PROGRAM =
       """

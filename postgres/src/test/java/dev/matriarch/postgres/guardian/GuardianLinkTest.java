@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The supervisor's hand on a real guardian; a process that sleeps is its postmaster. */
+/** The supervisor's link to a real guardian, with a sleeping process as the postmaster. */
 @Tag("timing")
 class GuardianLinkTest {
   private static final Duration TTL = Duration.ofSeconds(10);
@@ -91,7 +91,10 @@ class GuardianLinkTest {
     return link.obey(new GuardianRules.Order.StopBefore(now().plus(TTL), TTL, Duration.ZERO));
   }
 
-  /** Beats as the leader's supervisor does until the link says that nobody listens. */
+  /**
+   * Renews the deadline, as the leader does, until the link reports that the guardian is not
+   * reading.
+   */
   private Duration untilNobodyListens(Duration atMost) {
     var began = now();
     while (renew()) {

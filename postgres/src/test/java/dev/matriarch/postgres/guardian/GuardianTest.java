@@ -108,7 +108,7 @@ class GuardianTest {
     assertGoneAt(guardian, deadline);
   }
 
-  /** How often it has gone to sleep. */
+  /** How often the guardian process has gone to sleep. */
   private static long sleeps(Guardian guardian) {
     while (true) {
       var sleep = guardian.process().sleep();
@@ -263,7 +263,10 @@ class GuardianTest {
     }
   }
 
-  /** Completes when the server ends it; busy all the time, so that the backend polls nothing. */
+  /**
+   * A query that keeps its backend busy, so that it polls nothing. Completes when the server ends
+   * it.
+   */
   private CompletableFuture<Boolean> endlessQuery(Statement statement) throws SQLException {
     var query =
         CompletableFuture.supplyAsync(() -> {

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A guardian of the first protocol, which lives on while the agent above it is upgraded. */
+/** A guardian of protocol version 1 that keeps running while its agent is upgraded. */
 @Tag("timing")
 class GuardianUpgradeTest {
   private final TestInstance instance;

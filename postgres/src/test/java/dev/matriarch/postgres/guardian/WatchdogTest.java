@@ -21,7 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A file stands in for the device; what a driver would get is what is in it. */
+/** A regular file stands in for the device, and records what the driver would receive. */
 @Tag("timing")
 class WatchdogTest {
   private static final Duration TTL = Duration.ofSeconds(4);
@@ -117,7 +117,7 @@ class WatchdogTest {
     var guardian = instance.primary(TestInstance.in(TTL));
     var watchdog = watchdog(Mode.REQUIRED);
 
-    // The guardian's deadline alone would be too near for it.
+    // The guardian's deadline alone would be too close to keep the watchdog alive.
     await(() -> {
       guardian.setDeadline(TestInstance.in(Duration.ofMillis(1900)));
       watchdog.give(guardian, TTL, Duration.ofMillis(2100));
@@ -190,7 +190,7 @@ class WatchdogTest {
 
   @Test
   void aDeviceThatKnowsNoTimeOutsIsUsedUnlessOneIsRequired() throws Exception {
-    // A device without the requests of watchdogs: they fail with ENOTTY.
+    // This device does not support the watchdog ioctls, which fail with ENOTTY.
     var guardian = instance.primary(TestInstance.in(TTL));
     var automatic = new Watchdog(new WatchdogSettings(Mode.AUTOMATIC, NO_WATCHDOG, HALF, false));
     var required = new Watchdog(new WatchdogSettings(Mode.REQUIRED, NO_WATCHDOG, HALF, false));

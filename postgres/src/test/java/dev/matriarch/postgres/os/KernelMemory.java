@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The System V segment of a killed server, which tells the next one in its directory that it is
- * gone. If there is no next one nobody takes it away, and the kernel has room for 4096 of them.
+ * Removes the System V segment of a killed server. Otherwise only the next server in the same
+ * directory would remove it, and the kernel allows only 4096 segments.
  */
 public final class KernelMemory {
   private static final int LINE_OF_KEY_AND_ID = 6;
@@ -26,7 +26,7 @@ public final class KernelMemory {
     var lines = Files.readAllLines(pidFile);
     if (lines.size() > LINE_OF_KEY_AND_ID) {
       var keyAndId = lines.get(LINE_OF_KEY_AND_ID).strip().split(" +", -1);
-      // It may be gone already, since it does not outlive an orderly end.
+      // A clean shutdown has removed it already.
       var _ =
           PgCommand.of(Optional.empty(), List.of("ipcrm", "--shmem-id", keyAndId[1]))
               .runToSuccess(TIMEOUT);

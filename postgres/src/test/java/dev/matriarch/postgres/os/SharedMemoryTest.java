@@ -10,7 +10,6 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What the kernel tells of a server's processes. */
 @Tag("postgres")
 class SharedMemoryTest {
   @Test

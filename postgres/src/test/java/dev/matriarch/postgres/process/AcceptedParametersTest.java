@@ -19,7 +19,7 @@ class AcceptedParametersTest {
   @TempDir private Path directory;
   private final AcceptedParameters accepted = new AcceptedParameters();
 
-  /** PostgreSQL's own program behind one that counts how often it runs. */
+  /** A wrapper around the postgres binary that counts its invocations. */
   private PgBinaries counted() throws IOException {
     var real = TestPrograms.BINARIES;
     var program = directory.resolve("postgres");

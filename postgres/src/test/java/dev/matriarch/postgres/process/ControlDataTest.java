@@ -88,7 +88,7 @@ class ControlDataTest {
         .contains("pg_controldata exited with status 1");
   }
 
-  /** The samples are real ones up to their last byte, with what their version's program says. */
+  /** The samples are real control files, with the output of their version's pg_controldata. */
   @ParameterizedTest
   @ValueSource(ints = {17, 18, 19})
   void theControlFilesOfNewerVersionsAreReadAsTheirOwnProgramReadsThem(

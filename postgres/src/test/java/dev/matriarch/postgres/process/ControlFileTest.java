@@ -12,7 +12,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** It says what pg_controldata does, or nothing. */
+/** Reading the control file directly gives the same result as pg_controldata, or none. */
 @Tag("postgres")
 class ControlFileTest {
   private final TestInstance instance;

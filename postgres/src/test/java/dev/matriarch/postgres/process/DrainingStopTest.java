@@ -34,7 +34,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A primary is stopped while a client of its WAL senders takes nothing any more. */
+/** Stopping a primary while a replication client has stopped reading. */
 @ExtendWith(ServerLogsOnFailure.class)
 @Tag("postgres")
 class DrainingStopTest {
@@ -119,7 +119,7 @@ class DrainingStopTest {
     assertThat(detail(stop.join())).startsWith("stopped (fast)").doesNotContain("not every");
   }
 
-  /** Its server would look for another stream, in vain, and be promoted only after that. */
+  /** Otherwise the successor would try to reconnect, which would delay its promotion. */
   @Test
   void whoTakesOverKeepsItsStreamMeanwhile() throws Exception {
     var primary = postgres.primary("primary");
@@ -226,7 +226,10 @@ class DrainingStopTest {
         .isGreaterThan(control(primary).checkpoint().lsn());
   }
 
-  /** PostgreSQL waits a minute for what such a client has to say, although it would refuse it. */
+  /**
+   * PostgreSQL waits a minute for such a client's startup packet, although it would refuse the
+   * connection.
+   */
   @Tag("timing")
   @Test
   void clientsThatKnockDoNotHoldTheStopUp() throws Exception {
@@ -246,7 +249,7 @@ class DrainingStopTest {
    * has seen that it runs. This one takes as long as the test likes.
    */
   private final class HeldCheckpoint {
-    /** As DBState numbers it. */
+    /** The value in PostgreSQL's enum DBState. */
     private static final int SHUTTING_DOWN = 3;
 
     private static final int STATE_AT = 16;
@@ -266,7 +269,7 @@ class DrainingStopTest {
       controlFile = primary.dataDir().resolve("global/pg_control");
     }
 
-    /** From here on the postmaster waits for the checkpoint. */
+    /** Waits until the postmaster has requested the shutdown checkpoint. */
     void awaitOrder() throws Exception {
       var status = Path.of("/proc", Integer.toString(checkpointer.pid()), "status");
       PgFixture.eventually(() ->
@@ -276,7 +279,10 @@ class DrainingStopTest {
               .anyMatch(mask -> (Long.parseUnsignedLong(mask, 16) & ORDERS) != 0));
     }
 
-    /** The checkpointer writes the same before its first page, and never reads the file. */
+    /**
+     * Sets the control file's state, as the checkpointer does before its first page. It never reads
+     * the file.
+     */
     void showAsBegun() throws IOException {
       var content = Files.readAllBytes(controlFile);
       var bytes = ByteBuffer.wrap(content).order(ByteOrder.nativeOrder());
@@ -327,7 +333,7 @@ class DrainingStopTest {
     process.signal(PosixCalls.SIGSTOP);
   }
 
-  /** What it says; what it leaves is complete. */
+  /** Stops the primary, checks the duration and the result, and returns the stop's message. */
   private static String stopsInTime(PgFixture.Node primary) {
     var began = System.nanoTime();
     var detail = detail(stop(primary));

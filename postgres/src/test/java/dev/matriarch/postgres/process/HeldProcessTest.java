@@ -21,7 +21,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What is left of a server whose disk hangs once it was killed. */
+/** The processes that remain when a server with a hung disk is killed. */
 @Tag("postgres")
 class HeldProcessTest {
   private static final Duration SOON = Duration.ofMillis(200);
@@ -44,7 +44,7 @@ class HeldProcessTest {
     }
   }
 
-  /** The one that commits, once it waits for its disk. */
+  /** Returns the committing backend once it is blocked on the disk. */
   private static ProcessId waiting(TestInstance instance) throws Exception {
     var found = new ArrayList<ProcessId>();
     eventually(

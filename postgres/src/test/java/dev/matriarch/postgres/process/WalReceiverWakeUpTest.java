@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A standby that would not try again for a day. */
+/** The standby's retry interval is one day. */
 @ExtendWith(ServerLogsOnFailure.class)
 @Tag("postgres")
 class WalReceiverWakeUpTest {

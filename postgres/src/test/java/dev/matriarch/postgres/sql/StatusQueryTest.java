@@ -206,7 +206,7 @@ class StatusQueryTest {
     }
   }
 
-  /** Health checks ask it, and must be answered whatever PostgreSQL does. */
+  /** Health checks use this query, and need a reply whatever PostgreSQL does. */
   @Test
   void howFarAStandbyIsCanBeAskedAtAnyTime() throws Exception {
     var query = new ProgressQuery(() -> PgConnection.local(standby.settings()));

@@ -30,7 +30,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What one attempt says of a real server. */
+/** The result of a single write probe on a real server. */
 @Tag("postgres")
 class WriteProbeTest {
   private static final Duration PATIENCE = Duration.ofSeconds(30);

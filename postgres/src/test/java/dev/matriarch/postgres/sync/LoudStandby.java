@@ -14,7 +14,9 @@ import org.postgresql.PGConnection;
 import org.postgresql.replication.LogSequenceNumber;
 import org.postgresql.replication.PGReplicationStream;
 
-/** Speaks like a standby, and confirms exactly what it is told to. */
+/**
+ * A replication client that poses as a standby, and confirms the positions that the test chooses.
+ */
 final class LoudStandby implements AutoCloseable {
   private final Connection connection;
   private final PGReplicationStream stream;

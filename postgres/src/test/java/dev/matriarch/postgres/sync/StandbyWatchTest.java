@@ -20,7 +20,7 @@ class StandbyWatchTest {
   @Test
   void standbyThatOwesAnAnswerIsSuspectedAfterAWhile() {
     assertThat(look(0, sender(100, 100, "t0")).suspectedSince()).isEmpty();
-    // Nothing is sent, so nothing is owed however long it takes.
+    // No WAL is sent, so no confirmation is overdue.
     assertThat(look(9_000, sender(100, 100, "t0")).suspectedSince()).isEmpty();
     assertThat(look(9_100, sender(200, 100, "t0")).suspectedSince()).isEmpty();
     assertThat(look(9_300, sender(300, 100, "t0")).suspectedSince()).isEmpty();
@@ -51,7 +51,9 @@ class StandbyWatchTest {
     assertThat(look(2, sender(100, 100, "t0"), stray).streaming()).isTrue();
   }
 
-  /** Where a store keeps the lease the leader knows them so; others pass these over. */
+  /**
+   * With etcd, the leader knows standbys by member name; the built-in election ignores such names.
+   */
   @Test
   void aNameWithoutANumberStandsForAllDataOfAMember() {
     var other =

@@ -33,7 +33,7 @@ final class SyncCluster implements AutoCloseable {
       new SyncSettingRollout.Timing(
           Duration.ofSeconds(8), Duration.ofSeconds(3), Duration.ofSeconds(60));
 
-  /** For what is not to work. */
+  /** Short timeouts, for changes that are expected to fail. */
   static final SyncSettingRollout.Timing HASTY =
       new SyncSettingRollout.Timing(
           Duration.ofMillis(700), Duration.ofMillis(300), Duration.ofSeconds(1));
@@ -54,7 +54,7 @@ final class SyncCluster implements AutoCloseable {
     primary.execute("CREATE TABLE t (id bigserial PRIMARY KEY, note text)");
   }
 
-  /** A standby of this name; its slot is called after its directory. */
+  /** A standby with this incarnation's application name, and a slot named after its directory. */
   Node standby(String directory, Incarnation incarnation) throws Exception {
     primary.execute("SELECT pg_create_physical_replication_slot('%s', true)".formatted(directory));
     var node = fixture.copy(directory, primary);
@@ -83,7 +83,7 @@ final class SyncCluster implements AutoCloseable {
     return new PgConf(node.dataDir(), TestInstance.BINARIES.version());
   }
 
-  /** A new agent: all that it knows is on disk. */
+  /** A rollout as after an agent restart, with only the state on disk. */
   SyncSettingRollout agent(SyncSettingRollout.Timing timing) {
     return agent(primary, timing);
   }

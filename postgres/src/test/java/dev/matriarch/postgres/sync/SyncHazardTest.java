@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What a change must not do, where PostgreSQL would. */
+/** Unsafe behavior of PostgreSQL that a change of {@code synchronous_standby_names} must avoid. */
 @ExtendWith(ServerLogsOnFailure.class)
 @Tag("postgres")
 class SyncHazardTest {
@@ -59,8 +59,8 @@ class SyncHazardTest {
   }
 
   /**
-   * One walsender has read {@code ANY 1 (b)} and the other one still holds {@code ANY 2 (b, c)}:
-   * then the first counts the second, and takes c's word for b's.
+   * One walsender has read {@code ANY 1 (b)} while the other still uses {@code ANY 2 (b, c)}. The
+   * first then counts the second as synchronous, and accepts c's confirmation in place of b's.
    */
   @Test
   void afterAPlainReloadOneCountsForAnother() throws Exception {
@@ -105,7 +105,10 @@ class SyncHazardTest {
     cluster.thaw();
   }
 
-  /** Both are waited for, only one has it, and what serves that one does not look any more. */
+  /**
+   * A commit that waits for both standbys. Only {@code ahead} has confirmed it, and its walsender
+   * no longer reloads.
+   */
   private CompletableFuture<Void> commitThatOnlyHas(LoudStandby ahead, LoudStandby behind)
       throws Exception {
     bringAnswering(cluster.agent(TIMING), any(2, B, C), behind, ahead);
@@ -215,7 +218,10 @@ class SyncHazardTest {
         .contains(StandbyNames.HOLD.names().getFirst());
   }
 
-  /** Whoever is promoted with it has to prove it, and does not only look again and again. */
+  /**
+   * A server that is promoted with this value must get it verified, instead of being polled
+   * forever.
+   */
   @Test
   void thatAServerWaitsForNobodyIsNotTakenForNotKnown() throws Exception {
     var b = cluster.standby("b", B);
@@ -343,7 +349,7 @@ class SyncHazardTest {
     }
   }
 
-  /** The standbys answer only when they are told to. */
+  /** Applies the value while making the standbys confirm, which they do only on request. */
   private void bringAnswering(SyncSettingRollout agent, StandbyNames value, LoudStandby... standbys)
       throws Exception {
     var result =
@@ -378,7 +384,7 @@ class SyncHazardTest {
               acknowledged.add(id);
             }
           } catch (SQLException e) {
-            assertThat(acknowledged).isNotEmpty(); // the server is killed under it
+            assertThat(acknowledged).isNotEmpty(); // The test ends by killing the server.
           }
         },
         Thread::startVirtualThread);

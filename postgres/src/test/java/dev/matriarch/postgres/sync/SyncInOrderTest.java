@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Values of {@code FIRST}, as they are set for chosen standbys: two of three. */
+/** {@code FIRST} values, as priority mode sets them, with two of three standbys. */
 @ExtendWith(ServerLogsOnFailure.class)
 @Tag("postgres")
 class SyncInOrderTest {
@@ -82,7 +82,7 @@ class SyncInOrderTest {
     assertThatCommitsWaitFor(b);
   }
 
-  /** One after the other, also to a quorum of the same names and back. */
+  /** Includes a change to a quorum of the same names, and back. */
   @Test
   void membersAreAddedRemovedAndExchanged() throws Exception {
     var agent = cluster.agent(TIMING);
@@ -106,7 +106,9 @@ class SyncInOrderTest {
     assertThatCommitsWaitFor(c);
   }
 
-  /** It has to be proven that the others do not count any more, and that the new one does. */
+  /**
+   * The rollout must verify that the removed standby no longer counts, and that the new one does.
+   */
   @Test
   void whoLeavesIsNotWaitedForAnyMoreAndWhoComesIs() throws Exception {
     var agent = cluster.agent(TIMING);
@@ -131,7 +133,7 @@ class SyncInOrderTest {
     untilProven(agent, value);
     assertThatCommitsWaitFor(c);
 
-    // By hand, to what means the same: nothing else is possible, and nothing has to be proven.
+    // A manual change to an equivalent value needs no verification.
     primary.execute(
         "ALTER SYSTEM SET synchronous_standby_names = '%s'"
             .formatted(first(B, C).format().replace("'", "''")));
@@ -144,7 +146,7 @@ class SyncInOrderTest {
     assertThat(agent.look().asked()).isEqualTo(first(B, C));
   }
 
-  /** More names than are waited for: who comes first may be any of them at any time. */
+  /** With more names than required standbys, the synchronous ones can change at any time. */
   @Test
   void twoOfThreeInOrderIsNoneOfOurValuesAndPromisesNothing() throws Exception {
     var agent = cluster.agent(TIMING);
@@ -184,7 +186,7 @@ class SyncInOrderTest {
         : name.toUpperCase(Locale.ROOT);
   }
 
-  /** What PostgreSQL itself takes them for, with the beginnings of their names. */
+  /** The name prefix, {@code sync_state} and {@code sync_priority} of each standby. */
   private static String states() throws SQLException {
     return primary.query(
         "SELECT string_agg(left(application_name, 5) || ' ' || sync_state || ' ' || sync_priority,"

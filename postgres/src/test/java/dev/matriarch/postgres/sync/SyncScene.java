@@ -31,8 +31,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A primary and a standby whom its commits may wait for, without the actors that would look after
- * them. The standby's name is one that PostgreSQL takes for a name only in quotes.
+ * A primary and a potential synchronous standby, without actors. The standby's name needs quoting.
  */
 public final class SyncScene implements AutoCloseable {
   public static final Incarnation A = new Incarnation(new NodeId("a"), 1);
@@ -83,7 +82,7 @@ public final class SyncScene implements AutoCloseable {
     assertThat(outcome).isInstanceOf(Outcome.Done.class);
   }
 
-  /** The host as a new agent finds it: all that it knows is on disk. */
+  /** The host as after an agent restart, with only the state on disk. */
   public static PostgresHost agent(TestHost host) {
     var site = host.postgres.resources();
     var hand = new SyncSettingWriter(host::settings, site.tools(), site.guardian().controlDir());
@@ -101,7 +100,7 @@ public final class SyncScene implements AutoCloseable {
             site.reloadRequested()));
   }
 
-  /** The primary waits for nobody, its standby streams, and an agent has noted that. */
+  /** Resets to asynchronous replication with a streaming standby, and records that on disk. */
   public void settle() throws Exception {
     thaw();
     awaitStreaming();
@@ -124,8 +123,6 @@ public final class SyncScene implements AutoCloseable {
         .resolve("synchronous-standby-names");
   }
 
-  // --- the servers ------------------------------------------------------------------------------
-
   public void startStandby() throws Exception {
     var upstream = Optional.of(new Upstream(A.node(), primary.endpoint(), RestoreLimit.NONE, true));
     done(
@@ -139,7 +136,7 @@ public final class SyncScene implements AutoCloseable {
     done(standby.postgres.stop(false));
   }
 
-  /** By the hand of this agent, as the leader's PostgreSQL is started in place. */
+  /** Restarts the primary through this agent, as a leader does. */
   public void restartPrimary(PostgresHost agent, StandbyNames names) {
     done(agent.stop(false));
     done(agent.startPrimary(primary.dynamic(), names, SyncScene::deadline, _ -> {}));
@@ -161,14 +158,12 @@ public final class SyncScene implements AutoCloseable {
     return host.query("SHOW synchronous_standby_names");
   }
 
-  /** All that the standby has on disk, by its own word. */
+  /** The position that the standby has reported as flushed. */
   public Lsn confirmed() throws SQLException {
     return Lsn.parse(primary.query("SELECT flush_lsn FROM pg_stat_replication"));
   }
 
-  // --- clients ----------------------------------------------------------------------------------
-
-  /** Done once PostgreSQL has acknowledged it. */
+  /** A commit, which completes once PostgreSQL has acknowledged it. */
   public CompletableFuture<Void> write() {
     return CompletableFuture.runAsync(
         () -> {
@@ -191,13 +186,11 @@ public final class SyncScene implements AutoCloseable {
                 "1"));
   }
 
-  // --- processes that hang ----------------------------------------------------------------------
-
   public void freezeCheckpointer() throws Exception {
     freeze(primary.process("checkpointer"));
   }
 
-  /** It goes on counting by the value that it has read. */
+  /** The frozen walsender keeps the value that it read last. */
   public void freezeSender() throws Exception {
     freeze(primary.process("walsender"));
   }
@@ -212,7 +205,7 @@ public final class SyncScene implements AutoCloseable {
     frozen.add(process);
   }
 
-  /** Those that are still there. */
+  /** Resumes the frozen processes that still exist. */
   public void thaw() throws Exception {
     for (var process : frozen) {
       if (ProcessHandle.of(process).isPresent()) {

@@ -104,7 +104,7 @@ class SyncSettingRolloutTest {
 
     assertThat(notYet(agent.bring(any(1, B, C)))).contains("checkpointer has not read");
 
-    // Every session shows a value that nobody fulfils, and yet commits are acknowledged by nobody.
+    // Sessions show a value that no standby satisfies, yet commits do not wait.
     assertThat(primary.query("SHOW synchronous_standby_names"))
         .isEqualTo(StandbyNames.HOLD.format());
     write(primary).get(10, TimeUnit.SECONDS);
@@ -180,7 +180,7 @@ class SyncSettingRolloutTest {
     assertThat(agent.look().proven()).isEmpty();
 
     cluster.thaw();
-    cluster.awaitStreaming(B); // it was to be ended, and comes back
+    cluster.awaitStreaming(B); // its walsender was terminated, and it reconnects
     inForce(agent.bring(any(1, C)));
     PgFixture.eventually(() -> agent.look().provenSet(LEADER).isPresent());
     assertThat(agent.look().provenSet(LEADER)).contains(new SyncSet(Set.of(LEADER, C), 2));
@@ -193,7 +193,7 @@ class SyncSettingRolloutTest {
     cluster.freeze(SyncCluster.receiver(b));
     var sender = cluster.sender(B);
     inForce(agent.bring(any(2, B, C)));
-    // What is left of its process has only to end.
+    // The process may still be exiting.
     assertThat(primary.query("SELECT count(*) FROM pg_stat_replication WHERE pid = " + sender))
         .as("it could not be proven that it has read")
         .isEqualTo("0");
@@ -202,7 +202,7 @@ class SyncSettingRolloutTest {
     PgFixture.eventually(() -> agent.look().proven().isPresent());
   }
 
-  /** Names of others, more and fewer copies, back and forth: no commit is lost on the way. */
+  /** Changes the names and the number of copies back and forth; no commit is lost. */
   @Test
   void membersAreAddedRemovedAndExchanged() throws Exception {
     var agent = cluster.agent(TIMING);

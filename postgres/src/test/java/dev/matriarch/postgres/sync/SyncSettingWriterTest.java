@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the one hand on PostgreSQL's synchronous setting says, also where it cannot do anything. */
+/** The results of the only writer of {@code synchronous_standby_names}, including its failures. */
 @Tag("postgres")
 class SyncSettingWriterTest {
   private static SyncScene scene;
@@ -82,7 +82,7 @@ class SyncSettingWriterTest {
     assertThat(hand.state().provenSet(A)).contains(BOTH);
   }
 
-  /** It is kept open from one look to the next, and anybody may end it. */
+  /** The connection stays open between observations, and can be terminated at any time. */
   @Test
   void aConnectionThatWasCutIsReplacedAndProvesNothing() throws Exception {
     inForce(hand.bring(FOR_B));
@@ -133,7 +133,7 @@ class SyncSettingWriterTest {
     TestHost.eventually("it has begun", () -> hand.state().possible().size() > 1);
     assertThat(hand.state().possible()).containsExactly(StandbyNames.NONE, StandbyNames.HOLD);
     assertThat(hand.state().asked()).isEqualTo(FOR_B);
-    // The file follows the state, which has to be known first.
+    // The configuration file is derived from the stored state, so that is written first.
     TestHost.eventually(
         "it is on disk", () -> hand.forConfiguration().equals(Optional.of(StandbyNames.HOLD)));
     assertThat(change).as("nobody had to wait for it").isNotDone();

@@ -22,9 +22,9 @@ public final class SyncWriter implements AutoCloseable {
   private static final String TABLE = "written";
 
   /**
-   * The newest commit that the client heard of.
+   * The newest acknowledged commit.
    *
-   * @param at the log's end before that commit's record, so its standby holds more than this
+   * @param at the end of the WAL before the commit record, so the standby must have more than this
    */
   public record Acknowledged(long row, Lsn at) {}
 
@@ -71,14 +71,14 @@ public final class SyncWriter implements AutoCloseable {
     return newest;
   }
 
-  /** Until so many more commits have been acknowledged. */
+  /** Waits until this many more commits have been acknowledged. */
   public void awaitMore(int rows) throws Exception {
     var from = acknowledged().row();
     eventually(() -> acknowledged().row() >= from + rows);
   }
 
   /**
-   * That nothing was acknowledged that the fenced standby does not have, and nothing is any more.
+   * Asserts that no commit beyond the fenced position was acknowledged, and that commits now block.
    */
   public Acknowledged assertNothingBehind(Position fence) throws Exception {
     eventually(() -> isHeld() && senders().equals("0"));
@@ -109,7 +109,7 @@ public final class SyncWriter implements AutoCloseable {
         "SELECT count(*) FROM pg_stat_replication WHERE sync_state IN ('sync', 'quorum')");
   }
 
-  /** A commit that still waits is given up by its client. */
+  /** Aborts a commit that is still waiting. */
   @Override
   public void close() throws SQLException {
     connection.abort(Runnable::run);

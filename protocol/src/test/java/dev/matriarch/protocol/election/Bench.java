@@ -37,7 +37,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** One machine, node {@code a} of {@code a}, {@code b}, {@code c}, fed by hand. */
+/** Feeds inputs to the election machine of member a, in the cluster a, b, c. */
 public final class Bench {
   public static final NodeId A = new NodeId("a");
   public static final NodeId B = new NodeId("b");
@@ -51,7 +51,7 @@ public final class Bench {
   Duration now = Duration.ofHours(1);
   FailoverClock clock = FailoverClock.started(now);
 
-  /** The last fail-over that this node won. */
+  /** The last failover that this node won. */
   Optional<Failover> won = Optional.empty();
 
   Bench(VoterState stored) {
@@ -66,7 +66,7 @@ public final class Bench {
     last = new ElectionStep(state, Optional.empty(), List.of());
   }
 
-  /** A node that has run for long, as follower of {@code leader}. */
+  /** A follower of {@code leader} whose quiet period after startup is over. */
   static Bench following(NodeId leader) {
     var bench = new Bench(stored(value(ballot(5, leader), 1, record(5, leader, 3))));
     bench.now = bench.now.plusSeconds(60);
@@ -74,7 +74,7 @@ public final class Bench {
     return bench;
   }
 
-  /** Leads term 6 on timeline 4, promised and stored by itself and b. */
+  /** The leader of term 6 on timeline 4, elected by itself and b. */
   static Bench leading() {
     var bench = following(A);
     bench.reports(standby(100));
@@ -84,8 +84,6 @@ public final class Bench {
     bench.reports(primary(4));
     return bench;
   }
-
-  // --- inputs -----------------------------------------------------------------------------------
 
   Bench hears(ElectionMessage message) {
     return takes(new ElectionInput.Received(now, message, Duration.ZERO));
@@ -109,7 +107,7 @@ public final class Bench {
     return this;
   }
 
-  /** Ticks, and says to each pre-vote that the leader is lost, until it prepares. */
+  /** Advances time and answers each pre-vote with "leader lost", until the node sends Prepare. */
   Bench stands() {
     for (var i = 0; i < 100 && !(state.standing() instanceof ElectionRole.Preparing); i++) {
       ticksAfter(100);
@@ -126,8 +124,6 @@ public final class Bench {
     }
     return this;
   }
-
-  // --- what came out ----------------------------------------------------------------------------
 
   <T extends ElectionMessage> List<T> sent(NodeId to, Class<T> kind) {
     return last.effects().stream()
@@ -147,7 +143,7 @@ public final class Bench {
         .toList();
   }
 
-  /** The ballot of the own candidacy or leadership. */
+  /** The ballot of this node's candidacy or leadership. */
   Ballot ballot() {
     return switch (state.standing()) {
       case ElectionRole.Preparing it -> it.ballot();
@@ -165,8 +161,6 @@ public final class Bench {
   LeaseView view() {
     return machine.view(state, now);
   }
-
-  // --- words ------------------------------------------------------------------------------------
 
   public static StoreId store(NodeId node) {
     return new StoreId("store-" + node);
@@ -204,13 +198,13 @@ public final class Bench {
         Map.of());
   }
 
-  /** A set of these nodes' first incarnations, so many copies of each commit. */
+  /** A synchronous set of these nodes' first incarnations, with {@code copies} of each commit. */
   static SyncSet set(int copies, NodeId... nodes) {
     return new SyncSet(
         Arrays.stream(nodes).map(it -> new Incarnation(it, 1)).collect(Collectors.toSet()), copies);
   }
 
-  /** In synchronous mode, follower of b in term 5, which it has not heard for a minute. */
+  /** A follower of b in term 5 and synchronous mode, which has had no heartbeat for a minute. */
   static Bench synchronous(SyncSet set) {
     var record = record(5, B, 3).withSync(Optional.of(set));
     var bench = new Bench(stored(value(ballot(5, B), 1, record)));

@@ -298,7 +298,7 @@ class CandidateRulesTest {
         : Duration.ZERO;
   }
 
-  /** WAL comes in. */
+  /** The same standby while it receives WAL. */
   private static LocalPostgres receiving(LocalPostgres it) {
     return Bench.with(
         it,

@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** What a leader proposes of the synchronous set and of the voters, and what it refuses. */
+/** Which changes to the synchronous set and the voters a leader proposes, and which it refuses. */
 class ChangeRulesTest {
   private final Bench leader = Bench.leading();
 

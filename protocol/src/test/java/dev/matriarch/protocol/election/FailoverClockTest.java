@@ -27,13 +27,13 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** What is measured of an election, from outside the machine. */
+/** The failover timings that are derived from the steps of the election machine. */
 class FailoverClockTest {
 
-  /** After the minute without a beat before this one it is four times as patient as usual. */
+  /** Four times the usual timeout, because a minute without heartbeats preceded the last one. */
   private static final Duration SUSPICION = Duration.ofMillis(500);
 
-  /** Heard just now. */
+  /** A follower that has just received a heartbeat from b. */
   private static Bench followingB() {
     return Bench.following(B).hears(beat(ballot(5, B), 1));
   }

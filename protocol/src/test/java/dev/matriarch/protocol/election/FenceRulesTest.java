@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Fence, save, answer. */
+/** A voter fences PostgreSQL, then saves its promise, and only then replies. */
 class FenceRulesTest {
   private final Bench voter = Bench.synchronous(set(2, A, B, C));
 
@@ -37,7 +37,10 @@ class FenceRulesTest {
         .satisfies(it -> assertThat(it.position()).contains(at(3, 100)));
   }
 
-  /** No fence of others keeps it from acknowledging: only its lease does. */
+  /**
+   * Fencing the standbys does not stop such a leader from acknowledging commits; only lease expiry
+   * does.
+   */
   @Test
   void aLeaderWhoseCommitsWaitForNobodyIsNotSupersededWithinItsLease() {
     var alone = Bench.synchronous(set(1, B)).hears(primaryBeat(3)).ticksAfter(4_000);
@@ -156,7 +159,7 @@ class FenceRulesTest {
   void aFenceThatIsNoLongerOrderedIsNoneEvenIfTheCandidateAsksAgain() {
     voter.hears(prepare(ballot(6, C))).hears(primaryBeat(3));
     assertThat(voter.orders().fenceFor()).as("its leader is there after all").isEmpty();
-    voter.reports(held(100, Optional.of(ballot(6, C)))); // it was on its way
+    voter.reports(held(100, Optional.of(ballot(6, C)))); // a delayed report
     voter.ticksAfter(10_000).hears(prepare(ballot(6, C)));
     assertThat(voter.sent(C, ElectionMessage.Promise.class)).isEmpty();
     voter.hears(prepare(ballot(7, C))).reports(held(100, Optional.of(ballot(7, C))));

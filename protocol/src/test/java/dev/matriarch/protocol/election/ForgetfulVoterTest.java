@@ -20,7 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Stores that are new beside data that an earlier store knew. */
+/** Voters that have lost their voter state file but kept their data directory. */
 class ForgetfulVoterTest {
   private static final long EARLIER = 77;
   private final Bench node = new Bench(VoterState.fresh(A, Bench.store(A), 1));

@@ -26,7 +26,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Who begins a new cluster, and with whose data. */
+/** Which member bootstraps a new cluster, and from whose data. */
 class FoundingTest {
   private static final LocalPostgres EMPTY =
       new LocalPostgres(
@@ -142,7 +142,7 @@ class FoundingTest {
     return canvassing(EMPTY);
   }
 
-  /** A node of no cluster yet. */
+  /** A node without a cluster record, in its first pre-vote. */
   private static Bench canvassing(LocalPostgres local) {
     var node = new Bench(VoterState.fresh(A, Bench.store(A), 1));
     node.reports(local);

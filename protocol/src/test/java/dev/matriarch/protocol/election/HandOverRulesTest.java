@@ -28,13 +28,11 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Who stands when after a leader has handed over. */
+/** The order in which members campaign after the leader has stepped down. */
 class HandOverRulesTest {
   private static final ElectionTiming TIMING = ElectionTiming.FAST;
   private static final long OLD_LEADERS_TURN_MS = TIMING.rankStep().multipliedBy(4).toMillis();
   private static final long OTHERS_TURN_MS = TIMING.roundTimeout().multipliedBy(2).toMillis();
-
-  // --- the successor ----------------------------------------------------------------------------
 
   @Test
   void aSuccessorThatHasAllStandsAtOnce() {
@@ -107,8 +105,6 @@ class HandOverRulesTest {
     assertThat(other.state.standing()).isInstanceOf(ElectionRole.Accepting.class);
   }
 
-  // --- a leadership that is inherited -----------------------------------------------------------
-
   @Test
   void theOldLeaderTellsWhichRecordItsSuccessorGoesOnFrom() {
     var node = Bench.leading();
@@ -127,7 +123,10 @@ class HandOverRulesTest {
     assertThat(node.sent(C, ElectionMessage.Release.class).getFirst().last()).isEmpty();
   }
 
-  /** Whoever has gathered promises in that term knows nothing of an heir that was not heard. */
+  /**
+   * A candidate may win the same term with promises, without having heard of the successor's
+   * record.
+   */
   @Test
   void whatAnHeirHasWrittenCountsForLessThanAnyOtherRecordOfItsTerm() {
     assertThat(ballot(6, A).isAbove(ballot(6, C).asHeirOf(B))).isTrue();
@@ -196,7 +195,7 @@ class HandOverRulesTest {
     return node.machine.outlook(node.state, node.now).heir();
   }
 
-  /** Of b, for a, which has stopped at {@code upTo}. */
+  /** The message by which b, whose WAL ends at {@code upTo}, releases its lease to a. */
   private static ElectionMessage.Release leaving(long upTo) {
     return leaving(upTo, new Version(ballot(5, B), 1));
   }
@@ -212,8 +211,6 @@ class HandOverRulesTest {
         it.stopMs(),
         Optional.of(last));
   }
-
-  // --- the others -------------------------------------------------------------------------------
 
   @Test
   void theOthersGiveTheSuccessorAndTheOldLeaderTheirTime() {
@@ -301,8 +298,6 @@ class HandOverRulesTest {
         .isEqualTo(new ElectionRole.Idle(other.now.plus(TIMING.roundTimeout().multipliedBy(3))));
   }
 
-  // --- the old leader ---------------------------------------------------------------------------
-
   @Test
   void theOldLeaderStandsOnceTheSuccessorHasHadItsTime() {
     var node = oldLeader();
@@ -329,7 +324,7 @@ class HandOverRulesTest {
     assertThat(OLD_LEADERS_TURN_MS + TIMING.roundTimeout().toMillis()).isLessThan(OTHERS_TURN_MS);
   }
 
-  /** It led on timeline 4, has handed over to c, and runs as a standby by now. */
+  /** The former leader of timeline 4, which has stepped down for c and now runs as a standby. */
   private static Bench oldLeader() {
     var node = Bench.leading();
     handsOver(node, Optional.empty());

@@ -45,7 +45,10 @@ class LeaderRulesTest {
     assertThat(leader.leader().lease().until()).isEqualTo(sentAt.plusMillis(TTL_MS * 99 / 100));
   }
 
-  /** Those who hear it must not wait for a lease that it is about to lose. */
+  /**
+   * Voters that still receive its heartbeats must not keep extending a lease that it is about to
+   * lose.
+   */
   @Test
   void whomNobodyAnswersSoonAsksForNothingUntilSomebodyDoes() {
     renewed();
@@ -107,7 +110,10 @@ class LeaderRulesTest {
     }
   }
 
-  /** Two candidates may collide, and the loser's own voter refuses the winner's beats. */
+  /**
+   * When two candidates collide, the loser has promised its own ballot and refuses the winner's
+   * heartbeats.
+   */
   @Test
   void aPromotionIsNotBrokenOffForOneVoterThatHasPromisedMore() {
     var bench = Bench.following(A).reports(Bench.standby(100)).stands();
@@ -127,7 +133,9 @@ class LeaderRulesTest {
     assertThat(other.ballot().term()).as("it is primary").isEqualTo(ballot.term() + 1);
   }
 
-  /** Others may never adopt what it has only proposed, and go by the record before. */
+  /**
+   * The others may never adopt a record that was only proposed, and keep using the previous one.
+   */
   @Test
   void whoStandsAgainGoesByTheChosenRecord() {
     var chosen = leader.leader().chosen().record();
@@ -149,7 +157,7 @@ class LeaderRulesTest {
     leader.takes(
         new ElectionInput.Propose(
             leader.now, 2, new RecordChange.Configure(Map.of("n", 2), TTL_MS)));
-    leader.now = leader.leader().lease().until(); // it has not looked at the clock since
+    leader.now = leader.leader().lease().until(); // no tick has noticed the expiry yet
     leader.takes(new ElectionInput.Force(leader.now, "by hand"));
     assertThat(leader.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
     assertThat(leader.decided())
@@ -218,7 +226,10 @@ class LeaderRulesTest {
     assertThat(proposed().config()).containsEntry("n", 1);
   }
 
-  /** It could promise at once, while the lease that others have granted runs on. */
+  /**
+   * Such a voter could promise another candidate at once, while the lease granted by the others is
+   * valid.
+   */
   @Test
   void aStoreThatHasGrantedNoLeaseGetsNoVote() {
     renewed();
@@ -348,7 +359,7 @@ class LeaderRulesTest {
     assertThat(leader.view()).isInstanceOf(LeaseView.Vacant.class);
   }
 
-  /** The primary may still be there: nobody else may lead before the lease has ended. */
+  /** The primary may still be running, so no other member may lead before the lease has expired. */
   @Test
   void whoResignsLetsItsLeaseRunOutAndReleasesNothing() {
     beats();
@@ -364,8 +375,6 @@ class LeaderRulesTest {
     assertThat(leader.sent(B, ElectionMessage.Beat.class)).isEmpty();
     assertThat(leader.sent(B, ElectionMessage.Prepare.class)).isEmpty();
   }
-
-  // --- steps ------------------------------------------------------------------------------------
 
   private ElectionMessage.Beat beats() {
     leader.ticksAfter(100);

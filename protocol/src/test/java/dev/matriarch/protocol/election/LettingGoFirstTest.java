@@ -19,7 +19,7 @@ import dev.matriarch.protocol.record.Incarnation;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** When a node lets another stand first, and for how long. */
+/** When a node defers to another candidate, and for how long. */
 class LettingGoFirstTest {
   private final Bench node = Bench.following(B);
 

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 class PauseRulesTest {
   private static final Map<String, Object> PAUSED = Map.of("pause", true);
 
-  /** Node a, which has not heard {@code leader} for a minute. */
+  /** Node a in a paused cluster, after a minute without a heartbeat from {@code leader}. */
   private static Bench paused(NodeId leader) {
     var record = record(5, leader, 3).withConfig(PAUSED, TTL_MS);
     var bench = new Bench(stored(value(ballot(5, leader), 1, record)));

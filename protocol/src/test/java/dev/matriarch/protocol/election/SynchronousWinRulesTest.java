@@ -23,7 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** With which promises a candidate wins in synchronous mode. */
+/** Which promises a candidate needs in synchronous mode. */
 class SynchronousWinRulesTest {
   private final Bench node = Bench.synchronous(set(2, A, B, C));
 
@@ -134,7 +134,10 @@ class SynchronousWinRulesTest {
     assertThat(accepting().timeline()).isEqualTo(4);
   }
 
-  /** The first commit waits for them; what they have cannot be told before it is known. */
+  /**
+   * The first commit waits for the standbys, which cannot follow before they know of the new
+   * timeline.
+   */
   @Test
   void standbysHearThatTheirTimelineIsThereAsSoonAsItIsMade() {
     stands(100).hears(promise(C, 1, 90, true));

@@ -25,7 +25,7 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What holds of every explanation, over all combinations of what a member may be. */
+/** Properties of every explanation, over all combinations of a member's state. */
 @Tag("simulation")
 class ExplanationSpaceTest {
   private static final long LAG_MAX = 100;
@@ -63,7 +63,7 @@ class ExplanationSpaceTest {
   private static final List<Optional<NodeId>> LEADERS =
       List.of(Optional.of(A), Optional.of(B), Optional.empty());
 
-  /** One point of the space, with b as it may be. */
+  /** One combination of b's state and the cluster's. */
   private record Point(
       One b, boolean heard, Optional<SyncSet> set, Optional<NodeId> leader, SyncMode mode) {
     Explanation.Member explained() {
@@ -158,7 +158,7 @@ class ExplanationSpaceTest {
         && leftOfSet >= it.set().map(SyncSet::readQuorum).orElse(0);
   }
 
-  /** Of a silent one nobody knows whether its data are still the same. */
+  /** Whether b is synchronous. An unreachable member's data may have been replaced unnoticed. */
   private static boolean isSynchronous(Point it) {
     var names =
         it.set()

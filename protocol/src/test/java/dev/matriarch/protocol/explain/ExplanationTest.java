@@ -25,7 +25,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Each sentence by example. */
+/** An example of each explanation. */
 class ExplanationTest {
   private static final SyncPolicy QUORUM = policy(SyncMode.QUORUM, false, OptionalLong.empty());
   private static final SyncPolicy PRIORITY = policy(SyncMode.PRIORITY, false, OptionalLong.empty());
@@ -56,8 +56,6 @@ class ExplanationTest {
   private static Verdict candidate(One b) {
     return candidate(healthy().hears(b), B);
   }
-
-  // --- leader -----------------------------------------------------------------------------------
 
   @Test
   void theLeaderTellsHowLongItsLeaseLasts() {
@@ -112,8 +110,6 @@ class ExplanationTest {
     assertThat(leader(elected.silent(B), B).because())
         .endsWith("; its PostgreSQL state is unknown");
   }
-
-  // --- candidate --------------------------------------------------------------------------------
 
   @Test
   void aStandbyThatHasEverythingCouldLead() {
@@ -250,8 +246,6 @@ class ExplanationTest {
             Verdict.no(
                 "a has no synchronous standby, so no other member can be elected without it"));
   }
-
-  // --- synchronous ------------------------------------------------------------------------------
 
   @Test
   void modeOffAsksNobodyToWait() {

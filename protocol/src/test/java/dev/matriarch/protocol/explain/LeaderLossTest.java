@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** The sentence in each mode. */
+/** The description of what losing the leader would cost, in each replication mode. */
 class LeaderLossTest {
   private static final Limits LIMITS = new Limits(1 << 20, SyncPolicy.ASYNCHRONOUS);
 

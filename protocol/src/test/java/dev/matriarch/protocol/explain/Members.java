@@ -89,7 +89,7 @@ public final class Members {
   InstanceDetail detail = InstanceDetail.NONE;
   Optional<StoreReport> store = Optional.empty();
 
-  /** a leads, b and c stream and have everything. */
+  /** Member a is the leader; b and c stream without lag. */
   public static Members healthy() {
     var members = new Members();
     members.hears(new One(A).primary());
@@ -123,7 +123,7 @@ public final class Members {
     return this;
   }
 
-  /** It has just fallen silent, and is remembered. */
+  /** The member has just become unreachable; its last status is still known. */
   Members quiet(NodeId node) {
     quiet.put(node, new Silence(Instant.EPOCH, Optional.ofNullable(heard.get(node))));
     return this;
@@ -179,7 +179,7 @@ public final class Members {
         store);
   }
 
-  /** One member: a standby that streams and has everything, unless told otherwise. */
+  /** Builds the status of a member: by default, a standby that streams without lag. */
   public static final class One {
     final NodeId node;
     boolean witness;
@@ -260,7 +260,7 @@ public final class Members {
       return this;
     }
 
-    /** Run by that version of Patroni, which tells less. */
+    /** The member runs this version of Patroni, whose status has fewer fields. */
     One patroni(String itsVersion) {
       version = itsVersion;
       return ability(Optional.empty()).rehearsal(Optional.empty());

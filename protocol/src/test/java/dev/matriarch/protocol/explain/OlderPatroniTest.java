@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class OlderPatroniTest {
-  /** Of a, whose lease a store keeps, with two members of Patroni. */
+  /** Member a holds the lease in etcd; b and c run Patroni. */
   private static Members mixed() {
     var members = healthy().hears(new One(B).patroni("3.0.2")).hears(new One(C).patroni("4.0.0"));
     members.voters = new VoterSet(new TreeMap<>());

@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** A takeover is promised only on the strength of rehearsals. */
+/** A failover is predicted to succeed only if a rehearsal has succeeded. */
 class RehearsalReasonsTest {
   private static final Limits LIMITS = new Limits(1 << 20, SyncPolicy.ASYNCHRONOUS);
   private static final String NOBODY = "If a failed now, a failover might not succeed: ";

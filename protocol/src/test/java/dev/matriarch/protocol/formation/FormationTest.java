@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** In the notation {a b | c}: a and b are in one cluster, c in another; small letters unjoined. */
+/** How agents that start separately, or are partitioned, end up in one Pekko cluster. */
 class FormationTest {
   private static final Set<NodeId> ABC = Set.of(n("a"), n("b"), n("c"));
   private static final Duration LONG = Duration.ofSeconds(10);
@@ -73,7 +73,10 @@ class FormationTest {
         .isEqualTo(new Action.Wait());
   }
 
-  /** Lives start, end and are cut off at random; once that stops there is one cluster in 20 s. */
+  /**
+   * Actor systems start, stop and are partitioned at random; 20 s after the last fault there is one
+   * cluster.
+   */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20})
   void oneClusterOnceTheLinksAreWhole(long seed) {
@@ -90,7 +93,10 @@ class FormationTest {
     assertThat(world.agents).allMatch(it -> it.life.isJoined());
   }
 
-  /** Joining takes no time here; what a node hears is as old as the last second. */
+  /**
+   * A model in which joining is instantaneous, and a node's knowledge of its peers is up to a
+   * second old.
+   */
   private static final class World {
     final SplittableRandom random;
     final List<Agent> agents = List.of(new Agent("a"), new Agent("b"), new Agent("c"));
@@ -155,7 +161,8 @@ class FormationTest {
       }
       var together = new HashSet<>(peer.life.joinedWith());
       together.add(agent.life.id());
-      if (random.nextInt(5) == 0 && !cut.isEmpty()) { // it is lost before it has told anybody
+      if (random.nextInt(5) == 0
+          && !cut.isEmpty()) { // the peer restarts before it has announced the join
         agent.life = new Life(agent.life.id(), together);
         reborn(peer);
         return;

@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** An agent that is to stop. */
+/** The shutdown of an agent. */
 class AgentStopRulesTest {
   private static final Incarnation A = new Incarnation(DrivenNode.A, 1);
   private static final Incarnation B = new Incarnation(DrivenNode.B, 2);

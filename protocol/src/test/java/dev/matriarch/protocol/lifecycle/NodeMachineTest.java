@@ -177,7 +177,7 @@ class NodeMachineTest {
     }
   }
 
-  /** Else its lease could not be released. */
+  /** Otherwise the lease could not be released. */
   @Test
   void whatWasKilledIsNoPrimaryThoughItsProcessIsStillThere() {
     node.leads(record(TIMELINE));
@@ -260,7 +260,7 @@ class NodeMachineTest {
     assertThat(node.report().able()).as("it may make a new cluster").isTrue();
   }
 
-  /** The next leader need not wait until it is started. */
+  /** The next leader need not wait for the old primary to restart. */
   @Test
   void aPrimaryThatHasShutDownTellsWhatItHoldsAndDoesNotStand() {
     var end = new Position(TIMELINE, new Lsn(8));

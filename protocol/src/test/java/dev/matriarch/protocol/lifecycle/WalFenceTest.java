@@ -28,7 +28,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** What the election is told of a fence, before, during and after. */
+/** What the node reports to the election before, during and after fencing. */
 class WalFenceTest {
   private static final NodeId ME = new NodeId("a");
   private static final NodeId OTHER = new NodeId("b");
@@ -102,7 +102,10 @@ class WalFenceTest {
     assertThat(node.report().replication().fencedFor()).as("it follows by now").isEmpty();
   }
 
-  /** It streamed a new timeline so briefly that nobody saw it, and its control file lags behind. */
+  /**
+   * The standby streamed a new timeline too briefly to be observed, and its control file lags
+   * behind.
+   */
   @Test
   void whatAFenceHasMeasuredIsToldAsLongAsThatServerRuns() {
     synchronous();
@@ -179,7 +182,9 @@ class WalFenceTest {
         .isEqualTo(new Decision.Fence("no leader; the election needs the local WAL position"));
   }
 
-  /** Standbys that connect meanwhile get all that was received, the part of a record too. */
+  /**
+   * Standbys that connect during the promotion get all received WAL, including a partial record.
+   */
   @Test
   void aPromotionIsToldWithAPositionOnlyIfNothingIsBehindIt() {
     for (var whole : List.of(true, false)) {

@@ -27,7 +27,10 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A leader whose PostgreSQL ends by itself while its standbys stream: what for is looked first. */
+/**
+ * When a primary with streaming standbys crashes, the leader checks the disk space before it
+ * reacts.
+ */
 class WriteRulesTest {
   private static final Incarnation A = new Incarnation(new NodeId("a"), 1);
   private static final Incarnation B = new Incarnation(new NodeId("b"), 2);

@@ -88,7 +88,9 @@ class FollowerRulesTest extends HaPolicySpace {
     assertThat(HaPolicy.decide(ahead.build())).isEqualTo(FOLLOW);
   }
 
-  /** It may have been rewound to that leader, and lack the end of what it needs from there. */
+  /**
+   * The standby may have been rewound to the lost leader, and still need WAL to become consistent.
+   */
   @Test
   void oneThatStartsBehindALeaderThatIsGoneFollowsTheNext() {
     var theirs = new LeaseView.Theirs(OTHER, record(Optional.of(OURS)));

@@ -93,7 +93,10 @@ class GuardianRulesTest {
     }
   }
 
-  /** There the deadline is the end of the lease: a watchdog must not fire later. */
+  /**
+   * With etcd, the guardian's deadline is the end of the lease, so the watchdog must not fire
+   * later.
+   */
   @Test
   void whereAStoreKeepsTheLeaseItNeverOutlastsTheDeadline() {
     var until = Duration.ofSeconds(100);

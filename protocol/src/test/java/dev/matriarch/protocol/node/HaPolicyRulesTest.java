@@ -11,7 +11,7 @@ import java.util.EnumSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The rules that no row of the policy may break, over the whole space. */
+/** Invariants of the policy, checked for every possible view. */
 @Tag("simulation")
 class HaPolicyRulesTest extends HaPolicySpace {
   @Test

@@ -39,7 +39,7 @@ import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** All that can be true of an agent's view, and a way to make one. */
+/** Enumerates all possible inputs of the policy, and builds single ones. */
 public abstract class HaPolicySpace {
   public static final NodeId ME = new NodeId("a");
   public static final NodeId OTHER = new NodeId("b");

@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** The rows of the policy that matter most, by example. */
+/** Examples of the policy's most important decisions. */
 class HaPolicyTest extends HaPolicySpace {
   @Test
   void aPrimaryOnAnotherTimelineThanTheRecordsDoesNotServe() {
@@ -41,7 +41,7 @@ class HaPolicyTest extends HaPolicySpace {
         .isEqualTo(new Decision.GiveUp(Optional.of(OTHER), "switchover to " + OTHER));
   }
 
-  /** What it acknowledged last may be on its disk alone. */
+  /** The last acknowledged commits may exist only on this server's disk. */
   @Test
   void theLeaseGoesOnceAllIsWrittenThoughTheServerIsStillEnding() {
     for (var how : Shutdown.values()) {
@@ -309,7 +309,7 @@ class HaPolicyTest extends HaPolicySpace {
         .isEqualTo(new Decision.StartStandby(Optional.of(OTHER), "b is the leader"));
   }
 
-  /** It tries again and again, and may look as if it streamed whenever it is looked at. */
+  /** The WAL receiver keeps reconnecting, so every observation may show it as streaming. */
   @Test
   void standbyThatIsKnownToDivergeIsStoppedAtOnce() {
     var theirs = new LeaseView.Theirs(OTHER, record(Optional.of(OURS)));

@@ -12,7 +12,7 @@ import dev.matriarch.protocol.postgres.Instance.Shutdown;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** What operators do by hand in a pause stays as they did it. */
+/** The agent does not undo an operator's manual changes during a pause. */
 class HandsOffRulesTest extends HaPolicySpace {
   private static final LeaseView LEADS = mine(Optional.of(OURS));
   private static final LeaseView FOLLOWS = new LeaseView.Theirs(OTHER, record(Optional.of(OURS)));

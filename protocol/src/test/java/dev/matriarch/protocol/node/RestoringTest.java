@@ -23,7 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** A new cluster whose data come out of a backup. */
+/** Bootstrapping a cluster from a backup. */
 class RestoringTest extends HaPolicySpace {
   private static final GuardianDeadline NO_GUARDIAN = new GuardianDeadline.None();
   private static final Instance TO_RESTORE = new Instance.Empty(false, true, false);

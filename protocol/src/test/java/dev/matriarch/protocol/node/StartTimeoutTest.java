@@ -135,8 +135,6 @@ class StartTimeoutTest {
         .isEqualTo(new WritePathVerdict.Leave(OTHER, "PostgreSQL is down", true));
   }
 
-  // --- since when it is down --------------------------------------------------------------------
-
   @Test
   void theTimeCountsFromTheCrashUntilItIsPrimaryAgain() {
     var down = Downtime.NONE.after(MINE, CRASHED, IDLE, WalDiskState.THERE, seconds(1));
@@ -154,7 +152,7 @@ class StartTimeoutTest {
     assertThat(down.after(MINE, primary, IDLE, WalDiskState.THERE, seconds(5)).since()).isEmpty();
   }
 
-  /** Its postmaster starts the recovery again each time, and gives no answer in between. */
+  /** The postmaster restarts recovery after each crash, and does not respond in between. */
   @Test
   void theTimeCountsOnWhileAServerCrashesInItsRecovery() {
     var recovering = new Instance.Starting(Optional.of(OURS), true);
@@ -170,7 +168,10 @@ class StartTimeoutTest {
     assertThat(down.lasting(silent, STARTING, seconds(5))).contains(seconds(3));
   }
 
-  /** A hand-over may wait for subscribers, and shows a server that lets nobody in. */
+  /**
+   * A shutdown may wait for subscribers; meanwhile the server refuses connections as if it were
+   * starting.
+   */
   @Test
   void noTimeCountsWhileItIsBeingStopped() {
     var ending = new Instance.Starting(Optional.of(OURS), true);

@@ -14,7 +14,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What an operator wants never comes before what the cluster needs. */
+/** An operator's request never takes precedence over an action that the cluster needs. */
 @Tag("simulation")
 class TaskRulesTest extends HaPolicySpace {
   private static final Instance PRIMARY =

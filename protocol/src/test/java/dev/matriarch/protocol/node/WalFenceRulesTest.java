@@ -22,7 +22,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
-/** What an agent does while the election wants its PostgreSQL fenced, over the whole space. */
+/** The decisions while the election requires a fence, checked for every possible view. */
 class WalFenceRulesTest extends HaPolicySpace {
   private static final Ballot BALLOT = new Ballot(6, OTHER, StoreId.UNKNOWN);
   private static final Position THERE = new Position(TIMELINE, new Lsn(7));

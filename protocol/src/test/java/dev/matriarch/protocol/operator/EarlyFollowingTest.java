@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** A leader that is about to hand over to b, and the standbys c and d. */
+/** A leader that is about to switch over to b, and the standbys c and d. */
 class EarlyFollowingTest {
   private static final NodeId A = new NodeId("a");
   private static final NodeId B = new NodeId("b");
@@ -47,7 +47,10 @@ class EarlyFollowingTest {
     assertThat(standbys(set(3, A, B, C), streaming(B), streaming(C))).isEmpty();
   }
 
-  /** Its WAL could be more than the successor's, and nobody would have to ask it. */
+  /**
+   * Such a standby could have more WAL than the successor, and the election would not have to ask
+   * it.
+   */
   @Test
   void whoCouldHoldMoreThanTheSuccessorStays() {
     assertThat(standbys(set(2, A, B, C, D), streaming(B), streaming(C), streaming(D))).isEmpty();
@@ -77,7 +80,9 @@ class EarlyFollowingTest {
     assertThat(isClose(Optional.empty(), Optional.empty(), 0)).as("nobody waits").isFalse();
   }
 
-  /** The leader a, whose successor b lacks so many bytes of its WAL. */
+  /**
+   * Whether the successor b is close enough to the leader a when it lags by {@code lacking} bytes.
+   */
   private static boolean isClose(
       Optional<SyncSet> sync, Optional<EarlyFollowers> gone, long lacking) {
     var written = new Lsn(1L << 30);

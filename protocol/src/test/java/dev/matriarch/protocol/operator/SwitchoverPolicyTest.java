@@ -27,7 +27,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** Who may take over on purpose, and what is said when nobody may. */
+/** Which member may be the target of a switchover, and the reply if none may. */
 class SwitchoverPolicyTest {
   private static final NodeId A = new NodeId("a");
   private static final NodeId B = new NodeId("b");
@@ -44,8 +44,6 @@ class SwitchoverPolicyTest {
   private Optional<String> storeFailure = Optional.empty();
   private SyncMode mode = SyncMode.OFF;
   private Optional<SyncSet> sync = Optional.empty();
-
-  // --- who --------------------------------------------------------------------------------------
 
   @Test
   void theNamedStandbyIsTakenWhoeverIsAhead() {
@@ -108,8 +106,6 @@ class SwitchoverPolicyTest {
     assertThat(judge(Kind.SWITCHOVER))
         .satisfies(refused("switchover is not possible: can not find sync_standby"));
   }
-
-  // --- who not ----------------------------------------------------------------------------------
 
   @Test
   void theLeaderDoesNotStepDownWhileEtcdFails() {
@@ -210,8 +206,6 @@ class SwitchoverPolicyTest {
     assertThat(judge(Kind.SWITCHOVER, B)).isEqualTo(new Verdict.HandOver(B));
   }
 
-  // --- words ------------------------------------------------------------------------------------
-
   @Test
   void theOutcomeIsToldInPatronisWords() {
     assertThat(OperatorAnswer.done(Kind.SWITCHOVER, B, B).text())
@@ -226,8 +220,6 @@ class SwitchoverPolicyTest {
         .isEqualTo(
             "Switchover status unknown after 20 seconds; operation may still be in progress");
   }
-
-  // --- the scene --------------------------------------------------------------------------------
 
   private SwitchoverPolicyTest streaming(NodeId node, long received) {
     others.put(node, status(node, Optional.of("streaming"), received, Tags.NONE, ADDRESS));

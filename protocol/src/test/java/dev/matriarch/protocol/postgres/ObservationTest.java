@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** A standby whose last WAL comes in while it is looked at. */
+/** A standby that receives its last WAL during an observation. */
 class ObservationTest {
   private static final Position END = new Position(3, new Lsn(200));
 

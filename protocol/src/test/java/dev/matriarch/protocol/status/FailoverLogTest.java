@@ -17,7 +17,10 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** What the winner has the cluster record tell of its fail-over, so that it outlives its agent. */
+/**
+ * The new leader stores a summary of its failover in the cluster record, where it survives agent
+ * restarts.
+ */
 class FailoverLogTest {
   private static final NodeId A = new NodeId("a");
 
@@ -105,7 +108,7 @@ class FailoverLogTest {
         terms);
   }
 
-  /** With the entries up to that term; those that are there stay. */
+  /** Extends the history up to this term, and keeps the existing entries. */
   private static ClusterRecord withTerms(ClusterRecord record, int terms) {
     return record.withHistory(
         IntStream.rangeClosed(1, terms)

@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** As member a sees them; the lease lasts 10 s. */
+/** The heartbeats as member a sees them, with a lease of 10 s. */
 class HeartbeatsTest {
   private static final LeaseView B_LEADS = new LeaseView.Theirs(B, record(5, B, 3));
   private static final LeaseView C_LEADS = new LeaseView.Theirs(C, record(6, C, 4));

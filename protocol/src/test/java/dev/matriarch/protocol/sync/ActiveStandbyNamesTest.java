@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class ActiveStandbyNamesTest {
   private static final List<String> NODES = List.of("a", "b", "c");
 
-  /** Possible for a commit that is on these standbys. */
+  /** A commit can be acknowledged when these standbys have it. */
   private record Acknowledgement(Set<String> on) {}
 
   @Test
@@ -53,7 +53,7 @@ class ActiveStandbyNamesTest {
     assertThat(only(any(1, "a", "b")).next(any(2, "b", "a"))).isEqualTo(any(2, "b", "a"));
   }
 
-  /** From every value over every way, also one that is given up half-way for another goal. */
+  /** Covers every transition from every value, including those that change their target halfway. */
   @Test
   void noMixtureOfValuesAcknowledgesWhatNoneOfThemDoes() {
     var ways = 0;
@@ -90,7 +90,7 @@ class ActiveStandbyNamesTest {
     return proven ? ActiveStandbyNames.only(goal, next) : mixed;
   }
 
-  /** On which standbys a commit may be when it is acknowledged; anybody may go by any value. */
+  /** The sets of standbys that suffice for a commit if each process may use any of these values. */
   private static Set<Acknowledgement> acknowledgements(List<StandbyNames> values) {
     var found = new HashSet<Acknowledgement>();
     for (var of : subsets()) {

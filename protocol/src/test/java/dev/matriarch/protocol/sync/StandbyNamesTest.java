@@ -25,7 +25,7 @@ class StandbyNamesTest {
     assertReadBack(new SyncSetting.Members(both, true));
   }
 
-  /** Leaders of other kinds look for them so. */
+  /** Patroni looks standbys up by member name. */
   @Test
   void dataThatStandForTheirMemberHaveItsName() {
     var leader = Incarnation.ofMember(new NodeId("a"));

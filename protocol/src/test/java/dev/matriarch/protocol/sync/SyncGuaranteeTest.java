@@ -19,7 +19,9 @@ class SyncGuaranteeTest {
   private static final NodeId LEADER = NODES.getFirst().node();
   private static final List<Set<Incarnation>> HOLDERS = withTheLeader();
 
-  /** Settings and records of up to five nodes, and whichever of them hold a commit. */
+  /**
+   * Covers all settings and records of up to five nodes, and every subset that may hold a commit.
+   */
   @Test
   void settingGuaranteesARecordWhenNoAcknowledgedCommitIsOnTooFewOfItsMembers() {
     var sets = new ArrayList<Optional<SyncSet>>();
@@ -47,7 +49,7 @@ class SyncGuaranteeTest {
     assertThat(guaranteed).isBetween(100, 900);
   }
 
-  /** Of two members with one copy both would be needed for an election. */
+  /** With two members and one copy, an election would need both. */
   @Test
   void oneCopyIsThatOfTheLeaderAlone() {
     assertThatThrownBy(() -> new SyncSet(Set.copyOf(NODES.subList(0, 2)), 1))

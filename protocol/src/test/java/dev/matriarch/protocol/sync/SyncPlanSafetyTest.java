@@ -13,7 +13,10 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Whatever happens between two steps, no acknowledged commit is lost, and the plan arrives. */
+/**
+ * Whatever happens between two steps, no acknowledged commit is lost, and the plan reaches its
+ * target.
+ */
 @Tag("simulation")
 class SyncPlanSafetyTest {
   private static final List<SyncPolicy> POLICIES =
@@ -28,7 +31,7 @@ class SyncPlanSafetyTest {
 
   private static final int ROUNDS_MAX = 12;
 
-  /** Every way from one policy and set of standbys to another, interrupted after every step. */
+  /** Covers every transition between policies and sets of standbys. */
   @Test
   void everySequenceCanBeInterruptedAfterEveryStep() {
     var interrupted = 0;
@@ -45,7 +48,7 @@ class SyncPlanSafetyTest {
     assertThat(interrupted).isGreaterThan(20_000);
   }
 
-  /** Random faults among five nodes, and random wishes; then the faults stop. */
+  /** Random faults and policy changes among five nodes; then the faults stop. */
   @Test
   void noFaultLosesACommitOrStopsThePlanForEver() {
     var elections = 0;
@@ -131,7 +134,7 @@ class SyncPlanSafetyTest {
     }
   }
 
-  /** Goes the way step by step; what may happen after each is tried on a copy. */
+  /** Runs the plan, and after each step tries the possible interruptions on a copy of the world. */
   private static int interrupt(SyncWorld world) {
     var interrupted = new int[1];
     travel(
@@ -164,7 +167,9 @@ class SyncPlanSafetyTest {
     return others;
   }
 
-  /** A leader that is well arrives at its target in a bounded number of rounds, and commits. */
+  /**
+   * Asserts that a healthy leader reaches its target in a bounded number of rounds, and can commit.
+   */
   private static void arrive(SyncWorld world) {
     travel(world, () -> {});
     world.write();
@@ -176,7 +181,7 @@ class SyncPlanSafetyTest {
     assertThat(world.isAcknowledged(world.written() - 1)).as("%s", world).isEqualTo(mayCommit);
   }
 
-  /** Until there is nothing left to do. */
+  /** Runs the plan until no step is left. */
   private static void travel(SyncWorld world, Runnable afterEach) {
     var from = world.toString();
     for (var i = 0; i < ROUNDS_MAX; i++) {
@@ -199,7 +204,7 @@ class SyncPlanSafetyTest {
     assertThat(world.plan()).as("%s, from %s", world, from).isInstanceOf(SyncStep.Nothing.class);
   }
 
-  /** One world for each record and setting that there can be. */
+  /** One world for each reachable combination of record and setting. */
   private static List<SyncWorld> starts() {
     var worlds = new ArrayList<SyncWorld>();
     var seen = new HashSet<List<Object>>();

@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Each rule of the order, and what has to be before. */
+/** The order of the planner's steps, and their preconditions. */
 class SyncPlanTest extends SyncViews {
   @Test
   void modeOnBeginsWithPostgresAndEndsWithTheRecord() {
@@ -165,8 +165,6 @@ class SyncPlanTest extends SyncViews {
         ONE, view(Optional.of(old), any(old), tagged, gone("c"), well("d")), set(2, "a", "b", "d"));
   }
 
-  // --- what has to be before
-
   @Test
   void nothingIsDoneWhileAProposalIsUnderWay() {
     var view = view(ASYNCHRONOUS, UNSET, well("b"));
@@ -219,8 +217,6 @@ class SyncPlanTest extends SyncViews {
     assertWaits(ONE, view(Optional.of(set(2, "a2", "b")), UNSET, well("b")));
   }
 
-  // --- giving up
-
   @Test
   void changeIsGivenUpWhenItsStandbyIsSuspected() {
     var alone = Optional.of(set(1, "a"));
@@ -236,8 +232,6 @@ class SyncPlanTest extends SyncViews {
     var wanted = first(set(2, "a", "b"));
     assertWaits(ONE, view(alone, wanted, well("b", 5), well("c", 9)));
   }
-
-  // --- strict mode
 
   @Test
   void strictModeHoldsCommitsUntilThereIsAStandby() {
@@ -261,8 +255,6 @@ class SyncPlanTest extends SyncViews {
     assertProposes(STRICT, view(Optional.of(old), first(old), standbys), set(1, "a"));
     assertAsks(STRICT, view(Optional.of(set(1, "a")), first(old), standbys), first(anew));
   }
-
-  // --- incarnations
 
   @Test
   void oldIncarnationLeavesBeforeTheNewOneComes() {

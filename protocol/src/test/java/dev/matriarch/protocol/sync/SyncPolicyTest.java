@@ -10,7 +10,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** With which setting a PostgreSQL that has crashed is a primary again. */
+/** The synchronous setting with which a crashed primary restarts. */
 class SyncPolicyTest {
   private static final NodeId LEADER = new NodeId("a");
   private static final Incarnation A = new Incarnation(LEADER, 7);
@@ -22,7 +22,7 @@ class SyncPolicyTest {
     return new SyncPolicy(mode, strict, 1, OptionalLong.empty(), SyncPolicy.PATIENCE);
   }
 
-  /** The record that b is in may be chosen after the restart, and b be elected then. */
+  /** The record that includes b may be chosen after the restart, and b may then be elected. */
   @Test
   void commitsGoOnToWaitForAMemberThatIsJustBeingAdded() {
     var last = new SyncSetting.Members(BOTH, false);

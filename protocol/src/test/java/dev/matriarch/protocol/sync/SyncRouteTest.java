@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** The way between sets of which each member leads without asking anybody. */
+/**
+ * Transitions between sets in which every member has every commit, and so can be promoted without a
+ * quorum.
+ */
 class SyncRouteTest extends SyncViews {
   private static final NodeId LEADER = new NodeId("a");
 

@@ -11,7 +11,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
-/** Which standbys are chosen. */
 class SyncTargetTest extends SyncViews {
   @Test
   void memberThatReconnectsWithinThePatienceStays() {

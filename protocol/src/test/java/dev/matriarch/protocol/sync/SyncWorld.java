@@ -21,15 +21,15 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * A primary with its settings, the record and the standbys' WAL, as small as it can be. A commit is
- * a number; a node holds the commits below its position. As many commits as any setting in use
- * allows are acknowledged, and a winner needs a read quorum of the record, whichever that is.
+ * A minimal model of a primary, its synchronous settings, the record and the standbys' WAL. A
+ * commit is a number, and a node holds the commits below its position. A commit is acknowledged as
+ * soon as any setting in use allows it. Any read quorum of the record can elect a leader.
  */
 final class SyncWorld {
   static final Duration NOW = Duration.ofMinutes(1);
   private static final Optional<Duration> GONE = Optional.of(Duration.ZERO);
 
-  /** Of every incarnation there ever was: a lost one still counts as a copy, not as a voter. */
+  /** Includes lost incarnations, which still count as copies but cannot vote. */
   private final Map<Incarnation, Integer> position;
 
   private final Map<NodeId, Incarnation> data;
@@ -41,7 +41,7 @@ final class SyncWorld {
   Incarnation leader;
   Optional<SyncSet> record = Optional.empty();
 
-  /** A record that some have stored; a winner adopts it or the chosen one. */
+  /** A record that only some voters have stored; a winner adopts it or the chosen one. */
   private List<Optional<SyncSet>> proposed = List.of();
 
   private SyncSetting asked = new SyncSetting.Unset();
@@ -85,8 +85,6 @@ final class SyncWorld {
   SyncWorld copy() {
     return new SyncWorld(this);
   }
-
-  // --- the leader's shell
 
   SyncView view() {
     var rows = new ArrayList<Standby>();
@@ -153,7 +151,9 @@ final class SyncWorld {
     check();
   }
 
-  /** Every process has read the setting; only then the catch-up is measured. */
+  /**
+   * Every process has read the setting; the standbys must catch up to the position at this moment.
+   */
   void bringIntoForce() {
     inUse.clear();
     inUse.add(asked);
@@ -174,12 +174,10 @@ final class SyncWorld {
     inForceAt = -1;
   }
 
-  /** The agent starts again beside its primary. */
+  /** The agent restarts while the primary keeps running. */
   void restartAgent() {
     forgetProof();
   }
-
-  // --- PostgreSQL
 
   void write() {
     if (promoted) {
@@ -197,7 +195,7 @@ final class SyncWorld {
     data.values().forEach(it -> receive(it, Integer.MAX_VALUE / 2));
   }
 
-  /** Every commit that one of the settings lets through. */
+  /** Acknowledges every commit that any setting in use allows. */
   void acknowledge() {
     for (var commit = promotedAt; promoted && commit < at(leader); commit++) {
       for (var setting : inUse) {
@@ -221,8 +219,6 @@ final class SyncWorld {
     return set.members().stream().filter(it -> at(it) >= upTo).count();
   }
 
-  // --- faults
-
   void setWell(Set<NodeId> nodes) {
     well.clear();
     data.values().stream().filter(it -> nodes.contains(it.node())).forEach(well::add);
@@ -239,7 +235,9 @@ final class SyncWorld {
     well.addAll(data.values());
   }
 
-  /** A new data directory; refused where it might be one loss more than the copies allow. */
+  /**
+   * Replaces the node's data directory, unless that could lose more copies than the set tolerates.
+   */
   void remake(NodeId node) {
     var old = dataOf(node);
     for (var it : possibleRecords()) {
@@ -267,8 +265,8 @@ final class SyncWorld {
   }
 
   /**
-   * {@code winner} is elected on {@code adopted} by a read quorum that does not hold more than it.
-   * Its PostgreSQL has been started with {@code stale}, and is not promoted before it has the
+   * Elects {@code winner} on the record {@code adopted}, by a read quorum in which no member has
+   * more WAL. Its PostgreSQL was started with {@code stale}, and is promoted only once it has the
    * record's setting.
    */
   boolean elect(NodeId winner, Optional<SyncSet> adopted, SyncSetting stale) {
@@ -331,8 +329,6 @@ final class SyncWorld {
     return well.contains(it) && isAlive(it);
   }
 
-  // --- what must be true
-
   void check() {
     for (var possible : possibleRecords()) {
       if (promoted) {
@@ -344,7 +340,7 @@ final class SyncWorld {
     }
   }
 
-  /** Then any read quorum has a holder of each. */
+  /** Asserts that every read quorum includes a holder of each acknowledged commit. */
   private void checkCopies(SyncSet set) {
     for (var commit : acknowledged) {
       assertThat(holders(set, commit + 1))
@@ -356,7 +352,7 @@ final class SyncWorld {
         .isEqualTo(set.members().size());
   }
 
-  /** On how many members, ever, the acknowledged commits are. */
+  /** The lowest number of copies of any acknowledged commit, counting lost incarnations. */
   long copiesMin() {
     return acknowledged.stream()
         .mapToLong(it -> position.values().stream().filter(p -> p > it).count())

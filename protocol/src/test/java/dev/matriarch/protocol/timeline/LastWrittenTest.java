@@ -16,7 +16,7 @@ class LastWrittenTest {
   private static final NodeId B = new NodeId("b");
   private static final NodeId C = new NodeId("c");
 
-  /** Led by a, by b, and by c, who went on where a had been. */
+  /** The leaders were a, b and c; the timelines of both b and c forked from that of a. */
   private static final List<HistoryEntry> HISTORY =
       List.of(
           entry(1, A, Optional.empty()), entry(2, B, Optional.of(1)), entry(3, C, Optional.of(1)));

@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Timeline 4 came from 2, and 2 from 1; 3 was somebody's whom nobody followed. */
+/** Timeline 4 forked from 2, and 2 from 1; timeline 3 was abandoned. */
 class RestoreLimitTest {
   private static final NodeId LEADER = new NodeId("a");
 

@@ -46,7 +46,10 @@ class WalLossTest {
     assertThat(WalLoss.bytes(at(1, 650), at(3, 700), history)).isEqualTo(100);
   }
 
-  /** Timeline 2 left 1 at 500; 3 left 1 at 900, which the winner of 2 had overruled, and lives. */
+  /**
+   * Timeline 2 forked from 1 at 500. The current timeline 3 forked from 1 at 900, so it has WAL
+   * that 2 had discarded.
+   */
   private static final List<HistoryEntry> REVIVED =
       List.of(fork(1, 0), fork(2, 500, 1), fork(3, 900, 1));
 

@@ -25,7 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** For whom a node keeps back. */
+/** Which other members a candidate defers to. */
 class CandidateCheckTest {
   private static final Duration NOW = Duration.ofHours(1);
 
@@ -33,7 +33,7 @@ class CandidateCheckTest {
     return judged(standby(1, 100), new Position(1, new Lsn(200)), running, systemIdentifier);
   }
 
-  /** The first timeline was left at 150. */
+  /** The verdict when timeline 2 forked from timeline 1 at 150. */
   private static RaceVerdict judged(
       LocalPostgres local, Position other, boolean running, String systemIdentifier) {
     return judged(local, other, running, systemIdentifier, Duration.ZERO, NOW);
@@ -74,9 +74,7 @@ class CandidateCheckTest {
     assertThat(judged(false, CLUSTER)).isInstanceOf(RaceVerdict.Stand.class);
   }
 
-  /**
-   * By the end of its WAL alone this node would go first, and members of Patroni look at no more.
-   */
+  /** By LSN alone, which is all that Patroni compares, this node would go first. */
   @Test
   void forWhoHasMoreOfTheLogAlthoughThisOneEndsLater() {
     var newer = new Position(2, new Lsn(200));

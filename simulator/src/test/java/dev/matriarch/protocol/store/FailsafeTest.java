@@ -19,7 +19,7 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A leader whose store is silent. */
+/** Failsafe mode: a leader that cannot reach etcd. */
 class FailsafeTest {
   private static final Duration SECOND = Duration.ofSeconds(1);
 
@@ -89,7 +89,7 @@ class FailsafeTest {
     assertThat(a.leads()).isFalse();
   }
 
-  /** The store hears the heir, and not the leader. */
+  /** The successor can reach etcd, and the leader cannot. */
   @Test
   void whoHasAgreedWaitsForAnotherLease() {
     a.cutOff = true;
@@ -116,7 +116,10 @@ class FailsafeTest {
     assertThat(d.state.because()).contains("failsafe");
   }
 
-  /** A member of Patroni that is not named would not stand, and the cluster may never be made. */
+  /**
+   * A Patroni member that is missing from the failsafe key does not campaign, which could block
+   * bootstrap.
+   */
   @Test
   void nobodyIsNamedBeforeTheClusterIsMade() {
     var young = new StoreBench();
@@ -133,7 +136,10 @@ class FailsafeTest {
     assertThat(young.store.keys().failsafe().value()).isPresent();
   }
 
-  /** Whoever was named once may have read it: a leader that does not know asks both. */
+  /**
+   * A member may have read its name in the failsafe key, so a leader unsure of its write asks both
+   * the old and the new list.
+   */
   @Test
   void aMemberWhoseNameMayBeWrittenIsAskedAsWell() {
     a.deafTo = has(StoreChange.Protect.class);
@@ -170,7 +176,7 @@ class FailsafeTest {
     assertThat(b.arrives()).isNotEmpty().containsOnly(new StoreWrite.Outcome.Refused());
   }
 
-  /** Members of Patroni wait as long as the settings say, and would lead too early. */
+  /** Patroni members wait only for the configured {@code ttl}, and would take over too early. */
   @Test
   void besideMembersOfPatroniOnlyTheLeaderCutsTheTtl() {
     var status = ReplicaStatus.of(new NodeId("p"), 90);
@@ -203,10 +209,13 @@ class FailsafeTest {
     assertThat(a.until()).isLessThan(bench.now.plusSeconds(2));
   }
 
-  /** It would stand as soon as the store's lease ends, while those who were asked wait. */
+  /**
+   * The new member would campaign as soon as the lease in etcd expires, while those that granted it
+   * still wait.
+   */
   @Test
   void nobodyIsNamedWhileTheOthersGrantTheLease() {
-    a.late = has(StoreChange.Report.class); // so no renewal counts, and the members are asked
+    a.late = has(StoreChange.Report.class); // renewals fail, so the leader asks the members
     bench.passes(TTL.minus(SECOND));
     assertThat(a.machine.facts(a.state, bench.now).failsafeActive()).isTrue();
 

@@ -26,7 +26,7 @@ import java.util.Objects;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Who leads, and from when to when. */
+/** Acquiring, keeping and losing the leader key in etcd. */
 class LeadershipTest {
   private static final Duration SECOND = Duration.ofSeconds(1);
 
@@ -52,7 +52,7 @@ class LeadershipTest {
     return node.machine.view(node.state, bench.now).known().orElseThrow();
   }
 
-  /** Its host is gone. */
+  /** The node's host fails. */
   private void dies(StoreBench.Node node) {
     bench.nodes.remove(node.id);
   }
@@ -149,7 +149,7 @@ class LeadershipTest {
     bench.untilLeads(node("b"));
   }
 
-  /** It was on its way; what this node knew before the write is as old. */
+  /** A stale read may just have been in flight during the write. */
   @Test
   void anAnswerFromBeforeTheLastWriteCountsOnlyIfTheNextOneIsAsOld() {
     var a = settled();
@@ -165,7 +165,7 @@ class LeadershipTest {
     var once = a.machine.step(wrote, new StoreInput.HasRead(bench.now, old)).state();
     assertThat(a.machine.step(once, wish).effects()).noneMatch(StoreEffect.Write.class::isInstance);
 
-    // The store was restored from a backup.
+    // etcd was restored from a backup.
     var twice = a.machine.step(once, new StoreInput.HasRead(bench.now, old)).state();
     assertThat(twice.revision()).isEqualTo(old.revision());
     assertThat(a.machine.step(twice, wish).effects()).anyMatch(StoreEffect.Write.class::isInstance);
@@ -196,7 +196,7 @@ class LeadershipTest {
     assertThat(bench.untilLeads(a)).isLessThan(SECOND.multipliedBy(4));
   }
 
-  /** Also somebody who has read the keys only since. */
+  /** This includes an agent that first read the keys after the leader had stepped down. */
   @Test
   void whoHasBegunAnewKnowsThatTheLastLeaderGaveUp() {
     var a = settled();
@@ -271,7 +271,10 @@ class LeadershipTest {
     }
   }
 
-  /** An agent begins with the length in its file, and a primary waits for the store's. */
+  /**
+   * An agent starts with the {@code ttl} of its file, but a primary needs a lease with the one in
+   * etcd.
+   */
   @Test
   void aLeaseOfAnOldLengthIsReplacedAtOnce() {
     var a = settled();
@@ -319,7 +322,7 @@ class LeadershipTest {
     assertThat(bench.untilLeads(b)).isLessThan(SECOND);
   }
 
-  /** The answer is late, and another one has the key by then. */
+  /** The reply is delayed, and another member holds the key by then. */
   @Test
   void whoHasTakenTheKeyAndLostItFollows() {
     dies(settled());

@@ -18,7 +18,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A primary that runs on without a lease, so that the store can be maintained. */
+/** During a pause, the primary keeps running without a lease, so that etcd can be maintained. */
 class PauseTest {
   private static final Duration SECOND = Duration.ofSeconds(1);
 
@@ -96,7 +96,7 @@ class PauseTest {
     assertThat(unbound()).contains(a.id);
   }
 
-  /** A word that was lost before, and comes in late, would take it back. */
+  /** A delayed write of the leader could otherwise undo the resume. */
   @Test
   void aResumeNeedsTheLeadersAgentEvenBeforeTheKeysShowThatItHasNoLease() {
     var resume = new RecordChange.Configure(Map.of("pause", false), TTL.toMillis());

@@ -30,7 +30,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** Some nodes and their store, which answers at once unless a test wants otherwise. */
+/** Several nodes and a model of etcd, which replies immediately unless a test injects a fault. */
 final class StoreBench {
   static final Duration TTL = Duration.ofSeconds(5);
   static final String CLUSTER = "7000000000000000001";
@@ -41,16 +41,16 @@ final class StoreBench {
   final Map<NodeId, Node> nodes = new HashMap<>();
   Duration now = Duration.ofHours(1);
 
-  /** What all members are told of it. */
+  /** The synchronous mode of all members. */
   SyncMode mode = SyncMode.OFF;
 
-  /** The store grants no shorter lease, whatever it is asked for. */
+  /** The minimum TTL that etcd grants. */
   Duration shortestGranted = Duration.ZERO;
 
-  /** The store rejects writes and new leases. */
+  /** Whether etcd rejects writes and new leases. */
   boolean full;
 
-  /** An agent starts, or starts anew, beside a PostgreSQL as {@code local}. */
+  /** Starts or restarts an agent whose PostgreSQL is in the state {@code local}. */
   Node starts(String name, LocalPostgres local) {
     var node = new Node(new NodeId(name), local);
     nodes.put(node.id, node);
@@ -102,7 +102,6 @@ final class StoreBench {
         LocalPostgres.Replication.NONE);
   }
 
-  /** One agent. */
   final class Node {
     final NodeId id;
     StoreMachine machine;
@@ -111,22 +110,22 @@ final class StoreBench {
     StoreState state = StoreState.started();
     LocalPostgres local;
 
-    /** How long the store needs to answer a renewal. */
+    /** How long etcd takes to answer a renewal. */
     Duration slowness = Duration.ZERO;
 
-    /** The store hears nothing from this node. */
+    /** Whether this node cannot reach etcd. */
     boolean cutOff;
 
-    /** Its PostgreSQL cannot be cut off from WAL. */
+    /** Whether fencing fails, so that PostgreSQL keeps confirming WAL. */
     boolean confirms;
 
-    /** The store does what it is told by this node, whose answer is lost. */
+    /** The writes that etcd applies, but whose replies are lost. */
     Predicate<StoreWrite> deafTo = _ -> false;
 
-    /** The store hears that one only when {@link #arrives} is called. */
+    /** The writes that reach etcd only when {@link #arrives} is called. */
     Predicate<StoreWrite> late = _ -> false;
 
-    /** What happens while the store is being read. */
+    /** Runs during each read from etcd. */
     Runnable whileReading = () -> {};
 
     private final List<StoreWrite> onTheirWay = new ArrayList<>();
@@ -143,12 +142,12 @@ final class StoreBench {
       return new StoreMachine(id, timing, new BootstrapConfig(ttl.toMillis(), Map.of("n", 0)));
     }
 
-    /** The settings say another length of the lease. */
+    /** Applies a changed {@code ttl}. */
     void adopts(Duration ttl) {
       machine = machine(ttl);
     }
 
-    /** Until when it may lead. */
+    /** The end of this node's lease, or zero. */
     Duration until() {
       return machine.view(state, now) instanceof LeaseView.Mine mine ? mine.until() : Duration.ZERO;
     }
@@ -167,14 +166,14 @@ final class StoreBench {
       takes(new StoreInput.LocalChanged(now, newest));
     }
 
-    /** It becomes what it was elected for. */
+    /** Reports PostgreSQL as the primary on the record's timeline. */
     void promotes() {
       var record = machine.view(state, now).known().orElseThrow();
       var end = local.position().map(it -> it.lsn().bytes()).orElse(100L);
       reports(primary(record.timeline(), end));
     }
 
-    /** It receives no WAL: as soon as that is ordered, unless it {@link #confirms}. */
+    /** Fencing takes effect as soon as it is requested, unless {@link #confirms} is set. */
     private boolean isFenced() {
       return !confirms && machine.outlook(state, now).orders().fenceFor().isPresent();
     }
@@ -242,7 +241,7 @@ final class StoreBench {
       return deafTo.test(write) ? new StoreWrite.Outcome.Unknown("no answer") : outcome;
     }
 
-    /** What was on its way to the store comes in; tells what became of each. */
+    /** Delivers the delayed writes, and returns their outcomes. */
     List<StoreWrite.Outcome> arrives() {
       var outcomes = onTheirWay.stream().map(store::write).toList();
       onTheirWay.clear();

@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Changes of what the cluster knows of itself, and what is said of them. */
+/** Changes to the cluster state in etcd, and their reported outcomes. */
 class StoreChangeTest {
   private static final Duration SECOND = Duration.ofSeconds(1);
   private static final Map<String, Object> FIRST = Map.of("n", 0);

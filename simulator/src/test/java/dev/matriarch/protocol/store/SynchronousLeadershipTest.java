@@ -33,7 +33,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** Who may lead where commits wait for standbys. */
+/** Which member may take the leader key in synchronous mode. */
 class SynchronousLeadershipTest {
   private static final Duration SECOND = Duration.ofSeconds(1);
   private static final Duration LONG = Duration.ofSeconds(30);
@@ -96,9 +96,6 @@ class SynchronousLeadershipTest {
     return has(StoreChange.Synchronise.class).test(write);
   }
 
-  // --- the set in the store
-  // -----------------------------------------------------------------------
-
   @Test
   void allReadTheSetThatTheLeaderHasWritten() {
     var a = settled(SyncMode.QUORUM, 2, "a", "b", "c");
@@ -117,7 +114,7 @@ class SynchronousLeadershipTest {
     assertThat(bench.store.keys().sync().modified()).isZero();
   }
 
-  /** Else the planner would go on from a set of which it does not know whether it is in force. */
+  /** Otherwise the planner would continue without knowing which set is in effect. */
   @Test
   void aChangeWhoseAnswerIsLostIsNotGivenUpWhileTheNodeLeads() {
     var a = settled(SyncMode.PRIORITY, 2, "a", "b");
@@ -146,9 +143,6 @@ class SynchronousLeadershipTest {
     assertThat(stored()).contains(key(0, "b"));
   }
 
-  // --- chosen standbys
-  // ----------------------------------------------------------------------------
-
   @Test
   void onlyAStandbyForWhichCommitsWaitedLeads() {
     settled(SyncMode.PRIORITY, 2, "a", "b");
@@ -172,7 +166,10 @@ class SynchronousLeadershipTest {
     assertThat(node("c").state.because()).contains("this member was not a synchronous standby");
   }
 
-  /** Nobody asks for votes here, so none may count before it confirmed something to this leader. */
+  /**
+   * With etcd there are no votes, so a standby may count only after it has confirmed WAL to this
+   * leader.
+   */
   @Test
   void aNewLeaderIsAloneInTheSetBeforeItsPostgresqlIsPromoted() {
     settled(SyncMode.PRIORITY, 3, "a", "b", "c");
@@ -185,7 +182,7 @@ class SynchronousLeadershipTest {
     assertThat(record(node("b")).sync()).contains(set(1, "b"));
   }
 
-  /** Nothing that it has and the others lack was acknowledged, but it has all that was. */
+  /** The last leader has every acknowledged commit. */
   @Test
   void theLastLeaderMayLeadAlsoAlone() {
     var a = settled(SyncMode.QUORUM, 2, "a", "b", "c");
@@ -196,9 +193,6 @@ class SynchronousLeadershipTest {
 
     bench.untilLeads(a);
   }
-
-  // --- any of them
-  // --------------------------------------------------------------------------------
 
   @Test
   void whoHoldsAsMuchAsEnoughOthersLeads() {
@@ -224,7 +218,7 @@ class SynchronousLeadershipTest {
     assertThat(node("c").state.because()).contains("too few synchronous standbys");
   }
 
-  /** It could confirm commits to the old leader after it was asked. */
+  /** Such a standby could confirm commits to the old leader after it has reported its position. */
   @Test
   void whoStillReceivesWalDoesNotCount() {
     settled(SyncMode.QUORUM, 2, "a", "b", "c");
@@ -239,7 +233,9 @@ class SynchronousLeadershipTest {
     assertThat(bench.untilLeads(node("c"))).isLessThan(SECOND);
   }
 
-  /** Its log is longer, but all that counts of it is before the fork, of which no row tells yet. */
+  /**
+   * The older timeline is longer, but counts only up to the fork, which is not in the history yet.
+   */
   @Test
   void moreOfAnOlderTimelineIsLess() {
     settled(SyncMode.QUORUM, 2, "a", "b", "c");
@@ -251,9 +247,6 @@ class SynchronousLeadershipTest {
 
     assertThat(node("c").leads()).isFalse();
   }
-
-  // --- orders
-  // -------------------------------------------------------------------------------------
 
   @Test
   void standbysReceiveNothingWhileNobodyLeads() {
@@ -301,9 +294,6 @@ class SynchronousLeadershipTest {
             Optional.empty()));
   }
 
-  // --- operators
-  // ----------------------------------------------------------------------------------
-
   @Test
   void aSuccessorThatMayLackCommitsDoesNotLead() {
     var a = settled(SyncMode.PRIORITY, 2, "a", "b");
@@ -335,7 +325,10 @@ class SynchronousLeadershipTest {
     assertThat(stored()).contains(key(0, "c"));
   }
 
-  /** Should it never get any data, those that are left are not shut out for it. */
+  /**
+   * If the bootstrapping member never gets data, the old set must not exclude the remaining
+   * members.
+   */
   @Test
   void aClusterThatIsMadeAnewForgetsTheOldSet() {
     bench.mode = SyncMode.PRIORITY;
@@ -352,7 +345,7 @@ class SynchronousLeadershipTest {
     assertThat(stored()).isEmpty();
   }
 
-  /** A renewal that was on its way when it took the key says nothing of what it has written. */
+  /** A renewal that was in flight when the node took the key does not reflect that write. */
   @Test
   void aNewLeaderHasReadTheSetThatItBeginsWith() {
     settled(SyncMode.QUORUM, 2, "a", "b", "c");
@@ -374,7 +367,10 @@ class SynchronousLeadershipTest {
     bench.untilLeads(b);
   }
 
-  /** It would count when nobody leads again, and cost what was committed meanwhile. */
+  /**
+   * Otherwise the forced failover would apply at the next vacancy, and lose the commits made until
+   * then.
+   */
   @Test
   void anOrderToLeadWhateverIsLostIsOverOnceAnotherLeads() {
     settled(SyncMode.QUORUM, 2, "a", "b");

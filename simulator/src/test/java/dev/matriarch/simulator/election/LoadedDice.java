@@ -6,14 +6,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** Dice that fall alike each time: whatever takes between 1 and 3 ms takes 2. */
+/** Replaces random values with fixed ones: a delay between 1 and 3 ms is always 2 ms. */
 final class LoadedDice extends Dice {
   private final Map<NodeId, Double> jitters;
   private long ids;
 
-  /**
-   * @param jitters the part of a rank step by which each node lets others go first
-   */
+  /** Takes each node's election jitter, as a fraction of a rank step. */
   LoadedDice(Map<NodeId, Double> jitters) {
     super(0);
     this.jitters = Map.copyOf(jitters);

@@ -47,8 +47,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Rules whose absence needs more bad luck than walks have, seen from the node that breaks them:
- * with the rule it does not do what it does without.
+ * Tests the mutations that random runs are unlikely to detect. Each test shows that a node behaves
+ * differently with and without the rule.
  */
 class MutationSceneTest {
   private static final NodeId A = new NodeId("a");
@@ -58,7 +58,7 @@ class MutationSceneTest {
   private static final Position HELD = new Position(3, new Lsn(100));
   private static final Position BEHIND = new Position(3, new Lsn(90));
 
-  /** One voter, a standby of {@code b} that has not heard of it for long. */
+  /** One voter: a standby of {@code b} that has had no heartbeat for a long time. */
   private static final class Scene {
     private final MutantRules rules;
     private final VersionedRecord record;
@@ -129,7 +129,7 @@ class MutationSceneTest {
       return this;
     }
 
-    /** It loses its leader, as c has, and stands; its own promise and the fence are there. */
+    /** Campaigns after c has confirmed the loss of the leader, up to its own fence and promise. */
     Ballot stands() {
       for (var i = 0; i < 100 && !(state.standing() instanceof ElectionRole.Preparing); i++) {
         now = now.plusMillis(50);
@@ -196,7 +196,7 @@ class MutationSceneTest {
     var ballot = ballot(6, C);
     var scene = new Scene(mutation).asks(ballot).hearsItsLeader();
     assertThat(scene.rules.outlook(scene.state, scene.now).orders().fenceFor()).isEmpty();
-    scene.reports(Optional.of(ballot)); // it was on its way
+    scene.reports(Optional.of(ballot)); // a delayed report
     return scene.losesItsLeader().asks(ballot).promisesFenced();
   }
 
@@ -235,7 +235,10 @@ class MutationSceneTest {
     assertThat(isOneThatLeavesEnough(Mutation.VALUES_MIXED)).isTrue();
   }
 
-  /** Of two standbys that both had to answer one leaves; the old value names it, the new counts. */
+  /**
+   * One of two required standbys is removed. Returns whether it can release a commit, by the old
+   * value's names and the new value's count.
+   */
   private static boolean isOneThatLeavesEnough(Mutation mutation) {
     var leader =
         new ElectionWorld(Stage.drawn(1, mutation), mutation, Optional.empty()).hosts().getFirst();
@@ -312,7 +315,10 @@ class MutationSceneTest {
     assertThat(winsOverAnOlderTimeline(Mutation.OLDER_TIMELINES_IGNORED)).isTrue();
   }
 
-  /** Timeline 3 left 2 at 50, and its leader, a, was gone when b went on from 2 at 90. */
+  /**
+   * Timeline 3 forked from 2 at 50. After its leader a had failed, b forked timeline 4 from 2 at
+   * 90.
+   */
   private static boolean winsOverAnOlderTimeline(Mutation mutation) {
     var history = List.of(entry(2, B, 10, 1), entry(3, A, 50, 2), entry(4, B, 90, 2));
     var scene = new Scene(mutation, withHistory(history));

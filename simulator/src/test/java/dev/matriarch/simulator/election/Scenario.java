@@ -19,11 +19,11 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Plays a situation without any chance: real timing, each message 3.25 ms on its way, clocks that
- * run alike. The {@link Referee} looks at every instant.
+ * Runs a scenario without randomness: production timeouts, 3.25 ms per message, and no clock drift.
+ * The {@link Referee} checks every step.
  */
 final class Scenario {
-  /** So long a cluster has for becoming well before the script begins. */
+  /** The time that the cluster has to become healthy before the script begins. */
   private static final long SETTLE_US = 10_000_000;
 
   private static final String EXPECT = "expect ";
@@ -66,10 +66,9 @@ final class Scenario {
   }
 
   /**
-   * The trace of the situation.
+   * Runs the scenario and returns its trace.
    *
-   * @throws AssertionError if something goes otherwise than the script expects; what was told until
-   *     then is in its message
+   * @throws AssertionError if an expectation fails; the message includes the trace so far
    */
   static List<String> play(ScenarioText text) {
     return play(text, Mutation.NONE);
@@ -96,7 +95,9 @@ final class Scenario {
     return jitters;
   }
 
-  /** With a policy the shipped planner makes the synchronous set, else the script does. */
+  /**
+   * With a policy, the product's planner chooses the synchronous set; otherwise the script does.
+   */
   private Surroundings surroundings() {
     var policy = text.setting("policy").map(ScenarioText::policy);
     ScenarioText.check(

@@ -20,17 +20,17 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * What a script expects of a world: at once, {@code within} a time, or {@code for} a time. The
- * trace shows what happens; this is what must happen, also when the trace is written anew.
+ * The expectations of a script: immediate, {@code within} a time, or {@code for} a time. Unlike the
+ * trace, they are not regenerated.
  */
 final class ScenarioExpectations {
   private static final Pattern FORM = Pattern.compile("(.+?)(?: (within|for) (\\S+))?");
   private static final long FEW_COMMITS = 3;
 
-  /** Looks at the world; tells what is other than expected. */
+  /** Returns how the world differs from the expectation, if it does. */
   private interface Look extends Supplier<Optional<String>> {}
 
-  /** One form of expectation: words, and in capitals what stands for something. */
+  /** The syntax of an expectation, with placeholders in capitals. */
   private record Kind(String form, Function<MatchResult, Look> look) {
     Pattern pattern() {
       return Pattern.compile(
@@ -178,7 +178,7 @@ final class ScenarioExpectations {
         Integer.parseInt(found.group(1)), nodes.collect(Collectors.toUnmodifiableSet()));
   }
 
-  /** Whoever leads with a lease that runs, whatever its PostgreSQL does. */
+  /** The leader with a valid lease, whatever the state of its PostgreSQL. */
   private Optional<ElectionHost> leader() {
     return world.hosts().stream()
         .filter(it -> it.lease().isPresent())
@@ -218,7 +218,7 @@ final class ScenarioExpectations {
     return () -> before.equals(terms()) ? Optional.empty() : Optional.of("there was an election");
   }
 
-  /** Of all leaders, since one of old may not know yet. */
+  /** Considers all leaders, since a deposed one may not have noticed yet. */
   private Optional<Long> terms() {
     return world.hosts().stream()
         .filter(it -> it.agent.state.standing() instanceof ElectionRole.Leading)
@@ -292,7 +292,7 @@ final class ScenarioExpectations {
     return world.commits.lackedBy(host);
   }
 
-  /** What a node has now is looked for later, also in asynchronous mode. */
+  /** Saves the host's WAL for later expectations, which also work in asynchronous mode. */
   void remember(ElectionHost host) {
     remembered = host.postgres.wal;
   }
@@ -314,7 +314,7 @@ final class ScenarioExpectations {
     return leader.isEmpty() ? Optional.of("nobody leads") : lost(leader.get());
   }
 
-  /** The leader's; without one the newest that anybody stored. */
+  /** The leader's record or, without a leader, the newest stored one. */
   private Optional<ClusterRecord> record() {
     var chosen =
         leader()
@@ -348,7 +348,7 @@ final class ScenarioExpectations {
         : Optional.of("PostgreSQL goes by " + is);
   }
 
-  /** By the stores that they have now, and nobody besides. */
+  /** Expects exactly these voters, with their current store IDs. */
   private Optional<String> voters(String nodes) {
     var voters = record().orElseThrow().voters();
     var expected = Arrays.stream(nodes.split(" ", -1)).map(NodeId::new).toList();

@@ -16,8 +16,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Named situations, each a file with all that follows from it; {@code -Dscenarios.update} writes
- * what follows anew, for reading the difference.
+ * Runs each scenario file and compares its trace. {@code -Dscenarios.update} rewrites the traces;
+ * review the diff.
  */
 class ScenarioTest {
   private static final Path FOLDER = Path.of("src/test/resources/scenarios");
@@ -81,7 +81,7 @@ class ScenarioTest {
     assertThat(files()).allSatisfy(it -> assertThat(list).contains("/" + it.getFileName() + ")"));
   }
 
-  /** What the table says to be tried here is a file, or a test. */
+  /** Every scenario file or test that the documentation's table names exists. */
   @Test
   void theListNamesNothingElse() throws IOException {
     var files = files().stream().map(it -> it.getFileName().toString()).toList();

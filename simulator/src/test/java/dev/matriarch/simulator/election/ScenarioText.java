@@ -13,11 +13,11 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * A situation as a file tells it: the header, the script, and the trace that must come of them.
+ * A parsed scenario file.
  *
- * @param intro header and script as they stand in the file, for writing it anew
- * @param header its settings by name
- * @param trace what is expected, line by line
+ * @param intro the original text of header and script, for rewriting the file
+ * @param header the settings by name
+ * @param trace the expected lines
  */
 record ScenarioText(
     String intro, Map<String, String> header, List<Event> script, List<String> trace) {
@@ -43,7 +43,7 @@ record ScenarioText(
           "archive",
           "begin");
 
-  /** Something that the script does at a time, microseconds from its beginning. */
+  /** A command of the script, and its time in microseconds from the start. */
   record Event(long atUs, String what) {}
 
   static ScenarioText parse(String text) {
@@ -122,7 +122,7 @@ record ScenarioText(
     return numbers;
   }
 
-  /** What the planner goes by: {@code off}, or {@code on} or {@code quorum} and what follows. */
+  /** Parses the planner's policy: {@code off}, or {@code on} or {@code quorum} with options. */
   static SyncPolicy policy(String text) {
     if (text.equals("off")) {
       return SyncPolicy.ASYNCHRONOUS;

@@ -14,12 +14,12 @@ import java.util.function.Consumer;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/** What a script can do to a world. */
+/** The commands of a scenario script. */
 final class ScenarioVerbs {
   private static final long FOR_EVER_US = Long.MAX_VALUE / 4;
   private static final long STORE_EXCHANGE_US = 500_000;
 
-  /** One form of event: words, and in capitals what stands for something. */
+  /** The syntax of a command, with placeholders in capitals. */
   private record Verb(String form, Consumer<MatchResult> action) {
     Pattern pattern() {
       return Pattern.compile(
@@ -71,7 +71,7 @@ final class ScenarioVerbs {
             new Verb("fence slow NODE TIME", it -> host(it).fenceMinUs = time(it, 2)));
   }
 
-  /** Does the first that fits. */
+  /** Performs the first command whose syntax matches. */
   void perform(String what) {
     for (var verb : verbs) {
       var found = verb.pattern().matcher(what);
@@ -175,7 +175,7 @@ final class ScenarioVerbs {
     host.agent.ask(new RecordChange.Disenfranchise(member));
   }
 
-  /** What may be lost by it is no longer looked for. */
+  /** Forces a failover. That may lose commits, so the earlier ones are no longer checked. */
   private void force(ElectionHost host, String reason) {
     world.commits.forget();
     host.agent.handle(now -> new ElectionInput.Force(now, reason));

@@ -21,8 +21,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Walks clusters whose lease a store keeps; see {@link StoreReferee} for what never may happen and
- * {@link StoreRecovery} for what must.
+ * Simulates clusters that use etcd. {@link StoreReferee} has the invariants, and {@link
+ * StoreRecovery} what must follow the faults.
  */
 class StoreSimulationTest {
   private static final int FIRST_SEEDS = 100;
@@ -49,8 +49,8 @@ class StoreSimulationTest {
   }
 
   /**
-   * Walks hardly ever need the others: {@code LeadershipTest}, {@code LeavingMachineTest}, {@code
-   * AttemptTest}.
+   * The rules that random runs detect. {@code LeadershipTest}, {@code LeavingMachineTest} and
+   * {@code AttemptTest} cover the others.
    */
   static Stream<StoreRule> rules() {
     return Arrays.stream(StoreRule.values()).filter(it -> !it.isRare());

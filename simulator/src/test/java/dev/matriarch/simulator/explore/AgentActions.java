@@ -9,10 +9,10 @@ import dev.matriarch.protocol.record.Version;
 import java.util.Optional;
 
 /**
- * What may happen between agents.
+ * The actions of agents and the network.
  *
- * <p>A message that is lost is one that never comes; any other order is one in which they come; a
- * crash between save and send is a message that never comes, and a restart.
+ * <p>Messages are delivered in any order, or never, which covers loss and reordering. A crash
+ * between save and send is an undelivered message followed by a restart.
  */
 final class AgentActions {
   private final Model model;
@@ -57,7 +57,7 @@ final class AgentActions {
     }
   }
 
-  /** The shell looks at PostgreSQL before it stands. */
+  /** The agent observes PostgreSQL before it campaigns. */
   private static boolean stands(Draft draft, int node) {
     var looked =
         draft.site(node).fencedFor().isPresent()
@@ -73,11 +73,9 @@ final class AgentActions {
         && draft.reported(node);
   }
 
-  // --- beats ------------------------------------------------------------------------------------
-
   /**
-   * Only those that change something: they free a fenced voter, which the first beat may do already
-   * that tells of a promotion, or meet a higher promise.
+   * Offers only the heartbeats that have an effect: those that release a voter's fence, as the
+   * first one after a promotion can, and those that meet a higher promise.
    */
   private void beats(int[] state, Sink sink, Draft now, int node, int other) {
     var voter = now.site(node).state().voter();

@@ -1,6 +1,6 @@
 package dev.matriarch.simulator.explore;
 
-/** Something that never may happen. */
+/** A violated invariant. */
 final class Breach extends RuntimeException {
   Breach(String message) {
     super(message, null, false, false);

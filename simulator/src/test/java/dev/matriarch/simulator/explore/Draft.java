@@ -18,7 +18,7 @@ final class Draft {
   private static final int BUDGETS = 7;
   static final int MAILS = 8;
 
-  /** What is left of a bounded number. */
+  /** How many more actions of each kind may happen. */
   enum Budget {
     STANDS(0),
     CARETAKERS(1),
@@ -51,7 +51,7 @@ final class Draft {
   private final Model model;
   private final int[] state;
 
-  /** Their numbers, ascending. */
+  /** The IDs of the messages in flight, in ascending order. */
   private int[] mails = {};
 
   Draft(Model model, int[] from) {
@@ -73,8 +73,6 @@ final class Draft {
       state[BUDGETS] += budget.of(scene.count(budget));
     }
   }
-
-  // --- parts ------------------------------------------------------------------------------------
 
   int siteNumber(int node) {
     return state[node];
@@ -170,15 +168,13 @@ final class Draft {
         || forgets(node, site(Scene.NODES.indexOf(node)));
   }
 
-  /** Whether it may go on with another store. */
+  /** Whether the node's voter state file may still be replaced. */
   private boolean forgets(NodeId node, Site site) {
     return (has(Budget.LOST_STORES) && model.scene.mayLoseStore(node))
         || (has(Budget.FOUND_STORES) && site.lost().isPresent());
   }
 
-  // --- agents -----------------------------------------------------------------------------------
-
-  /** False: not in this state, or beyond the last term. */
+  /** Returns false if the stimulus is impossible in this state, or would exceed the last term. */
   boolean react(int node, Stimulus stimulus) {
     return reacted(node, model.machines.react(node, state[node], stimulus));
   }
@@ -228,7 +224,7 @@ final class Draft {
     }
   }
 
-  /** A leadership has begun: if its PostgreSQL runs already, it serves at once. */
+  /** Starts a leadership. If PostgreSQL is already the primary, it serves at once. */
   private void goesOn(int node, ElectionRole.Leading leading) {
     var pg = pg(node);
     if (pg.isPrimary() && pg.primary() == leading.chosen().record().timeline()) {
@@ -239,9 +235,7 @@ final class Draft {
     }
   }
 
-  // --- what the shell reports -------------------------------------------------------------------
-
-  /** After something the shell did, unless reports come late. */
+  /** Reports a change of PostgreSQL to the election, unless the scene delays reports. */
   boolean reported(int node) {
     return model.scene.lateReports() || report(node);
   }
@@ -254,7 +248,10 @@ final class Draft {
     return site(node).state().local().equals(local(node));
   }
 
-  /** Positions of a node that receives or writes are told only when they matter. */
+  /**
+   * The report to the election. To limit the states, it keeps the old position of a node that
+   * receives or writes WAL.
+   */
   LocalPostgres local(int node) {
     var pg = pg(node);
     var told = site(node).state().local().position();
@@ -293,9 +290,7 @@ final class Draft {
             proven));
   }
 
-  // --- PostgreSQL -------------------------------------------------------------------------------
-
-  /** Whatever may be acknowledged is acknowledged at once: later would ask less of winners. */
+  /** Acknowledges commits as early as possible, which is the hardest case for later leaders. */
   void acknowledge(int node) {
     var pg = pg(node);
     var self = Scene.NODES.get(node);

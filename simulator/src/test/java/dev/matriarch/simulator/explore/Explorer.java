@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 
-/** Visits every state that a scene can reach, the nearest first. */
+/** Visits every reachable state of a scene, breadth first. */
 public final class Explorer {
   private final Model model;
   private final Visited visited = new Visited();
@@ -29,10 +29,10 @@ public final class Explorer {
   }
 
   /**
-   * Explores.
+   * Explores the scene.
    *
-   * @param maxStates it ends there, incomplete
-   * @throws IllegalArgumentException if the scene opens with what cannot happen
+   * @param maxStates the limit at which the search stops as incomplete
+   * @throws IllegalArgumentException if the scene's opening actions are impossible
    */
   public static Outcome explore(Scene scene, int maxStates) {
     return new Explorer(scene).explore(maxStates);
@@ -85,8 +85,6 @@ public final class Explorer {
         });
     return broken.stream().findFirst();
   }
-
-  // --- the trace --------------------------------------------------------------------------------
 
   private List<String> trace(Broken broken) {
     var way = new ArrayList<Integer>();

@@ -35,7 +35,7 @@ class ExplorerTest {
   private static final Scene ALL = Scene.of(Scene.set("abc", 3));
   private static final Scene ALONE = Scene.of(Scene.set("a", 1));
 
-  /** All that b has is needed, and it cannot lead; a and b never hear each other. */
+  /** The WAL of b is needed, but b cannot lead; a and b cannot reach each other. */
   private static final Scene FETCHING =
       ANY_TWO.withUnable("b").cut("ab").onlyStanding("c").elections(2, 4).commits(2);
 

@@ -11,10 +11,10 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * What a step of the machine means for all.
+ * The results of a step that the invariants depend on.
  *
- * @param won a ballot won, and the newest record among its promises
- * @param stored a record that this voter has on disk now
+ * @param won a ballot that was won, and the newest record among its promises
+ * @param stored a record that this voter has just saved
  * @param led the ballot of a leadership that has begun
  */
 record Facts(Optional<Won> won, Optional<VersionedRecord> stored, Optional<Ballot> led) {

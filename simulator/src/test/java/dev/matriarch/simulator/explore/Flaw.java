@@ -1,37 +1,37 @@
 package dev.matriarch.simulator.explore;
 
-/** One rule broken, around the machine: the explorer must notice. */
+/** A deliberately broken rule, injected outside the machine, which the explorer must detect. */
 public enum Flaw {
   NONE,
 
-  /** A fence is reported, and the standby goes on to receive. */
+  /** A fence is reported, but the standby keeps receiving WAL. */
   STREAM_NOT_STOPPED,
-  /** A fence is reported, and the primary goes on to write. */
+  /** A fence is reported, but the primary keeps writing. */
   PRIMARY_NOT_STOPPED,
-  /** A promise is given, and not on disk. */
+  /** A promise is sent without being saved. */
   PROMISE_NOT_SAVED,
-  /** A voter stores what is older than its promise. */
+  /** A voter accepts a ballot below its promise. */
   ACCEPTS_AN_OLDER_BALLOT,
-  /** A winner goes by its own record, whatever the promises say. */
+  /** A winner adopts its own record, and ignores those in the promises. */
   OWN_RECORD_ADOPTED,
-  /** Who has promised without a position counts as one that holds nothing. */
+  /** A voter that promises without a position is treated as having no WAL. */
   MISSING_POSITION_COUNTS,
   /** PostgreSQL gets the larger set before the record says so. */
   SETTING_BEFORE_RECORD,
-  /** The record gets the smaller set before PostgreSQL goes by it. */
+  /** The record gets the smaller set before PostgreSQL uses it. */
   RECORD_BEFORE_SETTING,
-  /** The record follows a new setting although earlier commits are not where it says. */
+  /** The record gets a new set before its members have the earlier commits. */
   CATCH_UP_SKIPPED,
   /** A winner is promoted before the record's synchronous setting is in force. */
   PROMOTED_BEFORE_ITS_SETTING,
-  /** Standbys and voters count by their names, whatever has become of their data. */
+  /** Standbys and voters are identified by name, even if their data was replaced. */
   INCARNATION_IGNORED,
-  /** A store that was made anew takes the number that it finds in the data directory. */
+  /** A recreated voter state file adopts the incarnation of the data directory. */
   LOST_STORE_KEEPS_ITS_DATA,
-  /** A standby follows before its directory has the number that the voter's store has. */
+  /** A standby follows before its data directory has the incarnation in the voter state file. */
   FOLLOWED_BEFORE_NUMBERED,
-  /** A changed list of voters counts alone, before it is chosen. */
+  /** A new voter set is used without the old one before it is chosen. */
   JOINT_QUORUM_IGNORED,
-  /** WAL that was missing is fetched whatever has been promised and followed since. */
+  /** A fetch of missing WAL continues despite a newer promise or leader. */
   FETCHED_UNDER_A_NEWER_PROMISE
 }

@@ -14,7 +14,7 @@ import dev.matriarch.protocol.record.VersionedRecord;
 import dev.matriarch.protocol.record.VoterState;
 import java.util.Optional;
 
-/** The machine, with what goes in or comes out changed as a broken rule would. */
+/** Injects a {@link Flaw} by changing the inputs or outputs of the election machine. */
 final class Flawed {
   private final Flaw flaw;
 
@@ -84,8 +84,6 @@ final class Flawed {
     var forgetful = state.voter().promising(value.version().ballot());
     return machine.step(Normal.with(state, forgetful, state.standing()), input);
   }
-
-  // --- the list of voters -----------------------------------------------------------------------
 
   private static ElectionStep withoutOutgoing(ElectionStep step) {
     var state = step.state();

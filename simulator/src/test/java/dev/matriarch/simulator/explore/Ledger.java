@@ -12,15 +12,15 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What has happened so far, and the rules that it must keep.
+ * The history of a run, and its invariants.
  *
- * @param stored who has ever stored which version
+ * @param stored the voters that have ever stored each version
  * @param chosen the versions that a majority has stored
- * @param adopted what each winner adopted
- * @param timelines who has begun which timeline
- * @param served the WAL with which each leadership began to run PostgreSQL as primary
- * @param acknowledged commits that clients know of, each with the lowest term of a primary that
- *     acknowledged it
+ * @param adopted the version that each winner adopted
+ * @param timelines the node that created each timeline
+ * @param served the WAL with which each leadership's primary started
+ * @param acknowledged the acknowledged commits, each with the lowest term in which it was
+ *     acknowledged
  */
 record Ledger(
     Map<Version, Set<Voter>> stored,
@@ -69,8 +69,8 @@ record Ledger(
   }
 
   /**
-   * A leader runs PostgreSQL now. It must hold what primaries of lower terms acknowledged; one that
-   * was elected long ago, and learns it late, need not hold what is acknowledged behind it.
+   * Records that a leader's primary starts. It must have the commits acknowledged in lower terms. A
+   * leader that learns of its election late need not have those of higher terms.
    */
   Ledger serves(NodeId node, Ballot ballot, int timeline, List<Integer> wal) {
     var missing =
@@ -94,7 +94,7 @@ record Ledger(
     return new Ledger(stored, chosen, adopted, Map.copyOf(more), Map.copyOf(all), acknowledged);
   }
 
-  /** Leaders of higher terms must hold it. */
+  /** Records an acknowledged commit, which the leaders of all higher terms must have. */
   Ledger acknowledged(NodeId node, long term, int entry) {
     if (acknowledged.getOrDefault(entry, Long.MAX_VALUE) <= term) {
       return this;

@@ -28,8 +28,8 @@ import java.util.TreeSet;
 import java.util.function.Function;
 
 /**
- * The machines of the three nodes. Each answer is computed once: a cluster has many states, made of
- * few states of its nodes.
+ * The election machines of the three nodes. Steps are cached, because the many states of a cluster
+ * combine few states of its nodes.
  */
 final class Machines {
   static final long TTL_MS = 10_000;
@@ -81,7 +81,7 @@ final class Machines {
         instanceof LeaseView.Theirs;
   }
 
-  /** Empty: it does not do that in this state. */
+  /** Returns empty if the stimulus is impossible in this state. */
   Optional<Reaction> react(int node, int site, Stimulus stimulus) {
     var key = key(site, stimuli.number(stimulus));
     var known = reactions.get(key);
@@ -149,7 +149,7 @@ final class Machines {
     };
   }
 
-  /** A candidate is heard once this node has lost its leader, or its lease, too. */
+  /** Delivers a message. A Prepare arrives after the receiver's grant or lease has expired. */
   private Reaction mailed(int node, Site site, ElectionMessage message) {
     var at = message instanceof ElectionMessage.Prepare ? Normal.LATE : Normal.NOW;
     return step(node, site, new ElectionInput.Received(at, message, Duration.ZERO));
@@ -170,7 +170,7 @@ final class Machines {
     for (var effect : step.effects()) {
       switch (effect) {
         case ElectionEffect.Send(var to, ElectionMessage.Refused it) when it.retryAfterMs() > 0 -> {
-          // It only says when to ask again; the question may be asked again at any time.
+          // This only tells the candidate when to retry, which the model allows at any time.
         }
         case ElectionEffect.Send(var to, var message) -> sent.add(new Mail(to, message));
         case ElectionEffect.Decided _ -> stage = Site.Stage.NONE;
@@ -188,8 +188,6 @@ final class Machines {
         facts);
   }
 
-  // --- voters -----------------------------------------------------------------------------------
-
   private Optional<Reaction> cares(int node, Site site) {
     if (!(site.state().standing() instanceof ElectionRole.Idle)) {
       return Optional.empty();
@@ -200,7 +198,10 @@ final class Machines {
         .filter(it -> sites.value(it.site()).state().standing() instanceof ElectionRole.Preparing);
   }
 
-  /** The leader has just heard those that are {@code present}; empty: it changes nothing. */
+  /**
+   * Steps a leader whose last heartbeat was answered by {@code present}. Returns empty if it
+   * proposes nothing.
+   */
   private Optional<Reaction> votersChanged(
       int node,
       Site site,
@@ -225,9 +226,9 @@ final class Machines {
             sites.value(it.site()).leading().flatMap(ElectionRole.Leading::proposal).isPresent());
   }
 
-  // --- standing ---------------------------------------------------------------------------------
-
-  /** Time passes until it asks for promises; a pre-vote, which changes nothing, goes well. */
+  /**
+   * Advances time until the node sends Prepare. The pre-vote changes no state, and always succeeds.
+   */
   private Optional<Reaction> stands(int node, Site site) {
     var machine = machines.get(node);
     var state = site.state();
@@ -254,7 +255,7 @@ final class Machines {
     return Optional.empty();
   }
 
-  /** Of all the steps since {@code disk} was written. */
+  /** The last step, with a save that covers all steps since {@code disk} was written. */
   private static ElectionStep saved(VoterState disk, ElectionStep last) {
     var voter = last.state().voter();
     return new ElectionStep(

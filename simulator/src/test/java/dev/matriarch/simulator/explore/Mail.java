@@ -7,15 +7,15 @@ import dev.matriarch.protocol.record.Ballot;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** A message on its way. */
+/** A message in flight. */
 record Mail(NodeId to, ElectionMessage message) {
 
   /**
-   * Whether its arrival cannot change anything any more, but for the highest term that a node has
-   * seen, which only makes the next ballot higher.
+   * Whether delivery can no longer have an effect, except on the highest term seen, which only
+   * raises the next ballot.
    *
-   * @param reuses a sender that restarts may use a ballot again which its own vote had not promised
-   * @param forgets the receiver may go on with another store
+   * @param reuses whether a node may restart and reuse a ballot that it had not promised itself
+   * @param forgets whether the receiver's voter state file may be replaced
    */
   boolean isDead(Site sender, Site receiver, boolean reuses, boolean forgets) {
     return switch (message) {

@@ -10,7 +10,9 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 
-/** Lost data, lost and found stores, and what becomes of the voters. */
+/**
+ * The actions that lose data directories, lose or restore voter state files, and change the voters.
+ */
 final class MemberActions {
   private final Model model;
 
@@ -44,8 +46,6 @@ final class MemberActions {
     now.site(node).leading().ifPresent(leading -> asLeader(state, sink, now, node, leading));
   }
 
-  // --- losses -----------------------------------------------------------------------------------
-
   private boolean wipe(Draft draft, int node) {
     if (draft.pg(node).isEmpty() || !Spare.data(draft, node)) {
       return false;
@@ -56,7 +56,7 @@ final class MemberActions {
     return draft.spend(Draft.Budget.WIPES) && restarts(draft, node, site.disk(), site.lost());
   }
 
-  /** What is made anew has promised nothing, and another number than the directory. */
+  /** Recreates the voter state file, without a promise and with a new incarnation. */
   private boolean lose(Draft draft, int node) {
     var site = draft.site(node);
     if (site.lost().isPresent() || !Spare.store(draft, node)) {
@@ -84,8 +84,6 @@ final class MemberActions {
       Draft draft, int node, VoterState disk, Optional<VoterState> lost) {
     return draft.react(node, new Stimulus.Restarts(disk, lost)) && draft.reported(node);
   }
-
-  // --- voters -----------------------------------------------------------------------------------
 
   private void asLeader(int[] state, Sink sink, Draft now, int node, ElectionRole.Leading leading) {
     var leader = Scene.NODES.get(node);
@@ -125,7 +123,7 @@ final class MemberActions {
     return draft.spend(Draft.Budget.VOTER_CHANGES) && draft.react(node, stimulus);
   }
 
-  /** As many as can be: those that have this leader's record and have promised nothing since. */
+  /** All voters that could answer this leader: they have its record, and no higher promise. */
   private static Set<Voter> present(Draft now, Ballot ballot) {
     var present = new HashSet<Voter>();
     for (var node = 0; node < Scene.NODES.size(); node++) {
@@ -137,7 +135,7 @@ final class MemberActions {
     return Set.copyOf(present);
   }
 
-  /** Its answer to a beat says so, and the record is sent again. */
+  /** Sends the record again to a voter that lacks it, as its reply to a heartbeat would cause. */
   private void lacksTheRecord(int[] state, Sink sink, Draft now, int leader, int other) {
     var value = now.site(leader).state().voter().accepted().orElseThrow();
     var voter = now.site(other).state().voter();

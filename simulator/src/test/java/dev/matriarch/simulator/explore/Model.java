@@ -25,10 +25,10 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * The cluster: which states follow from which, and by what.
+ * The state transitions of the cluster.
  *
- * <p>A state is a few numbers: those of the three agents, of the three PostgreSQLs and of the
- * ledger, what is left of the bounded faults, and those of the messages on their way.
+ * <p>A state is an array of integers: the IDs of the three agents' states, of the three servers'
+ * states and of the ledger, the remaining fault budgets, and the IDs of the messages in flight.
  */
 final class Model {
   static final String SYSTEM = "7001";
@@ -69,7 +69,7 @@ final class Model {
     }
   }
 
-  /** Offers one action; {@code change} says false if it is not possible. */
+  /** Offers one action; {@code change} returns false if it is impossible. */
   void act(int[] state, Sink sink, Supplier<String> label, Predicate<Draft> change) {
     var draft = new Draft(this, state);
     try {
@@ -80,8 +80,6 @@ final class Model {
       sink.broken(label, String.valueOf(breach.getMessage()));
     }
   }
-
-  // --- the first state --------------------------------------------------------------------------
 
   int[] first() {
     var a = Scene.NODES.getFirst();
@@ -162,9 +160,7 @@ final class Model {
     return new StoreId(node + "1");
   }
 
-  // --- words ------------------------------------------------------------------------------------
-
-  /** What an action has brought about, beside itself. */
+  /** Describes the effects of an action, for the trace. */
   String difference(int[] before, int[] after) {
     var words = new ArrayList<String>();
     var was = new Draft(this, before);

@@ -14,11 +14,12 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * States without their times: all deadlines run at {@link #NOW}, and have passed at {@link #LATE}.
+ * Removes time from states: every deadline is pending at {@link #NOW}, and has passed at {@link
+ * #LATE}.
  *
- * <p>A node's clock is then where the explorer wants it to be at each step, which is more than any
- * real clock can do. Leases, grants and patience decide nothing in synchronous mode; if one of them
- * did, it would show here.
+ * <p>The explorer chooses a node's time at each step, which covers more than any real clock can do.
+ * Safety in synchronous mode must not depend on leases, grants or timeouts; if it did, the explorer
+ * would find a violation.
  */
 final class Normal {
   static final Duration NOW = Duration.ofDays(1);
@@ -26,7 +27,7 @@ final class Normal {
 
   private static final Duration LONG_AGO = Duration.ZERO;
 
-  /** Before the end of what a voter grants from now on. */
+  /** The end of the lease, which precedes that of a grant made at {@link #NOW}. */
   private static final Duration LIVE = NOW.plusSeconds(9);
 
   private static final Grant NO_GRANT = new Grant(Optional.empty(), LONG_AGO);

@@ -4,13 +4,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What an exploration has found.
+ * The result of an exploration.
  *
- * @param complete whether all states were visited; false also after a violation
- * @param states how many different ones
- * @param transitions how many steps between them
- * @param depth how many steps the farthest one takes
- * @param trace the shortest way to a violation, one line per action; empty: there is none
+ * @param complete whether all states were visited; false after a violation
+ * @param states the number of distinct states
+ * @param transitions the number of steps between them
+ * @param depth the number of steps to the farthest state
+ * @param trace the shortest path to a violation, one line per action, or empty
  */
 public record Outcome(
     boolean complete,

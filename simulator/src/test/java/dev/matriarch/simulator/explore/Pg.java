@@ -15,17 +15,17 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * One PostgreSQL.
+ * A model of one PostgreSQL server.
  *
- * @param wal its entries; each is timeline × 100 + its place; none: there are no data
- * @param incarnation the number in the data directory; {@link #UNNUMBERED}: it got none yet
- * @param primary the timeline on which it runs as primary; 0: it does not
- * @param term of the leadership it is primary under
- * @param settings every synchronous setting that some process of it may go by, the newest last
- * @param since how long the WAL was when it became primary: nobody waits for what is before
+ * @param wal the entries, each timeline × 100 + index; empty if there is no data
+ * @param incarnation the number in the data directory, or {@link #UNNUMBERED}
+ * @param primary the timeline on which it runs as primary, or 0
+ * @param term the term of the leadership under which it is primary
+ * @param settings every synchronous setting that some process may be using, the newest last
+ * @param since the length of the WAL at promotion; no client waits for earlier entries
  * @param flushed how much WAL each standby has confirmed to this primary
- * @param mark how long the WAL was when the newest setting was in force everywhere
- * @param source what it streams from
+ * @param mark the length of the WAL when all processes had read the newest setting
+ * @param source the server that it streams from
  */
 record Pg(
     List<Integer> wal,
@@ -55,7 +55,7 @@ record Pg(
     return standby(newWal, incarnation, newSource);
   }
 
-  /** Receives nothing. */
+  /** A standby without an upstream. */
   Pg alone() {
     return standby(wal, incarnation, Optional.empty());
   }
@@ -119,14 +119,14 @@ record Pg(
     return new Pg(wal, incarnation, primary, newTerm, settings, since, flushed, mark, source);
   }
 
-  /** Some process may go by {@code set} from now on. */
+  /** Some process may use {@code set} from now on. */
   Pg setting(SyncSet set) {
     var more = new ArrayList<>(settings);
     more.add(set);
     return new Pg(wal, incarnation, primary, term, List.copyOf(more), since, flushed, mark, source);
   }
 
-  /** All processes go by the newest setting. */
+  /** All processes use the newest setting. */
   Pg settled() {
     return new Pg(
         wal,
@@ -146,7 +146,7 @@ record Pg(
     return new Pg(wal, incarnation, primary, term, settings, since, Map.copyOf(more), mark, source);
   }
 
-  /** The standbys, of those in {@code set}, that have confirmed the first entries. */
+  /** The number of standbys in {@code set} that have confirmed the first {@code length} entries. */
   int holders(NodeId self, SyncSet set, int length) {
     var count = 0;
     for (var member : set.members()) {

@@ -5,7 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Numbers equal values alike: a state of the cluster is then a few numbers. */
+/** Interns values as integer IDs, so that a state of the cluster is a small array. */
 final class Pool<T> {
   private final Map<T, Integer> numbers = new HashMap<>();
   private final List<T> values = new ArrayList<>();

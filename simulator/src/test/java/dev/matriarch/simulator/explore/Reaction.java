@@ -3,10 +3,10 @@ package dev.matriarch.simulator.explore;
 import java.util.List;
 
 /**
- * What an agent makes of a {@link Stimulus}.
+ * An agent's response to a {@link Stimulus}.
  *
- * @param site the number of its new state
- * @param highestTerm that it knows of then
- * @param sent the numbers of its messages
+ * @param site the ID of its new state
+ * @param highestTerm the highest term that it has seen
+ * @param sent the IDs of the messages that it sends
  */
 record Reaction(int site, long highestTerm, List<Integer> sent, Facts facts) {}

@@ -10,13 +10,13 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * What a small cluster of {@code a} (the primary), {@code b} and {@code c} may go through. Nodes
- * are named by strings of their letters.
+ * The bounds of an exploration of the cluster {@code a} (the primary), {@code b} and {@code c}. A
+ * string such as {@code "ab"} names a set of nodes.
  */
 public final class Scene {
   static final List<NodeId> NODES = List.of(new NodeId("a"), new NodeId("b"), new NodeId("c"));
 
-  /** The number of each data directory in the beginning. */
+  /** The initial incarnation of each data directory. */
   static final long FIRST = 1;
 
   private final SyncSet sync;
@@ -47,7 +47,7 @@ public final class Scene {
     this.sync = sync;
   }
 
-  /** One node may stand, up to term 2; one commit; no faults but those of the network. */
+  /** Allows one campaign up to term 2, one commit, and only network faults. */
   public static Scene of(SyncSet sync) {
     return new Scene(sync);
   }
@@ -62,19 +62,18 @@ public final class Scene {
         copies);
   }
 
-  // --- what may happen --------------------------------------------------------------------------
-
-  /** A leader may bring this set about, once; of whatever incarnation its nodes then are. */
+  /**
+   * Allows one change to this synchronous set, with the incarnations that its nodes have by then.
+   */
   public Scene changing(SyncSet to) {
     return with(it -> it.change = Optional.of(to));
   }
 
   /**
-   * Elections.
+   * Bounds the elections.
    *
-   * @param count how often a node may suspect its leader and stand; a leader that stands again is
-   *     not counted
-   * @param last no term above is begun
+   * @param count the number of campaigns, not counting a leader's re-election
+   * @param last the highest term
    */
   public Scene elections(int count, long last) {
     return with(it -> {
@@ -83,22 +82,22 @@ public final class Scene {
     });
   }
 
-  /** Nobody else loses its leader. */
+  /** Only these nodes may campaign. */
   public Scene onlyStanding(String names) {
     return with(it -> it.standing = names);
   }
 
-  /** So often a node that has lost its leader applies a change as caretaker. */
+  /** Bounds the changes that a node without a leader applies as caretaker. */
   public Scene caretakers(int count) {
     return with(it -> it.caretakers = count);
   }
 
-  /** So many commits clients ask for; each promotion writes one besides. */
+  /** Bounds the clients' commits. Each promotion writes one more. */
   public Scene commits(int count) {
     return with(it -> it.writes = count);
   }
 
-  /** So often an agent may restart; so many messages may come twice. */
+  /** Bounds the agent restarts and the duplicated messages. */
   public Scene faults(int newRestarts, int newDuplicates) {
     return with(it -> {
       it.restarts = newRestarts;
@@ -106,7 +105,9 @@ public final class Scene {
     });
   }
 
-  /** So often the data directory of one of these nodes is wiped, where {@link Spare} allows it. */
+  /**
+   * Bounds how often one of these nodes loses its data directory, where {@link Spare} allows it.
+   */
   public Scene wipes(int count, String names) {
     return with(it -> {
       it.wipes = count;
@@ -115,9 +116,9 @@ public final class Scene {
   }
 
   /**
-   * Stores of voters are lost, where {@link Spare} allows it.
+   * Bounds how often one of these nodes loses its voter state file, where {@link Spare} allows it.
    *
-   * @param found how often one that was lost comes back
+   * @param found how often a lost file is restored
    */
   public Scene lostStores(int count, int found, String names) {
     return with(it -> {
@@ -133,8 +134,8 @@ public final class Scene {
   }
 
   /**
-   * So often a leader begins to change the voters: stores without a vote get one, and an operator
-   * may take the votes of {@code names}.
+   * Bounds the changes of the voter set: a leader adds members without a vote, and an operator may
+   * remove {@code names}.
    */
   public Scene voterChanges(int count, String names) {
     return with(it -> {
@@ -143,7 +144,7 @@ public final class Scene {
     });
   }
 
-  /** The agents of these two nodes never hear each other. */
+  /** The agents of these two nodes cannot reach each other. */
   public Scene cut(String names) {
     return with(it -> it.cut = names);
   }
@@ -158,12 +159,12 @@ public final class Scene {
     return with(it -> it.latePositions = true);
   }
 
-  /** The shell acts first, and reports any time later. */
+  /** Changes of PostgreSQL are reported to the election with any delay. */
   public Scene withLateReports() {
     return with(it -> it.lateReports = true);
   }
 
-  /** What has happened already, as a trace tells it. */
+  /** Starts the exploration after these actions, written as in a trace. */
   public Scene after(String... actions) {
     return with(it -> it.opening = List.of(actions));
   }
@@ -199,8 +200,6 @@ public final class Scene {
     changed.accept(copy);
     return copy;
   }
-
-  // --- questions --------------------------------------------------------------------------------
 
   SyncSet sync() {
     return sync;

@@ -14,7 +14,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** What PostgreSQL does by itself, and what the shell makes it do; all of it any time later. */
+/**
+ * The actions of PostgreSQL, and the agent's operations on it. Each can be delayed indefinitely.
+ */
 final class ShellActions {
   private final Model model;
   private final Flaw flaw;
@@ -69,15 +71,13 @@ final class ShellActions {
     return site.leading().map(it -> it.lease().ballot()).equals(ballot);
   }
 
-  /** The machine was told the number of this directory, and wants no other. */
+  /** Whether the election knows the data directory's incarnation, and requests no other. */
   private boolean isNumbered(Site site, Pg pg, ElectionOrders orders) {
     var told = site.state().local().replication().incarnation();
     return pg.isEmpty()
         || flaw == Flaw.FOLLOWED_BEFORE_NUMBERED
         || (orders.incarnation().isEmpty() && told.equals(Optional.of(pg.incarnation())));
   }
-
-  // --- standby ----------------------------------------------------------------------------------
 
   private boolean streams(Draft draft, int node) {
     var pg = draft.pg(node);
@@ -122,7 +122,7 @@ final class ShellActions {
     return draft.reported(node);
   }
 
-  /** Rewinds or clones where it must: what it holds then is what the leader holds. */
+  /** Follows the leader, after a rewind or clone if necessary. */
   private boolean follow(Draft draft, int node, NodeId leader) {
     var site = draft.site(node);
     var pg = draft.pg(node);
@@ -153,9 +153,10 @@ final class ShellActions {
     return draft.reported(node);
   }
 
-  // --- fetch ------------------------------------------------------------------------------------
-
-  /** A shell that does not look again has begun some time ago. */
+  /**
+   * Offers a fetch. With the flaw, a fetch that has begun completes without checking the orders
+   * again.
+   */
   private void offerFetch(int[] state, int node, Sink sink, ElectionOrders orders) {
     var name = Scene.NODES.get(node);
     var blind = flaw == Flaw.FETCHED_UNDER_A_NEWER_PROMISE;
@@ -175,7 +176,9 @@ final class ShellActions {
             model.act(state, sink, () -> name + " has fetched WAL", d -> fetched(d, node, it)));
   }
 
-  /** From a fenced node that has more and cannot lead; the own WAL is rewound where it differs. */
+  /**
+   * Copies the WAL of a fenced node that is ahead but cannot lead, and discards diverged local WAL.
+   */
   private boolean fetched(Draft draft, int node, ElectionOrders.Fetch fetch) {
     var from = draft.pg(Scene.NODES.indexOf(fetch.from()));
     var pg = draft.pg(node);
@@ -187,8 +190,6 @@ final class ShellActions {
     draft.pg(node, pg.standby(from.wal(), pg.source()));
     return draft.reported(node);
   }
-
-  // --- primary ----------------------------------------------------------------------------------
 
   private boolean promote(Draft draft, int node, ElectionRole.Leading leading) {
     var pg = draft.pg(node);
@@ -277,9 +278,7 @@ final class ShellActions {
     }
   }
 
-  // --- the synchronous set ----------------------------------------------------------------------
-
-  /** What is added is told before any process goes by it. */
+  /** Adds a setting, and reports it to the election in the same step. */
   private boolean set(Draft draft, int node, SyncSet set) {
     if (model.scene.change().filter(it -> isLike(it, set)).isPresent()) {
       model.saw(Sight.CHANGE_IN_FORCE);
@@ -315,7 +314,7 @@ final class ShellActions {
     return set(draft, node, target);
   }
 
-  /** The set of the same nodes, as their directories are numbered. */
+  /** The set of the same nodes, with their current incarnations. */
   private static SyncSet present(Draft draft, SyncSet set) {
     return new SyncSet(
         set.members().stream()

@@ -1,12 +1,12 @@
 package dev.matriarch.simulator.explore;
 
-/** What has to be reached: an exploration that gets stuck early proves nothing. */
+/** Events that the scenes must reach, because an exploration that stalls early proves nothing. */
 public enum Sight {
   PROMOTED,
   WENT_ON,
   STOOD_AGAIN,
   ACKNOWLEDGED,
-  /** By a primary, after another one was elected. */
+  /** A primary acknowledges a commit after a newer one has started. */
   ACKNOWLEDGED_BY_THE_OLD,
   FENCED_PRIMARY,
   REWOUND,
@@ -18,11 +18,11 @@ public enum Sight {
   RESTARTED,
   DATA_WIPED,
   CLONED,
-  /** A directory has got the number of another incarnation. */
+  /** A data directory gets a new incarnation. */
   NUMBERED,
   STORE_LOST,
   STORE_FOUND,
-  /** A list of voters is chosen, beside the one before. */
+  /** A joint configuration of the old and new voters is chosen. */
   VOTERS_CHANGED,
   VOTERS_SETTLED,
   CARETAKER_WON

@@ -2,7 +2,7 @@ package dev.matriarch.simulator.explore;
 
 import java.util.function.Supplier;
 
-/** Gets what may follow from a state. */
+/** Receives the successors of a state. */
 interface Sink {
   void reached(Supplier<String> action, int[] state);
 

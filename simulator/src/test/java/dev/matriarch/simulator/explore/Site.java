@@ -8,12 +8,12 @@ import dev.matriarch.protocol.record.VoterState;
 import java.util.Optional;
 
 /**
- * One agent: the machine's state, its voter's file, and what its shell is about.
+ * One agent: its election state, its voter state file, and its operations in progress.
  *
- * @param fencedFor the ballot for which the shell has fenced PostgreSQL
+ * @param fencedFor the ballot for which PostgreSQL is fenced
  * @param knowsPosition whether all local WAL has been replayed
- * @param lost a store that was lost, and may come back
- * @param fetching what a shell that does not look again goes on to fetch
+ * @param lost a lost voter state file that may be restored
+ * @param fetching the fetch that a flawed agent continues without checking its orders
  */
 record Site(
     ElectionState state,
@@ -24,12 +24,12 @@ record Site(
     Optional<VoterState> lost,
     Optional<ElectionOrders.Fetch> fetching) {
 
-  /** How far a change of the synchronous set is. */
+  /** The progress of a change of the synchronous set. */
   enum Stage {
     NONE,
     /** PostgreSQL gets the new setting; the record comes last. */
     SETTING,
-    /** The record is on its way. */
+    /** The record has been proposed. */
     PROPOSED
   }
 
@@ -58,7 +58,7 @@ record Site(
     return state.standing() instanceof ElectionRole.Leading it ? Optional.of(it) : Optional.empty();
   }
 
-  /** Of the own candidacy or leadership. */
+  /** The ballot of this node's candidacy or leadership. */
   Optional<Ballot> ballot() {
     return switch (state.standing()) {
       case ElectionRole.Preparing it -> Optional.of(it.ballot());

@@ -16,16 +16,19 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * What may be lost: no rule can bring back what was on all copies.
+ * Limits losses to those that the protocol must tolerate: no rule can recover a commit whose copies
+ * are all lost.
  *
- * <p>A node may lose its <b>data</b> if it is not primary and, for each record that a winner may
- * still adopt, at least <i>|M| − w + 1</i> members of its set <i>M</i> remain intact: those of
- * other nodes, whose directory has the number that the record names and that the voter's store has.
- * The same is asked for a set whose record a leader is about to propose. A node may lose its
- * <b>store</b>, or get an earlier one back in place of the present one, if it may lose its data,
- * and the present stores of the other nodes are a quorum for each of those records. A record may be
- * adopted if any store, earlier one, message or proposal has it, and it is not older than the
- * newest that is chosen.
+ * <p>A node may lose its <b>data</b> if it is not the primary and, for each adoptable record, at
+ * least <i>|M| − w + 1</i> members of the synchronous set <i>M</i> with <i>w</i> copies remain
+ * intact. Another node is intact if its data directory, its voter state file and the record agree
+ * on its incarnation. The same applies to a set that a leader is about to propose.
+ *
+ * <p>A node may lose its <b>voter state file</b>, or get an older one back, if it may lose its data
+ * and the other nodes' current files are a quorum of each adoptable record.
+ *
+ * <p>A record is adoptable if any current or lost file, message or proposal has it, and it is not
+ * older than the newest chosen record.
  */
 final class Spare {
   private final Draft draft;
@@ -86,8 +89,6 @@ final class Spare {
     }
     return sets.stream();
   }
-
-  // --- records ----------------------------------------------------------------------------------
 
   private Map<Version, ClusterRecord> adoptable() {
     var known = new HashMap<Version, ClusterRecord>();

@@ -2,7 +2,7 @@ package dev.matriarch.simulator.explore;
 
 import dev.matriarch.protocol.election.state.ElectionRole;
 
-/** A standing in a few words. */
+/** Describes an election role for the trace. */
 final class StandingText {
   private StandingText() {}
 

@@ -13,32 +13,32 @@ import java.util.Set;
 sealed interface Stimulus {
   record Mailed(ElectionMessage message) implements Stimulus {}
 
-  /** The shell reports. */
+  /** The agent reports the state of PostgreSQL. */
   record Told(LocalPostgres local) implements Stimulus {}
 
-  /** It has lost its leader, the others say so too, and it is its turn. */
+  /** The node has lost its leader, wins the pre-vote, and campaigns. */
   record Stands() implements Stimulus {}
 
   record Asked(RecordChange change) implements Stimulus {}
 
   /**
-   * A voter without a vote answers the leader.
+   * A member without a vote answers the leader's heartbeat.
    *
-   * @param present the voters that have answered a moment ago
+   * @param present the voters that have just answered
    */
   record Answered(Voter by, Set<Voter> present) implements Stimulus {}
 
-  /** An operator takes the vote of a node. */
+  /** An operator removes a node from the voters. */
   record Struck(NodeId node, Set<Voter> present) implements Stimulus {}
 
-  /** An operator asks it to apply a change as caretaker; nobody leads. */
+  /** There is no leader, and an operator asks the node to apply a change as caretaker. */
   record Cares() implements Stimulus {}
 
   /**
-   * Only what is on disk is left.
+   * The agent restarts with only its state on disk.
    *
-   * @param disk the voter's store, the one that was there or another
-   * @param lost one that is not there any more
+   * @param disk the voter state file, which may have been replaced
+   * @param lost a lost file that may be restored later
    */
   record Restarts(VoterState disk, Optional<VoterState> lost) implements Stimulus {}
 }

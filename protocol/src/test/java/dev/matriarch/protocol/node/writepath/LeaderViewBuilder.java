@@ -12,8 +12,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Makes views of a leader's write path. Without further words: nothing is wrong, it has led for
- * long, and another member, whose disk has no room either, could take over.
+ * Builds views of a leader's write path. By default the leader is healthy and has led for a long
+ * time, and a member whose disk is full could take over.
  */
 public final class LeaderViewBuilder {
   public static final NodeId THIRD = new NodeId("c");

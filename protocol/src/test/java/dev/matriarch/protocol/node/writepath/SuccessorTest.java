@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Who could take over from a leader that has to go. */
+/** Which standby can succeed a leader that must step down. */
 class SuccessorTest extends HaPolicySpace {
   private static final NodeId THIRD = new NodeId("c");
 

@@ -38,8 +38,6 @@ class WritePathRulesTest extends HaPolicySpace {
       new WritePathVerdict.Restart("no connection was accepted");
   private static final WritePathVerdict ENDURE = new WritePathVerdict.Endure("no commit");
 
-  // --- the verdict ------------------------------------------------------------------------------
-
   @Test
   void aWritePathThatFailsForLessThanTheTimeoutIsLeftAlone() {
     for (var fault : Fault.values()) {
@@ -204,8 +202,6 @@ class WritePathRulesTest extends HaPolicySpace {
     assertThat(view.judge()).as("nobody looks").isInstanceOf(WritePathVerdict.Leave.class);
   }
 
-  // --- the decision -----------------------------------------------------------------------------
-
   @Test
   void aSickPrimaryIsStoppedAndThenTheLeaseIsHandedOver() {
     var lease = mine(Optional.of(OURS));
@@ -247,7 +243,7 @@ class WritePathRulesTest extends HaPolicySpace {
     assertThat(HaPolicy.decide(primary.build())).isEqualTo(new Decision.Stay("no commit"));
     var crashed = new Instance.Stopped(OURS, TIMELINE, Shutdown.PRIMARY_UNCLEAN);
     var again = view(crashed, lease, HELD).writing(ENDURE);
-    again.crashes = HaView.CRASHES_MAX - 1; // no crash of a full disk counts for more
+    again.crashes = HaView.CRASHES_MAX - 1; // a full disk has the usual limit on crashes
     assertThat(HaPolicy.decide(again.build()))
         .isEqualTo(new Decision.StartPrimary(TIMELINE, "no commit"));
     again.crashes = HaView.CRASHES_MAX;

@@ -16,7 +16,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** What the next leader writes where the last one has died before it wrote its own row. */
+/** The history that a new leader writes if its predecessor died before writing its own row. */
 class HistoryRowsTest {
   private static final NodeId SELF = new NodeId("b");
   private static final String AT = "2026-12-22T15:00:00Z";
@@ -55,7 +55,7 @@ class HistoryRowsTest {
         .containsExactly(tuple(2, new Lsn(300)));
   }
 
-  /** A has led on 2 and died; b has never heard of that, and left 1 for 3. */
+  /** Member a led on timeline 2 and died. Unaware of that, b forked timeline 3 from 1. */
   @Test
   void dataOfATimelineThatIsNotOnTheWayAreNotTakenForPartOfIt() {
     var ofA = new HistoryRow(1, new Lsn(100), "won", Optional.of(AT), Optional.of(new NodeId("a")));

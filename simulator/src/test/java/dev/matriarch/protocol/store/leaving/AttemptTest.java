@@ -30,7 +30,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** The cluster begins a second attempt to leave while an agent still lives in the first. */
+/** The cluster begins a second attempt to leave etcd while one agent is still in the first. */
 class AttemptTest {
   private static final NodeId A = new NodeId("a");
   private static final NodeId B = new NodeId("b");
@@ -45,7 +45,10 @@ class AttemptTest {
   private final Deque<Map.Entry<NodeId, ElectionMessage>> mail = new ArrayDeque<>();
   private Duration now = Duration.ofHours(1);
 
-  /** Its own election; {@code listensTo} is absent where it hears everybody. */
+  /**
+   * An agent's built-in election. If {@code listensTo} is empty, it accepts messages of any
+   * attempt.
+   */
   private record Agent(ElectionMachine machine, ElectionState state, Optional<Attempt> listensTo) {}
 
   private void begins(NodeId node, Attempt attempt, boolean hearsAll) {

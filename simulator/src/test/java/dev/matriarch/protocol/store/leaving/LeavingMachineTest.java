@@ -118,7 +118,7 @@ class LeavingMachineTest {
         Optional.empty());
   }
 
-  /** It reads the store, whose lease it has just renewed if it leads. */
+  /** The node reads the keys; if it leads, it has just renewed its lease. */
   private void looks(boolean leads) {
     var keys = store.keys();
     var started = StoreState.started();
@@ -204,7 +204,10 @@ class LeavingMachineTest {
     return mine(until, record(voters).withSync(Stream.of(sync).findFirst()), present);
   }
 
-  /** Its agent has begun the new life that it was invited to. */
+  /**
+   * Advances until the agent has restarted its actor system, with the built-in election beside
+   * etcd.
+   */
   private void isBeside() {
     takes(new LeavingInput.Asked(now));
     assertThat(carriesOut()).isInstanceOf(StoreWrite.Outcome.Done.class);
@@ -267,7 +270,7 @@ class LeavingMachineTest {
     assertThat(machine.obstacle(state, now)).isEmpty();
   }
 
-  /** Were the set another one, the members could elect somebody who lacks commits. */
+  /** With a different set, the members could elect a standby that lacks commits. */
   @Test
   void theSynchronousSetGoesOverAsItIs() {
     write(new StoreChange.Synchronise(new SyncKey(Optional.of(A), Set.of(B), 0)));

@@ -19,7 +19,7 @@ class PresentTest {
   void aMemberIsLostOnceItHasNotAnsweredForAWhile() {
     present = present.heard(Set.of(ME, OTHER), now);
     now = now.plusSeconds(1);
-    present = present.heard(Set.of(ME), now); // it is the slower one
+    present = present.heard(Set.of(ME), now); // the other member replies later
     now = now.plusMillis(499);
     assertThat(present.isLost(OTHER, SILENCE, now)).isFalse();
     present = present.heard(Set.of(ME, OTHER), now);

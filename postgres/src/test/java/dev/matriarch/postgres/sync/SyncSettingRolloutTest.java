@@ -170,7 +170,9 @@ class SyncSettingRolloutTest {
   @Test
   void walsenderThatHasNotReadTheValueKeepsItFromBeingInForce() throws Exception {
     var agent = cluster.agent(HASTY);
-    inForce(agent.bring(any(1, B, C)));
+    awaitInForce(agent, any(1, B, C));
+    // An attempt that timed out may have terminated the walsender.
+    cluster.awaitStreaming(B);
     cluster.freeze(cluster.sender(B));
     assertThat(notYet(agent.bring(any(1, C)))).contains("still treats");
     assertThat(SyncCluster.waitedFor(agent.look(), LEADER))
@@ -181,7 +183,7 @@ class SyncSettingRolloutTest {
 
     cluster.thaw();
     cluster.awaitStreaming(B); // its walsender was terminated, and it reconnects
-    inForce(agent.bring(any(1, C)));
+    awaitInForce(agent, any(1, C));
     PgFixture.eventually(() -> agent.look().provenSet(LEADER).isPresent());
     assertThat(agent.look().provenSet(LEADER)).contains(new SyncSet(Set.of(LEADER, C), 2));
   }
@@ -229,8 +231,7 @@ class SyncSettingRolloutTest {
       assertThat(notYet(agent.bring(any(1, B, C)))).contains("without a physical slot");
       assertThat(agent.look().proven()).isEmpty();
       cluster.thaw();
-      PgFixture.eventually(
-          () -> agent.bring(any(1, B, C)) instanceof SyncSettingRollout.Result.InForce);
+      awaitInForce(agent, any(1, B, C));
       PgFixture.eventually(() -> ProcessId.of(pid).isEmpty());
     }
   }
@@ -264,6 +265,10 @@ class SyncSettingRolloutTest {
     assertThat(agent.look().proven()).isEmpty();
     inForce(agent.bring(any(1, B, C)));
     assertThat(SyncCluster.waitedFor(agent.look(), LEADER)).doesNotContain(Optional.empty());
+  }
+
+  private static void awaitInForce(SyncSettingRollout agent, StandbyNames value) throws Exception {
+    PgFixture.eventually(() -> agent.bring(value) instanceof SyncSettingRollout.Result.InForce);
   }
 
   private static int strayOf(Incarnation standby) throws SQLException {

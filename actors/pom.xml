@@ -45,6 +45,13 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>dev.matriarch</groupId>
+      <artifactId>matriarch-protocol</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-cluster-typed_${scala.binary}</artifactId>
     </dependency>

@@ -7,6 +7,7 @@ import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestPlace;
 import dev.matriarch.postgres.TestVolume;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.Statuses;
 import dev.matriarch.protocol.model.NodeId;
 import java.nio.file.Files;
 import java.util.Optional;

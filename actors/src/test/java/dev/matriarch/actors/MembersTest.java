@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.link.Peers;
 import dev.matriarch.postgres.os.Latest;
+import dev.matriarch.protocol.lifecycle.Statuses;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.Silence;

@@ -8,6 +8,7 @@ import dev.matriarch.actors.upkeep.Problems;
 import dev.matriarch.actors.upkeep.SlotKeeper;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.StandbyProvisions;
+import dev.matriarch.protocol.lifecycle.Statuses;
 import dev.matriarch.protocol.lifecycle.state.NodeEffect;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;

@@ -5,6 +5,7 @@ import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestPlace;
 import dev.matriarch.postgres.file.RebuildMark;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.Statuses;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.postgres.ReplicationSlot;

@@ -6,6 +6,7 @@ import dev.matriarch.actors.link.Peers;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.Statuses;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
@@ -185,7 +186,7 @@ class SwitchoverTest {
     TestHost.eventually("c is to go over", () -> a.view().self().earlyFollowers().isPresent());
     host.execute("CREATE TABLE t AS SELECT 1 AS x");
     a.forgetTold(Election.GiveUp.class);
-    said(Statuses.from(B, Statuses.streaming(dataOfC, NOWHERE, FAR_AHEAD)));
+    said(Statuses.candidate(dataOfC, NOWHERE, FAR_AHEAD).streaming().upstream(B).build());
     assertThat(givenUp().successor()).contains(B);
   }
 

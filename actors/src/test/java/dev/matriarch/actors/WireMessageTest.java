@@ -10,6 +10,7 @@ import dev.matriarch.config.dynamic.JsonSize;
 import dev.matriarch.config.yaml.Limits;
 import dev.matriarch.protocol.election.state.Candidacy;
 import dev.matriarch.protocol.election.state.ElectionMessage;
+import dev.matriarch.protocol.lifecycle.Statuses;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;

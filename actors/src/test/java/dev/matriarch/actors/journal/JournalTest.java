@@ -3,8 +3,8 @@ package dev.matriarch.actors.journal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.DrivenNode;
-import dev.matriarch.actors.Statuses;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.Statuses;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.model.Lsn;

@@ -2,11 +2,11 @@ package dev.matriarch.actors.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.Statuses;
 import dev.matriarch.protocol.election.state.Departure;
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.Statuses;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.Ballot;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.DrivenNode;
 import dev.matriarch.actors.Samples;
-import dev.matriarch.actors.Statuses;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.Upstream;
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.Statuses;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Operation;

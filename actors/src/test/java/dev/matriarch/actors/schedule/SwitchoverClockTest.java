@@ -2,9 +2,9 @@ package dev.matriarch.actors.schedule;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.Statuses;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.protocol.election.state.ElectionEffect.Verdict;
+import dev.matriarch.protocol.lifecycle.Statuses;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.ScheduledSwitchover;

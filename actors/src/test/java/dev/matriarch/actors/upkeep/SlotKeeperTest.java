@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.DrivenNode;
 import dev.matriarch.actors.Samples;
-import dev.matriarch.actors.Statuses;
 import dev.matriarch.protocol.election.state.ElectionOrders;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.StandbyProvisions;
+import dev.matriarch.protocol.lifecycle.Statuses;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Operation;
@@ -19,6 +19,7 @@ import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.slot.SlotView;
 import dev.matriarch.protocol.status.EarlyFollowers;
+import dev.matriarch.protocol.status.StatusBuilder;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -60,7 +61,9 @@ class SlotKeeperTest {
   void aSuccessorKeepsTheSlotsOfTheOthersWhileNobodyLeads() {
     var followers = new EarlyFollowers(ME, Set.of(new NodeId("b")));
     node.lease(new LeaseView.Theirs(OLD, Samples.record(1)));
-    node.heard(new TreeMap<>(Map.of(OLD, Statuses.handingOver(OLD, followers))));
+    node.heard(
+        new TreeMap<>(
+            Map.of(OLD, new StatusBuilder(OLD).earlyFollowers(Optional.of(followers)).build())));
     node.lease(new LeaseView.Vacant(Optional.empty()));
     var keeper = new SlotKeeper(Set.of(), NOW, new Problems(), _ -> {});
     node.see(standbyWithSlot());

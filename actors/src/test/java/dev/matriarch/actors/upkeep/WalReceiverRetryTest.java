@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.DrivenNode;
 import dev.matriarch.actors.Samples;
-import dev.matriarch.actors.Statuses;
 import dev.matriarch.actors.upkeep.WalReceiverRetry.CareFor;
 import dev.matriarch.postgres.os.ProcessId;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.lifecycle.Statuses;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult.Learned;

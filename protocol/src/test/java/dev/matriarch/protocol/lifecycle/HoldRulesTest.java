@@ -41,8 +41,10 @@ class HoldRulesTest {
   }
 
   private static MemberStatus member(NodeId id, State state, long hold) {
-    var status = Statuses.streaming(new Incarnation(id, 2), new Endpoint(id.value(), 1), "0/9");
-    return Statuses.with(new PoolerReport(state, hold), status);
+    return Statuses.candidate(new Incarnation(id, 2), new Endpoint(id.value(), 1), "0/9")
+        .streaming()
+        .pooler(new PoolerReport(state, hold))
+        .build();
   }
 
   private Hold hold() {

@@ -43,6 +43,8 @@ class SwitchoverRulesTest {
       Statuses.cutOff(new Incarnation(B, 2), AT, "0/9");
   private static final MemberStatus C_STREAMS =
       Statuses.streaming(new Incarnation(C, 3), AT, "0/9");
+  private static final MemberStatus C_FOLLOWS_B =
+      Statuses.candidate(new Incarnation(C, 3), AT, "0/9").streaming().upstream(B).build();
   private static final ClusterRecord RECORD = Samples.record(5, A, 3);
   private static final SwitchoverRequest TO_B =
       new SwitchoverRequest(Kind.SWITCHOVER, Optional.of(A), Optional.of(B));
@@ -75,7 +77,7 @@ class SwitchoverRulesTest {
     assertThat(node.state.reported().earlyFollowers()).contains(new EarlyFollowers(B, Set.of(C)));
     assertThat(operations()).isEmpty();
 
-    node.members(B_STREAMS, Statuses.from(B, C_STREAMS));
+    node.members(B_STREAMS, C_FOLLOWS_B);
     assertThat(operations())
         .containsExactly(new NodeEffect.BeginStop(StopMode.HAND_OVER_ONCE_WRITTEN));
     assertThat(node.drain(NodeEffect.ReleaseLease.class)).isEmpty();
@@ -173,7 +175,7 @@ class SwitchoverRulesTest {
   void aRefusalAfterTheStandbysMovedWithdrawsTheOrder() {
     ask(TO_B, false);
     checkpointEnds(true);
-    node.members(B_IS_CUT_OFF, Statuses.from(B, C_STREAMS));
+    node.members(B_IS_CUT_OFF, C_FOLLOWS_B);
     assertOver(notStreaming());
     assertUndisturbed();
   }
@@ -312,7 +314,7 @@ class SwitchoverRulesTest {
   private void stops(Instance.Shutdown how) {
     ask(TO_B, false);
     checkpointEnds(true);
-    node.members(B_STREAMS, Statuses.from(B, C_STREAMS));
+    node.members(B_STREAMS, C_FOLLOWS_B);
     node.end();
     node.see(Samples.down(how));
     node.take(new NodeInput.SpaceMeasured(node.now, Optional.empty()));

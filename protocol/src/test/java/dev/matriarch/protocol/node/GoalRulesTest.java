@@ -5,8 +5,6 @@ import static dev.matriarch.protocol.node.HaPolicySpace.LEASES;
 import static dev.matriarch.protocol.node.HaPolicySpace.ME;
 import static dev.matriarch.protocol.node.HaPolicySpace.OURS;
 import static dev.matriarch.protocol.node.HaPolicySpace.TIMELINE;
-import static dev.matriarch.protocol.status.StandbyStatus.ofPrimary;
-import static dev.matriarch.protocol.status.StandbyStatus.ofSuccessor;
 import static java.util.stream.Collectors.toMap;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -15,11 +13,13 @@ import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.Goal;
 import dev.matriarch.protocol.node.state.Goal.Source;
+import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.status.EarlyFollowers;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.StatusBuilder;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -133,5 +133,18 @@ class GoalRulesTest {
             Optional.empty(),
             new Goal.Feed.Direct(),
             false);
+  }
+
+  private static MemberStatus ofPrimary(
+      NodeId node, int timeline, boolean ready, Optional<EarlyFollowers> followers) {
+    return new StatusBuilder(node)
+        .running(PgRole.PRIMARY, timeline)
+        .ready(ready)
+        .earlyFollowers(followers)
+        .build();
+  }
+
+  private static MemberStatus ofSuccessor(NodeId node, boolean ready) {
+    return StatusBuilder.standby(node, 100).ready(ready).build();
   }
 }

@@ -18,13 +18,14 @@ import dev.matriarch.protocol.node.state.Operation;
 import dev.matriarch.protocol.node.state.WritePathVerdict;
 import dev.matriarch.protocol.postgres.Instance;
 import dev.matriarch.protocol.postgres.Instance.Shutdown;
+import dev.matriarch.protocol.postgres.PgRole;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.status.EarlyFollowers;
 import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.protocol.status.StandbyStatus;
+import dev.matriarch.protocol.status.StatusBuilder;
 import dev.matriarch.protocol.timeline.Rejoin;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -325,13 +326,18 @@ public abstract class HaPolicySpace {
       if (lease instanceof LeaseView.Theirs(var leader, var record)) {
         var followers = early.map(it -> new EarlyFollowers(it, Set.of(ME)));
         members.put(
-            leader, StandbyStatus.ofPrimary(leader, record.timeline(), leaderReady, followers));
+            leader,
+            new StatusBuilder(leader)
+                .running(PgRole.PRIMARY, record.timeline())
+                .ready(leaderReady)
+                .earlyFollowers(followers)
+                .build());
         if (leaderAddressed) {
           addresses.put(leader, ADDRESS);
         }
       }
       early.ifPresent(it -> {
-        members.put(it, StandbyStatus.ofSuccessor(it, true));
+        members.put(it, StatusBuilder.standby(it, 100).ready(true).build());
         addresses.put(it, ADDRESS);
       });
       return GoalRules.of(

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.protocol.status.StandbyStatus;
+import dev.matriarch.protocol.status.StatusBuilder;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -55,14 +55,9 @@ class SourceRulesTest {
 
   private static MemberStatus member(
       String name, String replication, long received, Map<String, Object> tags) {
-    return StandbyStatus.of(
-        new NodeId(name),
-        Optional.of(replication),
-        received,
-        new Tags(tags),
-        Optional.empty(),
-        false,
-        Optional.empty(),
-        Optional.empty());
+    return StatusBuilder.standby(new NodeId(name), received)
+        .replication(Optional.of(replication))
+        .tags(new Tags(tags))
+        .build();
   }
 }

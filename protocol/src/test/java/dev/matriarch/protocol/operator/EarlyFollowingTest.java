@@ -4,12 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.EarlyFollowers;
 import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.protocol.status.StandbyStatus;
+import dev.matriarch.protocol.status.StatusBuilder;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.util.List;
 import java.util.Map;
@@ -118,12 +117,10 @@ class EarlyFollowingTest {
   }
 
   private static MemberStatus streaming(NodeId node) {
-    return StandbyStatus.of(
-        node, STREAMING, 1, Tags.NONE, Optional.empty(), false, Optional.empty(), Optional.empty());
+    return StatusBuilder.standby(node, 1).replication(STREAMING).build();
   }
 
   private static MemberStatus said(NodeId node, Optional<EarlyFollowers> followers, boolean ready) {
-    return StandbyStatus.of(
-        node, Optional.empty(), 1, Tags.NONE, Optional.empty(), ready, followers, Optional.empty());
+    return StatusBuilder.standby(node, 1).ready(ready).earlyFollowers(followers).build();
   }
 }

@@ -6,11 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.operator.request.RestartRequest.Conditions;
 import dev.matriarch.protocol.operator.request.RestartRequest.Role;
 import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.protocol.status.StandbyStatus;
+import dev.matriarch.protocol.status.StatusBuilder;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -21,15 +20,10 @@ class RestartPolicyTest {
   private static final MemberStatus LEADER = member("b", true);
 
   private static MemberStatus member(String name, boolean postgres) {
-    return StandbyStatus.of(
-        new NodeId(name),
-        Optional.of("streaming"),
-        1,
-        Tags.NONE,
-        Optional.of(new Endpoint("10.0.0.1", 5432)).filter(_ -> postgres),
-        false,
-        Optional.empty(),
-        Optional.empty());
+    return StatusBuilder.standby(new NodeId(name), 1)
+        .streaming()
+        .postgres(Optional.of(new Endpoint("10.0.0.1", 5432)).filter(_ -> postgres))
+        .build();
   }
 
   @Test

@@ -14,7 +14,7 @@ import dev.matriarch.protocol.record.Incarnation;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.protocol.status.StandbyStatus;
+import dev.matriarch.protocol.status.StatusBuilder;
 import dev.matriarch.protocol.sync.SyncMode;
 import java.time.Duration;
 import java.util.HashMap;
@@ -157,11 +157,13 @@ class SwitchoverPolicyTest {
   @Test
   void aStandbyWithMuchWalToReplayIsPassedOverOrRefused() {
     streaming(C, 9_500);
-    others.put(B, StandbyStatus.replaying(B, ADDRESS.orElseThrow(), 100 << 20, 0));
+    others.put(
+        B, StatusBuilder.standby(B, 100 << 20).replayed(0).streaming().postgres(ADDRESS).build());
     assertThat(judge(Kind.SWITCHOVER)).isEqualTo(new Verdict.HandOver(C));
     assertThat(judge(Kind.SWITCHOVER, B)).isEqualTo(new Verdict.HandOver(B));
 
-    others.put(B, StandbyStatus.replaying(B, ADDRESS.orElseThrow(), 300 << 20, 0));
+    others.put(
+        B, StatusBuilder.standby(B, 300 << 20).replayed(0).streaming().postgres(ADDRESS).build());
     assertThat(judge(Kind.SWITCHOVER, B)).satisfies(refusedWith("b has 300 MB of WAL to replay"));
     assertThat(judge(Kind.FAILOVER, B)).isEqualTo(new Verdict.HandOver(B));
     promotes = false;
@@ -182,15 +184,11 @@ class SwitchoverPolicyTest {
     var streams = Optional.of("streaming");
     others.put(
         B,
-        StandbyStatus.of(
-            B,
-            streams,
-            WRITTEN,
-            Tags.NONE,
-            ADDRESS,
-            false,
-            Optional.empty(),
-            Optional.of(ability)));
+        StatusBuilder.standby(B, WRITTEN)
+            .replication(streams)
+            .postgres(ADDRESS)
+            .ability(Optional.of(ability))
+            .build());
     assertThat(judge(Kind.SWITCHOVER, B)).satisfies(refusedWith("b cannot be promoted: " + why));
     streaming(C, 9_500);
     assertThat(judge(Kind.SWITCHOVER)).isEqualTo(new Verdict.HandOver(C));
@@ -245,8 +243,11 @@ class SwitchoverPolicyTest {
       long received,
       Tags tags,
       Optional<Endpoint> postgres) {
-    return StandbyStatus.of(
-        node, replication, received, tags, postgres, false, Optional.empty(), Optional.empty());
+    return StatusBuilder.standby(node, received)
+        .replication(replication)
+        .tags(tags)
+        .postgres(postgres)
+        .build();
   }
 
   private Verdict judge(Kind kind, NodeId... candidate) {

@@ -6,7 +6,6 @@ import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.postgres.PgRole;
-import dev.matriarch.protocol.postgres.PgState;
 import dev.matriarch.protocol.postgres.ReplicationSlot;
 import dev.matriarch.protocol.postgres.WalSpace;
 import dev.matriarch.protocol.settings.SlotSettings;
@@ -14,6 +13,7 @@ import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.Rebuilding;
 import dev.matriarch.protocol.status.SlotReport;
+import dev.matriarch.protocol.status.StatusBuilder;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -172,71 +172,23 @@ public final class SlotScene {
 
   static MemberStatus status(
       NodeId node, PgRole role, int timeline, Tags tags, Optional<SlotReport> slots) {
-    return status(
-        node,
-        role,
-        timeline,
-        tags,
-        slots,
-        Optional.of("streaming").filter(_ -> role == PgRole.REPLICA),
-        Optional.empty(),
-        REPLAYED);
+    return member(node, REPLAYED)
+        .running(role, timeline)
+        .tags(tags)
+        .slots(slots)
+        .replication(Optional.of("streaming").filter(_ -> role == PgRole.REPLICA))
+        .build();
   }
 
   /** Member c, which does not stream. */
   static MemberStatus notStreaming(
       Optional<String> state, Optional<Rebuilding> rebuilding, int replayed) {
-    return status(C, PgRole.REPLICA, 1, Tags.NONE, Optional.empty(), state, rebuilding, replayed);
+    return member(C, replayed).replication(state).rebuilding(rebuilding).build();
   }
 
-  private static MemberStatus status(
-      NodeId node,
-      PgRole role,
-      int timeline,
-      Tags tags,
-      Optional<SlotReport> slots,
-      Optional<String> state,
-      Optional<Rebuilding> rebuilding,
-      int replayed) {
-    var end = Optional.of(megabytes(replayed));
-    return new MemberStatus(
-        node,
-        "0.1.0",
-        "",
-        Optional.of(new Endpoint(node.value(), 5432)),
-        PgState.RUNNING,
-        role,
-        rebuilding,
-        Optional.of(timeline),
-        Optional.empty(),
-        end,
-        end,
-        state,
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        tags,
-        false,
-        false,
-        false,
-        "",
-        Set.of(),
-        Optional.of(1L),
-        Optional.of(Ability.FREE),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        slots,
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty());
+  private static StatusBuilder member(NodeId node, int replayed) {
+    return StatusBuilder.standby(node, megabytes(replayed).bytes())
+        .postgres(Optional.of(new Endpoint(node.value(), 5432)))
+        .ability(Optional.of(Ability.FREE));
   }
 }

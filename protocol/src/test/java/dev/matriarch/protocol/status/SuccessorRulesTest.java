@@ -45,8 +45,12 @@ class SuccessorRulesTest {
     var end = 1L << 30;
     var members =
         List.of(
-            StandbyStatus.replaying(B, address, end + 1, 0),
-            StandbyStatus.replaying(C, address, end, end));
+            StatusBuilder.standby(B, end + 1)
+                .replayed(0)
+                .streaming()
+                .postgres(Optional.of(address))
+                .build(),
+            StatusBuilder.standby(C, end).streaming().postgres(Optional.of(address)).build());
 
     assertThat(SuccessorRules.atShutdown(A, members, Set.of(), Optional.empty())).contains(C);
   }
@@ -56,14 +60,8 @@ class SuccessorRulesTest {
   }
 
   private static MemberStatus member(NodeId node, long received, int priority) {
-    return StandbyStatus.of(
-        node,
-        Optional.empty(),
-        received,
-        new Tags(Map.of("failover_priority", priority)),
-        Optional.empty(),
-        false,
-        Optional.empty(),
-        Optional.empty());
+    return StatusBuilder.standby(node, received)
+        .tags(new Tags(Map.of("failover_priority", priority)))
+        .build();
   }
 }

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.matriarch.protocol.election.state.ElectionEffect.Verdict;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.status.StatusBuilder;
 import dev.matriarch.protocol.store.key.MemberKey;
 import dev.matriarch.protocol.store.key.StoreChange;
 import dev.matriarch.protocol.store.key.StoreWrite;
@@ -179,7 +180,7 @@ class FailsafeTest {
   /** Patroni members wait only for the configured {@code ttl}, and would take over too early. */
   @Test
   void besideMembersOfPatroniOnlyTheLeaderCutsTheTtl() {
-    var status = ReplicaStatus.of(new NodeId("p"), 90);
+    var status = StatusBuilder.standby(new NodeId("p"), 90).build();
     var lease = bench.store.grant(Duration.ofMinutes(1), bench.now).id();
     assertThat(bench.store.announce(new MemberKey(status, false, lease))).isTrue();
     bench.passes(SECOND);

@@ -10,6 +10,7 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.ResumePolicy;
 import dev.matriarch.protocol.record.Generation;
 import dev.matriarch.protocol.record.RecordChange;
+import dev.matriarch.protocol.status.StatusBuilder;
 import dev.matriarch.protocol.store.key.StoreWrite;
 import dev.matriarch.protocol.store.state.StoreInput;
 import java.time.Duration;
@@ -44,7 +45,9 @@ class PauseTest {
   }
 
   private void knowsOfIt(StoreBench.Node node) {
-    node.takes(new StoreInput.Announce(bench.now, ReplicaStatus.paused(node.id)));
+    node.takes(
+        new StoreInput.Announce(
+            bench.now, StatusBuilder.standby(node.id, 100).paused(true).build()));
     bench.passes(SECOND.multipliedBy(3)); // a member's key is written with the renewals
   }
 

@@ -10,6 +10,7 @@ import dev.matriarch.protocol.model.Tags;
 import dev.matriarch.protocol.record.BootstrapConfig;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.StatusBuilder;
 import dev.matriarch.protocol.store.key.StoreChange;
 import dev.matriarch.protocol.store.key.StoreWrite;
 import dev.matriarch.protocol.store.state.FailsafeAnswer;
@@ -158,7 +159,8 @@ final class StoreBench {
     }
 
     private MemberStatus status() {
-      return ReplicaStatus.of(id, local.position().map(it -> it.lsn().bytes()).orElse(0L));
+      return StatusBuilder.standby(id, local.position().map(it -> it.lsn().bytes()).orElse(0L))
+          .build();
     }
 
     void reports(LocalPostgres newest) {

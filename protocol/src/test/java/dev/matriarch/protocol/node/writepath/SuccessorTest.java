@@ -11,7 +11,7 @@ import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.status.Ability;
 import dev.matriarch.protocol.status.Hindrance;
 import dev.matriarch.protocol.status.MemberStatus;
-import dev.matriarch.protocol.status.StandbyStatus;
+import dev.matriarch.protocol.status.StatusBuilder;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -119,14 +119,10 @@ class SuccessorTest extends HaPolicySpace {
 
   private static MemberStatus status(
       NodeId node, long end, Tags tags, Optional<String> replication, Ability ability) {
-    return StandbyStatus.of(
-        node,
-        replication,
-        end,
-        tags,
-        Optional.empty(),
-        false,
-        Optional.empty(),
-        Optional.of(ability));
+    return StatusBuilder.standby(node, end)
+        .replication(replication)
+        .tags(tags)
+        .ability(Optional.of(ability))
+        .build();
   }
 }

@@ -19,7 +19,7 @@ import dev.matriarch.protocol.record.Voter;
 import dev.matriarch.protocol.record.VoterSet;
 import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.Rebuilding;
-import dev.matriarch.protocol.store.ReplicaStatus;
+import dev.matriarch.protocol.status.StatusBuilder;
 import dev.matriarch.protocol.store.key.FailoverKey;
 import dev.matriarch.protocol.store.key.LeaderKey;
 import dev.matriarch.protocol.store.key.LeavingKey;
@@ -76,46 +76,10 @@ class LeavingMachineTest {
   }
 
   private static MemberStatus status(NodeId node, Optional<Rebuilding> rebuilding) {
-    var it = ReplicaStatus.of(node, 0);
-    return new MemberStatus(
-        node,
-        it.version(),
-        it.apiUrl(),
-        it.postgres(),
-        it.state(),
-        it.role(),
-        rebuilding,
-        it.timeline(),
-        it.location(),
-        it.received(),
-        it.replayed(),
-        it.replicationState(),
-        it.systemIdentifier(),
-        it.cluster(),
-        it.serverVersion(),
-        it.tags(),
-        it.pendingRestart(),
-        it.paused(),
-        it.ready(),
-        "pekko://matriarch@%s:7400#1".formatted(node),
-        it.transportPeers(),
-        it.incarnation(),
-        it.ability(),
-        it.trouble(),
-        it.upstream(),
-        it.earlyFollowers(),
-        it.leaderEnd(),
-        it.pendingParameters(),
-        it.scheduledRestart(),
-        it.rehearsal(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty());
+    return StatusBuilder.standby(node, 0)
+        .rebuilding(rebuilding)
+        .transport("pekko://matriarch@%s:7400#1".formatted(node))
+        .build();
   }
 
   /** The node reads the keys; if it leads, it has just renewed its lease. */

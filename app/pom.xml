@@ -61,6 +61,13 @@
       <version>${project.version}</version>
     </dependency>
     <dependency>
+      <groupId>dev.matriarch</groupId>
+      <artifactId>matriarch-protocol</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>

@@ -28,6 +28,13 @@
       <version>${project.version}</version>
     </dependency>
     <dependency>
+      <groupId>dev.matriarch</groupId>
+      <artifactId>matriarch-protocol</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-http_${scala.binary}</artifactId>
     </dependency>

@@ -11,6 +11,7 @@ import dev.matriarch.app.cli.client.TargetCluster;
 import dev.matriarch.app.cli.settings.Editor;
 import dev.matriarch.app.cli.settings.SettingsDialog;
 import dev.matriarch.config.dynamic.SettingsChange;
+import dev.matriarch.protocol.golden.Golden;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -3,12 +3,12 @@ package dev.matriarch.http.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.matriarch.http.Golden;
 import dev.matriarch.http.LiveServer;
 import dev.matriarch.http.Views;
 import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Answer;
 import dev.matriarch.http.exchange.Json;
+import dev.matriarch.protocol.golden.Golden;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.PgRole;
@@ -54,7 +54,7 @@ class StatusApiTest {
 
   @Test
   void thePrimaryTellsItsPositionAndItsSenders() throws IOException {
-    Golden.assertMatches(
+    assertGolden(
         "patroni-primary.json",
         body("/patroni", Views.leader().detail(PRIMARY_DETAIL).tags(Map.of("zone", "a"))));
   }
@@ -62,7 +62,7 @@ class StatusApiTest {
   @Test
   void aReplicaTellsWhatItReceivedAndReplayed() throws IOException {
     var tags = Map.<String, Object>of("zone", "a", "clonefrom", true, "priority", 2);
-    Golden.assertMatches(
+    assertGolden(
         "patroni-replica.json",
         body(
             "/patroni",
@@ -71,7 +71,7 @@ class StatusApiTest {
 
   @Test
   void aReplicaThatReplayedNoCommitTellsNull() throws IOException {
-    Golden.assertMatches(
+    assertGolden(
         "patroni-replica-new.json",
         body("/patroni", Views.replica().sync("quorum").replicationState("").pause()));
   }
@@ -84,18 +84,18 @@ class StatusApiTest {
             .state(PgState.STOPPED)
             .role(PgRole.DEMOTED)
             .leaderless();
-    Golden.assertMatches("patroni-stopped.json", body("/patroni", stopped));
+    assertGolden("patroni-stopped.json", body("/patroni", stopped));
   }
 
   @Test
   void anAgentWithoutAPictureTellsWhoItIs() throws IOException {
-    Golden.assertMatches("patroni-unknown.json", text(answer("GET", "/patroni", Optional.empty())));
+    assertGolden("patroni-unknown.json", text(answer("GET", "/patroni", Optional.empty())));
   }
 
   @Test
   void theClusterListsEachMemberWithItsLag() throws IOException {
     var views = Views.replica().replayed("0/5000000").received("0/5000100").pendingRestart();
-    Golden.assertMatches("cluster.json", body("/cluster", views));
+    assertGolden("cluster.json", body("/cluster", views));
   }
 
   @Test
@@ -126,7 +126,7 @@ class StatusApiTest {
 
   @Test
   void theClusterWithoutALeaderKnowsNoLag() throws IOException {
-    Golden.assertMatches("cluster-leaderless.json", body("/cluster", Views.replica().leaderless()));
+    assertGolden("cluster-leaderless.json", body("/cluster", Views.replica().leaderless()));
   }
 
   @Test
@@ -139,14 +139,14 @@ class StatusApiTest {
 
   @Test
   void synchronousStandbysAreNamedSo() throws IOException {
-    Golden.assertMatches("cluster-sync.json", body("/cluster", Views.replica().sync("on").pause()));
+    assertGolden("cluster-sync.json", body("/cluster", Views.replica().sync("on").pause()));
     assertThat(body("/cluster", Views.replica().sync("quorum")))
         .contains("\"role\": \"quorum_standby\"");
   }
 
   @Test
   void aMemberThatIsNotHeardKeepsItsRowAndClaimsNothing() throws IOException {
-    Golden.assertMatches(
+    assertGolden(
         "cluster-silent.json", body("/cluster", Views.replica().leaderless().silent(Views.DB1)));
     assertThat(body("/cluster", Views.replica().silent(Views.DB1)))
         .as("its beats are heard")
@@ -199,7 +199,7 @@ class StatusApiTest {
     var first = entry(1, 1, "0/0", "db1", "cluster made");
     var second = entry(4, 2, "0/3000060", "db2", "db1 fell silent");
     var third = entry(7, 5, "0/5000000", "db1", "switchover");
-    Golden.assertMatches(
+    assertGolden(
         "history.json", body("/history", Views.replica().history(List.of(first, second, third))));
   }
 
@@ -241,8 +241,7 @@ class StatusApiTest {
     var second = entry(4, 2, "0/3000060", "db2", "the leader is lost");
     var third = entry(7, 3, "0/5000000", "db1", "the leader handed over");
     var views = Views.leader().history(List.of(first, second, third));
-    Golden.assertMatches(
-        "failovers.json", body("/failovers", views.failovers(Views.log(Views.won(7)))));
+    assertGolden("failovers.json", body("/failovers", views.failovers(Views.log(Views.won(7)))));
     assertThat(body("/failovers", views.failovers(FailoverLog.EMPTY)))
         .as("the record does not tell them yet, and another node has won")
         .contains("\"cause\": \"the leader handed over\"")
@@ -255,19 +254,18 @@ class StatusApiTest {
             measured.state(),
             new TreeMap<>(measured.phasesMs()));
     var told = third.withCourse(Optional.of(stored));
-    Golden.assertMatches(
-        "failovers.json", body("/failovers", views.history(List.of(first, second, told))));
+    assertGolden("failovers.json", body("/failovers", views.history(List.of(first, second, told))));
     assertThat(body("/failovers", Views.replica())).isEqualTo("[]");
     assertThat(answer("GET", "/failovers", Optional.empty()).status()).isEqualTo(503);
   }
 
   @Test
   void everyMemberIsExplained() throws IOException {
-    Golden.assertMatches("explain.json", body("/explain", Views.replica().sync("quorum")));
+    assertGolden("explain.json", body("/explain", Views.replica().sync("quorum")));
     var sources = LiveServer.sources(() -> Optional.of(Views.leader().view()));
     var answer = ask(sources, "GET", "/explain", "format=text");
     assertThat(answer.content().orElseThrow().form()).isEqualTo(Answer.Form.PLAIN);
-    Golden.assertMatches("explain.txt", text(answer).strip());
+    assertGolden("explain.txt", text(answer).strip());
     assertThat(answer("GET", "/explain", Optional.empty()).status()).isEqualTo(503);
   }
 
@@ -285,7 +283,7 @@ class StatusApiTest {
             Map.of("parameters", Map.of("max_connections", "100")),
             "note",
             "\u00fcber");
-    Golden.assertMatches("config.json", body("/config", Views.replica().config(config)));
+    assertGolden("config.json", body("/config", Views.replica().config(config)));
   }
 
   @Test
@@ -429,5 +427,9 @@ class StatusApiTest {
 
   private static Answer ask(AgentAccess sources, String method, String path, String query) {
     return new StatusApi(sources).answer(method, path, query).toCompletableFuture().join();
+  }
+
+  private static void assertGolden(String name, String body) throws IOException {
+    Golden.check(name, body + "\n");
   }
 }

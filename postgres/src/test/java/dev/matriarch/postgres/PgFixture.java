@@ -26,6 +26,7 @@ import dev.matriarch.postgres.sql.StatusQuery;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.postgres.InstanceStatus;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -89,7 +90,7 @@ public final class PgFixture implements AutoCloseable {
   public Node node(String name) throws IOException {
     var home = Files.createDirectory(root.resolve(name));
     own(home);
-    var node = new Node(name, home, TestPorts.next());
+    var node = new Node(name, home, FreePorts.next());
     Files.createDirectory(node.controlDir());
     nodes.add(node);
     return node;

@@ -16,6 +16,7 @@ import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
+import dev.matriarch.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -76,7 +77,7 @@ public final class TestHost implements AutoCloseable {
     Files.setPosixFilePermissions(root, PosixFilePermissions.fromString("rwxr-xr-x"));
     var file = root.resolve("agent.yml");
     Files.writeString(
-        file, file(name, root, TestPorts.next(), parameters, bootstrap, programs) + more);
+        file, file(name, root, FreePorts.next(), parameters, bootstrap, programs) + more);
     agent =
         switch (SettingsLoader.load(file)) {
           case SettingsResult.Loaded(var settings, _) -> settings;

@@ -18,6 +18,7 @@ import dev.matriarch.postgres.process.PgStart;
 import dev.matriarch.postgres.process.PgStop;
 import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.timeline.RestoreLimit;
+import dev.matriarch.testkit.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -58,7 +59,7 @@ public final class TestInstance implements AutoCloseable {
     dataDir = root.resolve("data");
     user = OsUser.of(dataDir);
     home = new GuardianHome(guardian, root.resolve("control"), dataDir);
-    port = TestPorts.next();
+    port = FreePorts.next();
     parameters.putAll(
         Map.of(
             "listen_addresses", "127.0.0.1",

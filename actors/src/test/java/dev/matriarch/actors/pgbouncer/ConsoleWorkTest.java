@@ -7,12 +7,12 @@ import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestInstance;
 import dev.matriarch.postgres.TestPlace;
-import dev.matriarch.postgres.TestPorts;
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.pooler.PoolerAction;
 import dev.matriarch.protocol.pooler.PoolerResult;
+import dev.matriarch.testkit.FreePorts;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("clients")
 class ConsoleWorkTest {
   private final List<AutoCloseable> opened = new ArrayList<>();
-  private final int port = TestPorts.next();
+  private final int port = FreePorts.next();
   private TestInstance server;
   private TestHost host;
   private Path socket;

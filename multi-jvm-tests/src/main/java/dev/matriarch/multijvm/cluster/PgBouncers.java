@@ -1,9 +1,9 @@
 package dev.matriarch.multijvm.cluster;
 
 import dev.matriarch.multijvm.os.ChildProcess;
-import dev.matriarch.multijvm.os.FreePorts;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.UncheckedFiles;
+import dev.matriarch.testkit.FreePorts;
 import dev.matriarch.testkit.Target;
 import java.nio.file.Files;
 import java.nio.file.Path;

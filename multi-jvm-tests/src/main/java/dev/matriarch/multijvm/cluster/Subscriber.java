@@ -1,6 +1,6 @@
 package dev.matriarch.multijvm.cluster;
 
-import dev.matriarch.multijvm.os.FreePorts;
+import dev.matriarch.testkit.FreePorts;
 import dev.matriarch.testkit.Target;
 import java.sql.SQLException;
 

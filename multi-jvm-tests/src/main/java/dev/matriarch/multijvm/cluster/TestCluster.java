@@ -1,12 +1,12 @@
 package dev.matriarch.multijvm.cluster;
 
 import dev.matriarch.multijvm.os.Await;
-import dev.matriarch.multijvm.os.FreePorts;
 import dev.matriarch.multijvm.os.Launch;
 import dev.matriarch.multijvm.os.OsProcess;
 import dev.matriarch.multijvm.os.Reaper;
 import dev.matriarch.multijvm.os.UncheckedFiles;
 import dev.matriarch.testkit.ClusterView;
+import dev.matriarch.testkit.FreePorts;
 import dev.matriarch.testkit.Target;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.multijvm.cluster.PostgresPrograms;
 import dev.matriarch.multijvm.cluster.TestCluster;
-import dev.matriarch.multijvm.os.FreePorts;
 import dev.matriarch.multijvm.os.Launch;
 import dev.matriarch.multijvm.os.OsProcess;
+import dev.matriarch.testkit.FreePorts;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

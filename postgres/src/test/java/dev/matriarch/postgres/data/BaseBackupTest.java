@@ -9,7 +9,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.PgFixture.Node;
-import dev.matriarch.postgres.TestPorts;
 import dev.matriarch.postgres.TestPrograms;
 import dev.matriarch.postgres.file.FileOwner;
 import dev.matriarch.postgres.file.IncarnationFile;
@@ -18,6 +17,7 @@ import dev.matriarch.postgres.os.PosixCalls;
 import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.postgres.Outcome;
+import dev.matriarch.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -145,7 +145,7 @@ class BaseBackupTest {
   void sourceThatIsDownLeavesAnEmptyDirectoryEmpty() throws Exception {
     var node = fixture.node("down");
     PgFixture.own(Files.createDirectory(node.dataDir()));
-    var nobody = new Endpoint("127.0.0.1", TestPorts.next());
+    var nobody = new Endpoint("127.0.0.1", FreePorts.next());
     var source = new BaseBackup.Source(nobody, REPLICATION, "down", Optional.empty());
     assertThat(backup(node, Map.of()).from(source, watch(nobody)))
         .isInstanceOfSatisfying(

@@ -1,4 +1,4 @@
-package dev.matriarch.postgres;
+package dev.matriarch.testkit;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -7,24 +7,24 @@ import java.util.HashSet;
 import java.util.Random;
 import java.util.Set;
 
-/**
- * Ports of 127.0.0.1 for servers that are started and started again. They are below the range that
- * the kernel gives to clients, one of whom could have a port of it while the server is down.
- */
-public final class TestPorts {
+/** Allocates loopback ports below the kernel's ephemeral range. */
+public final class FreePorts {
   private static final int FIRST = 15_000;
   private static final int LAST = 31_000;
   private static final int SHARES = 16;
 
-  /** Held as long as this process lives: another one that asks at the same time has other ports. */
+  /**
+   * Reserves a share of the ports while this process runs, so that concurrent test JVMs do not
+   * collide.
+   */
   private static final ServerSocket SHARE = share();
 
   private static final Random RANDOM = new Random();
   private static final Set<Integer> GIVEN = new HashSet<>();
 
-  private TestPorts() {}
+  private FreePorts() {}
 
-  /** One that nobody listens on, and that was not given before. */
+  /** A free port that has not been returned before. */
   public static synchronized int next() {
     while (true) {
       var port = SHARE.getLocalPort() + RANDOM.nextInt(1, (LAST - FIRST) / SHARES) * SHARES;
@@ -39,7 +39,7 @@ public final class TestPorts {
       try {
         return new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
       } catch (IOException taken) {
-        // The next one is.
+        // Another process has this share; try the next.
       }
     }
     throw new IllegalStateException("%d processes run tests already".formatted(SHARES));

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.postgres.PgFixture;
 import dev.matriarch.postgres.TestHost;
+import dev.matriarch.postgres.TestMount;
 import dev.matriarch.postgres.TestPlace;
-import dev.matriarch.postgres.TestVolume;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.Statuses;
 import dev.matriarch.protocol.model.NodeId;
@@ -51,7 +51,7 @@ class DataVolumeTest {
         var host =
             new TestHost(
                 "b", TestPlace.directory("matriarch-clone"), "", "  basebackup: {max-rate: 4M}\n");
-        var _ = TestVolume.mount(host.dataDir(), "44m")) {
+        var _ = TestMount.ownerOnly(host.dataDir(), 44)) {
       PgFixture.own(host.dataDir());
       var primary = fixture.primary("a");
       primary.execute("SELECT pg_create_physical_replication_slot('b', true)");
@@ -65,8 +65,8 @@ class DataVolumeTest {
         text, () -> agent.view.get().flatMap(it -> it.self().trouble()).orElse("").contains(text));
   }
 
-  private static TestVolume mount(TestHost host) throws Exception {
-    var volume = TestVolume.mount(host.dataDir(), "200m");
+  private static TestMount mount(TestHost host) throws Exception {
+    var volume = TestMount.ownerOnly(host.dataDir(), 200);
     PgFixture.own(host.dataDir());
     return volume;
   }

@@ -2,7 +2,7 @@ package dev.matriarch.actors.replacement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.TestMount;
+import dev.matriarch.postgres.TestMount;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

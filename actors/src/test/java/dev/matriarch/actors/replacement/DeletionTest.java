@@ -3,7 +3,7 @@ package dev.matriarch.actors.replacement;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.matriarch.actors.TestMount;
+import dev.matriarch.postgres.TestMount;
 import dev.matriarch.postgres.data.MoveAside;
 import java.io.IOException;
 import java.nio.ByteBuffer;

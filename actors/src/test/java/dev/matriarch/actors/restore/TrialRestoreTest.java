@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.matriarch.actors.ChildJvm;
-import dev.matriarch.actors.TestMount;
 import dev.matriarch.actors.backup.PgBackRest;
 import dev.matriarch.actors.replacement.DiskReserve;
 import dev.matriarch.actors.replacement.StepFailure;
 import dev.matriarch.actors.replacement.WalSwitch;
 import dev.matriarch.postgres.TestHost;
+import dev.matriarch.postgres.TestMount;
 import dev.matriarch.postgres.TestPrograms;
 import dev.matriarch.postgres.connection.Sql;
 import dev.matriarch.postgres.os.HostClock;

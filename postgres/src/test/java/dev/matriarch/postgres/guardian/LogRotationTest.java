@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestInstance;
-import dev.matriarch.postgres.TestVolume;
+import dev.matriarch.postgres.TestMount;
 import dev.matriarch.postgres.connection.Sql;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,8 +33,8 @@ class LogRotationTest {
   @Test
   void theLogContinuesAfterItsDiskWasFull() throws Exception {
     try (var server = TestInstance.create();
-        var volume = TestVolume.mount(server.home.controlDir(), "2m")) {
-      var filler = Files.write(volume.directory().resolve("filler"), new byte[1 << 20]);
+        var volume = TestMount.ownerOnly(server.home.controlDir(), 2)) {
+      var filler = Files.write(volume.path().resolve("filler"), new byte[1 << 20]);
       var _ = server.primary();
       try (var connection = server.connect()) {
         Sql.execute(connection, "DO $$ BEGIN RAISE LOG '%', repeat('x', 2000000); END $$");

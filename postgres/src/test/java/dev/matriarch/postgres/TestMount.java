@@ -1,14 +1,14 @@
-package dev.matriarch.actors;
+package dev.matriarch.postgres;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.os.PgCommand;
 import dev.matriarch.protocol.postgres.Outcome;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
 
@@ -20,6 +20,13 @@ public record TestMount(Path path) implements AutoCloseable {
         run("mount", "-t", "tmpfs", "-o", "size=" + megabytes + "M", "tmpfs", path.toString());
     assumeTrue(mounted instanceof Outcome.Done, mounted.toString());
     return new TestMount(path);
+  }
+
+  /** Mounts it with the permissions of a data directory. */
+  public static TestMount ownerOnly(Path path, int megabytes) throws IOException {
+    var mount = at(path, megabytes);
+    Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwx------"));
+    return mount;
   }
 
   public void resize(int megabytes) {

@@ -9,7 +9,6 @@ import dev.matriarch.postgres.data.BaseBackup;
 import dev.matriarch.postgres.data.InitDb;
 import dev.matriarch.postgres.data.Promote;
 import dev.matriarch.postgres.data.SourceWatch;
-import dev.matriarch.postgres.file.DurableFiles;
 import dev.matriarch.postgres.file.FileOwner;
 import dev.matriarch.postgres.file.LogPlace;
 import dev.matriarch.postgres.file.RebuildMark;
@@ -46,12 +45,11 @@ import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 
 /** Real PostgreSQL instances on loopback, in a temporary directory; gone when it is closed. */
 public final class PgFixture implements AutoCloseable {
-  public static final Duration PATIENCE = Duration.ofSeconds(60);
+  public static final Duration PATIENCE = TestHost.PATIENCE;
   public static final Credentials SUPERUSER =
       new Credentials("postgres", Optional.of("super:\\secret"));
   public static final Credentials REPLICATION = new Credentials("repl", Optional.of("repl'secret"));
@@ -60,8 +58,6 @@ public final class PgFixture implements AutoCloseable {
   public static final Path BIN = TestPrograms.BINARIES.directory();
   public static final Optional<String> OS_USER =
       System.getProperty("user.name").equals("root") ? Optional.of("postgres") : Optional.empty();
-
-  private static final Duration POLL_EVERY = Duration.ofMillis(10);
 
   /** The fixtures that have not been closed. */
   static final Set<PgFixture> OPEN = ConcurrentHashMap.newKeySet();
@@ -122,7 +118,7 @@ public final class PgFixture implements AutoCloseable {
         new InitDb(BIN, OS_USER, node.dataDir(), node.home(), SUPERUSER, List.of()).run(PATIENCE));
     node.configure("restart_after_crash = off");
     node.start();
-    try (var connection = node.open()) {
+    try (var connection = node.connect()) {
       assertDone(Roles.ensure(connection, node.settings()));
     }
     return node;
@@ -158,11 +154,7 @@ public final class PgFixture implements AutoCloseable {
   }
 
   public static void eventually(Callable<Boolean> condition) throws Exception {
-    var deadline = System.nanoTime() + PATIENCE.toNanos();
-    while (!condition.call()) {
-      assertThat(System.nanoTime()).as("waited for %s", PATIENCE).isLessThan(deadline);
-      LockSupport.parkNanos(POLL_EVERY.toNanos());
-    }
+    TestHost.eventually("waited for " + PATIENCE, condition);
   }
 
   /** Whether the process is suspended or has exited. */
@@ -197,12 +189,11 @@ public final class PgFixture implements AutoCloseable {
       node.kill();
       KernelMemory.release(node.dataDir());
     }
-    DurableFiles.deleteContent(root);
-    Files.delete(root);
+    TestPlace.delete(root);
   }
 
   /** An instance and what belongs to it. */
-  public record Node(String name, Path home, int port) {
+  public record Node(String name, Path home, int port) implements TestServer {
     public Path dataDir() {
       return home.resolve("data");
     }
@@ -227,7 +218,8 @@ public final class PgFixture implements AutoCloseable {
       return new Endpoint("127.0.0.1", port);
     }
 
-    public Connection open() throws SQLException {
+    @Override
+    public Connection connect() throws SQLException {
       var connection = PgConnection.to(endpoint(), SUPERUSER).open("test", PATIENCE);
       try (var statement = connection.createStatement()) {
         statement.execute("SET search_path = public");
@@ -399,22 +391,6 @@ public final class PgFixture implements AutoCloseable {
       }
     }
 
-    public void execute(String sql) throws SQLException {
-      try (var connection = open();
-          var statement = connection.createStatement()) {
-        statement.execute(sql);
-      }
-    }
-
-    public String query(String sql) throws SQLException {
-      try (var connection = open();
-          var statement = connection.createStatement();
-          var row = statement.executeQuery(sql)) {
-        assertThat(row.next()).isTrue();
-        return row.getString(1);
-      }
-    }
-
     public InstanceStatus status() {
       try (var query = new StatusQuery(() -> PgConnection.local(settings()), PATIENCE)) {
         return ((StatusQuery.Answer.Answered) query.ask()).status();
@@ -427,7 +403,7 @@ public final class PgFixture implements AutoCloseable {
     }
 
     public Promote.Result promote(int newest, int wanted) throws SQLException {
-      try (var connection = open()) {
+      try (var connection = connect()) {
         return new Promote(numbers(), new TreeSet<>()).run(connection, newest, wanted, PATIENCE);
       }
     }

@@ -12,39 +12,54 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cleanly stopped data directory with the agents' roles, created once per JVM. Its copies share a
- * system identifier, so any of them can be a standby of any other.
+ * A cleanly stopped data directory, created once per JVM because initdb takes longer than most
+ * tests. Its copies share a system identifier, so any of them can be a standby of any other.
  */
-final class PgTemplate {
-  private static @Nullable PgTemplate made;
+record PgTemplate(Path dataDir) {
+  private static @Nullable PgTemplate withRoles;
+  private static @Nullable PgTemplate small;
 
-  private final Path dataDir;
-
-  private PgTemplate(Path dataDir) {
-    this.dataDir = dataDir;
+  /** The template with the agents' roles and passwords. */
+  static synchronized PgTemplate get() throws Exception {
+    if (withRoles == null) {
+      var node = untilExit().newPrimary("template");
+      node.stop();
+      withRoles = new PgTemplate(node.dataDir());
+    }
+    return withRoles;
   }
 
-  static synchronized PgTemplate get() throws Exception {
-    var there = made;
-    if (there == null) {
-      var fixture = new PgFixture();
-      Runtime.getRuntime()
-          .addShutdownHook(
-              Thread.ofPlatform()
-                  .unstarted(() -> {
-                    try {
-                      fixture.close();
-                    } catch (IOException e) {
-                      throw new UncheckedIOException(e);
-                    }
-                  }));
-      var node = fixture.newPrimary("template");
-      node.stop();
-      PgFixture.OPEN.remove(fixture);
-      there = new PgTemplate(node.dataDir());
-      made = there;
+  /** The template with trust authentication and WAL segments of 1 MB. */
+  static synchronized PgTemplate small() throws IOException {
+    if (small == null) {
+      var data = untilExit().node("template").dataDir();
+      TestInstance.run(
+          PgFixture.OS_USER,
+          TestPrograms.BINARIES.program("initdb"),
+          "--pgdata=" + data,
+          "--username=postgres",
+          "--auth=trust",
+          "--data-checksums",
+          "--no-sync",
+          "--wal-segsize=1");
+      small = new PgTemplate(data);
     }
-    return there;
+    return small;
+  }
+
+  private static PgFixture untilExit() throws IOException {
+    var fixture = new PgFixture();
+    PgFixture.OPEN.remove(fixture);
+    Runnable close =
+        () -> {
+          try {
+            fixture.close();
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        };
+    Runtime.getRuntime().addShutdownHook(new Thread(close));
+    return fixture;
   }
 
   void copyTo(Path target) {

@@ -18,11 +18,8 @@ import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.settings.DynamicSettings;
 import dev.matriarch.testkit.FreePorts;
 import java.io.IOException;
-import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -32,13 +29,11 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import org.jspecify.annotations.Nullable;
 
 /** One agent's settings and its PostgreSQL, on loopback and in a temporary directory. */
-public final class TestHost implements AutoCloseable {
+public final class TestHost implements TestServer, AutoCloseable {
   public static final Duration PATIENCE = Duration.ofSeconds(60);
-  private static final Path GUARDIAN =
-      Path.of("../deploy/src/main/dist/libexec/guardian").toAbsolutePath().normalize();
+
   private static final Duration POLL_EVERY = Duration.ofMillis(10);
   public final AgentSettings agent;
   public final PostgresHost postgres;
@@ -84,7 +79,7 @@ public final class TestHost implements AutoCloseable {
           case SettingsResult.Invalid(var problems, _) -> throw new AssertionError(problems);
         };
     AgentDirectory.prepare(agent.cluster().dataDir());
-    postgres = new PostgresHost(() -> agent, HostResources.of(() -> agent, GUARDIAN));
+    postgres = new PostgresHost(() -> agent, HostResources.of(() -> agent, TestInstance.GUARDIAN));
   }
 
   public NodeId name() {
@@ -147,35 +142,12 @@ public final class TestHost implements AutoCloseable {
         : "unreadable";
   }
 
+  @Override
   public Connection connect() throws SQLException {
     var url =
         "jdbc:postgresql://127.0.0.1:%d/postgres?connectTimeout=5&socketTimeout=30"
             .formatted(endpoint().port());
     return DriverManager.getConnection(url, "postgres", settings().superuser().password().get());
-  }
-
-  public void execute(String sql) throws SQLException {
-    try (var connection = connect();
-        var statement = connection.createStatement()) {
-      statement.execute(sql);
-    }
-  }
-
-  public String query(String sql) throws SQLException {
-    try (var connection = connect();
-        var statement = connection.createStatement();
-        var row = statement.executeQuery(sql)) {
-      assertThat(row.next()).isTrue();
-      return row.getString(1);
-    }
-  }
-
-  public boolean answers(String sql, String expected) {
-    try {
-      return query(sql).equals(expected);
-    } catch (SQLException e) {
-      return false;
-    }
   }
 
   /** Asks the server, because its pid file is missing or empty between a stop and a start. */
@@ -208,23 +180,7 @@ public final class TestHost implements AutoCloseable {
       }
     }
     KernelMemory.release(dataDir());
-    Files.walkFileTree(
-        root,
-        new SimpleFileVisitor<>() {
-          @Override
-          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
-              throws IOException {
-            Files.delete(file);
-            return FileVisitResult.CONTINUE;
-          }
-
-          @Override
-          public FileVisitResult postVisitDirectory(Path directory, @Nullable IOException failure)
-              throws IOException {
-            Files.delete(directory);
-            return FileVisitResult.CONTINUE;
-          }
-        });
+    TestPlace.delete(root);
   }
 
   private static String file(

@@ -20,8 +20,6 @@ import dev.matriarch.protocol.postgres.Outcome;
 import dev.matriarch.protocol.timeline.RestoreLimit;
 import dev.matriarch.testkit.FreePorts;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -34,7 +32,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** A real server in a directory of its own; nothing of it is left after {@link #close}. */
-public final class TestInstance implements AutoCloseable {
+public final class TestInstance implements TestServer, AutoCloseable {
   public static final PgBinaries BINARIES = TestPrograms.BINARIES;
 
   /** The guardian of protocol version 1, which an upgraded agent may find running. */
@@ -85,46 +83,14 @@ public final class TestInstance implements AutoCloseable {
 
   private static TestInstance create(Path root, Path guardian) throws IOException {
     var instance = new TestInstance(root, guardian);
-    run(Optional.empty(), "cp", "-a", Template.DIRECTORY.toString(), instance.dataDir.toString());
+    run(
+        Optional.empty(),
+        "cp",
+        "-a",
+        PgTemplate.small().dataDir().toString(),
+        instance.dataDir.toString());
     instance.configure(new PgConf.ServerRole.Primary());
     return instance;
-  }
-
-  /** Made once: initdb takes longer than most tests. */
-  private static final class Template {
-    static final Path DIRECTORY = make();
-
-    private static Path make() {
-      try {
-        var parent = TestPlace.directory("matriarch-template");
-        Runtime.getRuntime()
-            .addShutdownHook(
-                new Thread(() -> {
-                  try {
-                    var _ = new ProcessBuilder("rm", "-rf", parent.toString()).start().waitFor();
-                  } catch (IOException | InterruptedException e) {
-                    throw new IllegalStateException(e);
-                  }
-                }));
-        run(Optional.empty(), "chmod", "755", parent.toString());
-        var data = Files.createDirectory(parent.resolve("data"));
-        var user = OsUser.of(data).switchTo();
-        user.ifPresent(name -> run(Optional.empty(), "chown", name + ":", data.toString()));
-        var initdb = BINARIES.program("initdb");
-        run(
-            user,
-            initdb,
-            "--pgdata=" + data,
-            "--username=postgres",
-            "--auth=trust",
-            "--data-checksums",
-            "--no-sync",
-            "--wal-segsize=1");
-        return data;
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-    }
   }
 
   public PgConf conf() {
@@ -193,19 +159,11 @@ public final class TestInstance implements AutoCloseable {
     };
   }
 
+  @Override
   public Connection connect() throws SQLException {
     return DriverManager.getConnection(
         "jdbc:postgresql://127.0.0.1:%d/postgres?user=postgres&connectTimeout=5&socketTimeout=60"
             .formatted(port));
-  }
-
-  public String query(String sql) throws SQLException {
-    try (var connection = connect();
-        var statement = connection.createStatement();
-        var rows = statement.executeQuery(sql)) {
-      rows.next();
-      return rows.getString(1);
-    }
   }
 
   public static long in(Duration duration) {

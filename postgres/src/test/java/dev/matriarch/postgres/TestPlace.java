@@ -1,5 +1,6 @@
 package dev.matriarch.postgres;
 
+import dev.matriarch.postgres.file.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,5 +20,10 @@ public final class TestPlace {
     return Files.isWritable(MEMORY) && Files.getFileStore(MEMORY).getUsableSpace() >= ROOM_BYTES
         ? Files.createTempDirectory(MEMORY, prefix)
         : Files.createTempDirectory(prefix);
+  }
+
+  static void delete(Path directory) throws IOException {
+    DurableFiles.deleteContent(directory);
+    Files.delete(directory);
   }
 }

@@ -45,7 +45,7 @@ class SessionSettingsTest {
     standby.configure(HOSTILE.toArray(String[]::new));
     standby.follow(primary);
     standby.start();
-    try (var connection = primary.open();
+    try (var connection = primary.connect();
         var statement = connection.createStatement()) {
       statement.execute("CREATE ROLE powerless");
       statement.execute("ALTER ROLE postgres SET role = powerless");
@@ -108,7 +108,7 @@ class SessionSettingsTest {
 
   @Test
   void aMissingSessionLibraryDoesNotLockTheAgentOut() throws Exception {
-    try (var kept = primary.open();
+    try (var kept = primary.connect();
         var statement = kept.createStatement()) {
       statement.execute("ALTER ROLE postgres SET session_preload_libraries = 'missing'");
       try {

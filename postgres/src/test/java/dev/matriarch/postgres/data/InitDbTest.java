@@ -120,12 +120,12 @@ class InitDbTest {
     }
     var roles = "SELECT string_agg(r::text, ' ') FROM pg_authid r WHERE rolname LIKE 're%'";
     var first = node.query(roles);
-    try (var connection = node.open()) {
+    try (var connection = node.connect()) {
       PgFixture.assertDone(Roles.ensure(connection, node.settings()));
     }
     assertThat(node.query(roles)).isEqualTo(first);
     node.execute("ALTER ROLE repl NOREPLICATION PASSWORD 'other'");
-    try (var connection = node.open()) {
+    try (var connection = node.connect()) {
       PgFixture.assertDone(Roles.ensure(connection, node.settings()));
     }
     var identity =

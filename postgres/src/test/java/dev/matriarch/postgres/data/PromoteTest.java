@@ -105,7 +105,7 @@ class PromoteTest {
     b.configure("wal_retrieve_retry_interval = '4s'");
     b.execute("SELECT pg_reload_conf()");
     var postmaster = RunningPostmaster.find(b.dataDir()).orElseThrow().process();
-    try (var connection = b.open()) {
+    try (var connection = b.connect()) {
       postmaster.signal(PosixCalls.SIGSTOP);
       a.kill();
       eventually(
@@ -139,9 +139,9 @@ class PromoteTest {
     b.execute("SELECT pg_reload_conf()");
     a.execute("CREATE TABLE t AS SELECT generate_series(1, 10) AS n");
     eventually(() -> b.query("SELECT count(*) FROM pg_class WHERE relname = 't'").equals("1"));
-    try (var reader = b.open();
-        var idle = b.open();
-        var agent = b.open()) {
+    try (var reader = b.connect();
+        var idle = b.connect();
+        var agent = b.connect()) {
       Sql.execute(reader, "BEGIN; DECLARE c CURSOR FOR SELECT * FROM t; FETCH c");
       a.execute(change);
       a.execute(cleanup);
@@ -173,7 +173,7 @@ class PromoteTest {
         "restore_command = 'test -e %1$s/%%f && sleep 0.3 && cp %1$s/%%f %%p'".formatted(archive));
     b.start();
     var standstill = Duration.ofSeconds(1);
-    try (var connection = b.open()) {
+    try (var connection = b.connect()) {
       assertThat(new Promote(b.numbers(), new TreeSet<>()).run(connection, 1, 2, standstill))
           .isInstanceOfSatisfying(
               Promote.Result.Promoted.class, it -> assertThat(it.took()).isGreaterThan(standstill));

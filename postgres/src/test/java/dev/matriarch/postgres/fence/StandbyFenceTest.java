@@ -204,7 +204,7 @@ class StandbyFenceTest {
     b.node.execute("SELECT pg_reload_conf()");
     a.execute("CREATE TABLE old AS SELECT generate_series(1, 100) AS n");
     eventually(() -> b.node.query("SELECT to_regclass('old') IS NOT NULL").equals("t"));
-    try (var reader = b.node.open();
+    try (var reader = b.node.connect();
         var statement = reader.createStatement();
         var writer = new SyncWriter(a, "b")) {
       writer.awaitMore(5);
@@ -365,7 +365,7 @@ class StandbyFenceTest {
   void theBeginningOfARecordIsNotCounted() throws Exception {
     a.execute("CREATE TABLE bulk (n int, fill text)");
     a.execute("ALTER TABLE bulk ALTER fill SET STORAGE PLAIN");
-    try (var connection = a.open();
+    try (var connection = a.connect();
         var insert =
             connection.prepareStatement(
                 "INSERT INTO bulk SELECT 1, repeat('x', 7000) FROM generate_series(1, 300)")) {

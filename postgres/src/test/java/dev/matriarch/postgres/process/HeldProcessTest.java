@@ -1,5 +1,6 @@
 package dev.matriarch.postgres.process;
 
+import static dev.matriarch.postgres.TestHost.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.postgres.FrozenDisk;
@@ -14,10 +15,8 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -33,14 +32,6 @@ class HeldProcessTest {
       return 0;
     } catch (SQLException e) {
       return -1;
-    }
-  }
-
-  private static void eventually(String what, Callable<Boolean> condition) throws Exception {
-    var until = System.nanoTime() + Duration.ofSeconds(20).toNanos();
-    while (!condition.call()) {
-      assertThat(System.nanoTime()).as(what).isLessThan(until);
-      LockSupport.parkNanos(1_000_000);
     }
   }
 

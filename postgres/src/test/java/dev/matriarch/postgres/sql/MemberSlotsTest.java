@@ -82,7 +82,7 @@ class MemberSlotsTest {
       node.execute("CHECKPOINT");
     }
     assertThat(segment).exists();
-    try (var connection = node.open()) {
+    try (var connection = node.connect()) {
       assertDone(
           MemberSlots.apply(
               connection,
@@ -124,7 +124,7 @@ class MemberSlotsTest {
     standby.follow(node);
     standby.start();
     PgFixture.awaitStreaming(standby, node);
-    try (var connection = node.open()) {
+    try (var connection = node.connect()) {
       MemberSlots.apply(connection, plan);
     }
     assertThat(names()).contains("busy");
@@ -140,7 +140,7 @@ class MemberSlotsTest {
       many.add("m" + i);
     }
     var plan = plan(many, Map.of(), TTL);
-    try (var connection = node.open()) {
+    try (var connection = node.connect()) {
       assertThat(MemberSlots.apply(connection, plan))
           .isInstanceOfSatisfying(
               Outcome.Failed.class,
@@ -167,7 +167,7 @@ class MemberSlotsTest {
     PgFixture.awaitStreaming(standby, node);
     var receiver = Long.parseLong(standby.query("SELECT pid FROM pg_stat_wal_receiver"));
     TestHost.signal("STOP", receiver);
-    try (var connection = node.open()) {
+    try (var connection = node.connect()) {
       node.execute("SELECT pg_logical_emit_message(true, 'x', repeat('x', 30000000))");
       var full = Optional.of(new WalSpace(0, 1 << 20));
 
@@ -185,7 +185,7 @@ class MemberSlotsTest {
       Collection<String> wanted, Map<String, Duration> lastWanted, Duration now)
       throws SQLException {
     var plan = plan(wanted, lastWanted, now);
-    try (var connection = node.open()) {
+    try (var connection = node.connect()) {
       assertDone(MemberSlots.apply(connection, plan));
     }
     return plan;

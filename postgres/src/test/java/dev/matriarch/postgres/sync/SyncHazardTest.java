@@ -252,7 +252,7 @@ class SyncHazardTest {
   void viewShowsWhoIsThereAndWhoIsSilent() throws Exception {
     var b = cluster.standby("b", B);
     var watch = new StandbyWatch(Duration.ofMillis(100));
-    try (var connection = primary.open()) {
+    try (var connection = primary.connect()) {
       var begun = System.nanoTime();
       PgFixture.eventually(() -> {
         var rows = watch.look(connection, since(begun));
@@ -286,7 +286,7 @@ class SyncHazardTest {
     primary.execute("INSERT INTO t (note) VALUES ('x')");
     var end = Lsn.parse(primary.query("SELECT pg_current_wal_flush_lsn()"));
     PgFixture.eventually(() -> flushedOf(B).compareTo(end) >= 0);
-    try (var connection = primary.open()) {
+    try (var connection = primary.connect()) {
       var watch = new StandbyWatch(Duration.ofSeconds(10));
       var seen = watch.look(connection, Duration.ZERO).getFirst();
       assertThat(seen.confirmed()).isLessThan(end);
@@ -377,7 +377,7 @@ class SyncHazardTest {
   private CompletableFuture<Void> write(Set<Integer> acknowledged, AtomicBoolean stopped) {
     return CompletableFuture.runAsync(
         () -> {
-          try (var connection = primary.open();
+          try (var connection = primary.connect();
               var statement = connection.createStatement()) {
             for (var id = 1; !stopped.get(); id++) {
               statement.execute("INSERT INTO t (id) VALUES (%d)".formatted(id));
@@ -392,7 +392,7 @@ class SyncHazardTest {
 
   private static Set<Integer> ids(Node node) throws SQLException {
     var ids = new TreeSet<Integer>();
-    try (var connection = node.open();
+    try (var connection = node.connect();
         var statement = connection.createStatement();
         var row = statement.executeQuery("SELECT id FROM t")) {
       while (row.next()) {

@@ -143,7 +143,7 @@ class SyncSettingRolloutTest {
 
   @Test
   void transactionThatBeganBeforeWaitsAsWell() throws Exception {
-    try (var old = primary.open()) {
+    try (var old = primary.connect()) {
       old.setAutoCommit(false);
       try (var statement = old.createStatement()) {
         statement.execute("INSERT INTO t (note) VALUES ('old')");

@@ -39,7 +39,7 @@ public final class SyncWriter implements AutoCloseable {
     primary.execute("TRUNCATE " + TABLE);
     primary.execute("ALTER SYSTEM SET synchronous_standby_names = '\"%s\"'".formatted(standby));
     primary.execute("SELECT pg_reload_conf()");
-    connection = primary.open();
+    connection = primary.connect();
     try (var statement = connection.createStatement()) {
       statement.execute("SET application_name = 'writer'");
       statement.execute("SET statement_timeout = 0");

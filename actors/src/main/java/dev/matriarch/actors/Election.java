@@ -2,6 +2,7 @@ package dev.matriarch.actors;
 
 import static dev.matriarch.postgres.os.HostClock.now;
 
+import dev.matriarch.actors.leadership.LeadershipRequest;
 import dev.matriarch.actors.link.LeaderProbe;
 import dev.matriarch.actors.link.Peers;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
@@ -15,12 +16,8 @@ import dev.matriarch.protocol.election.state.ElectionState;
 import dev.matriarch.protocol.election.state.ElectionTiming;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
-import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.lifecycle.state.heard.HeardElection;
-import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.BootstrapConfig;
-import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.VoterState;
 import dev.matriarch.protocol.status.Failover;
 import dev.matriarch.protocol.status.FailoverClock;
@@ -30,6 +27,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
@@ -51,50 +49,17 @@ public final class Election {
   /** What this actor reacts to; the private commands are its notes to itself. */
   public sealed interface Command {}
 
-  /** What the rest of the node tells and asks whoever decides on its leadership. */
-  public sealed interface Request extends Command {}
+  /** A request from another actor of this agent. */
+  record Requested(LeadershipRequest request) implements Command {}
 
   /** From another agent's election. */
   public record Deliver(ElectionMessage message) implements Command, WireMessage {}
 
-  /** The local PostgreSQL has changed. */
-  public record Tell(LocalPostgres local) implements Request {}
-
-  /** Change the cluster record. */
-  public record Change(RecordChange change, ActorRef<ElectionEffect.Verdict> replyTo)
-      implements Request {}
-
-  /**
-   * Give the lease up; PostgreSQL has stopped.
-   *
-   * @param upTo the end of its WAL, after an orderly shutdown
-   * @param because what made this node go, for the history; empty: nothing wrong
-   * @param occasion what it goes for although nothing is wrong, for the history
-   * @param stopTook how long PostgreSQL was being stopped, for the history; empty: not known
-   */
-  public record GiveUp(
-      Optional<NodeId> successor,
-      Optional<Position> upTo,
-      Optional<String> because,
-      Optional<String> occasion,
-      Optional<Duration> stopTook)
-      implements Request {}
-
-  /** Let the lease run out; PostgreSQL cannot be ended. */
-  public record Resign() implements Request {}
-
-  /**
-   * Make this node the leader, whatever commits are lost by it; only while nobody leads.
-   *
-   * @param reason for the history
-   */
-  public record Force(String reason) implements Request {}
-
   /** What the cluster begins with, should this be its first election. */
-  record Found(BootstrapConfig founding) implements Command {}
+  record BootstrapWith(BootstrapConfig founding) implements Command {}
 
   /** No store has a say beside this election any more: it hears everybody. */
-  record HearAll() implements Command {}
+  record LeftEtcd() implements Command {}
 
   /** The leader's host has answered a probe. */
   record Probed(LeaderProbe.Answer answer) implements Command {}
@@ -107,8 +72,8 @@ public final class Election {
   private final StashBuffer<Command> stash;
   private final ActorRef<VoterStore.Command> store;
   private final ActorRef<VoterStore.Reply> stored;
-  private final ActorRef<ElectionView> watcher;
-  private final ActorRef<Failover> winnings;
+  private final Consumer<ElectionView> watcher;
+  private final Consumer<Failover> failovers;
   private final Peers<Command> peers;
   private final Map<Long, ActorRef<ElectionEffect.Verdict>> asked = new HashMap<>();
   private ElectionMachine machine;
@@ -123,7 +88,7 @@ public final class Election {
   /**
    * The newest report from before the voter state was loaded, which waits while the disk is full.
    */
-  private Optional<Tell> toldEarly = Optional.empty();
+  private Optional<Command> earlyReport = Optional.empty();
 
   /** The dynamic configuration that the machine's clockwork is of; empty: not a record's yet. */
   private Optional<Map<String, Object>> timedBy = Optional.empty();
@@ -139,8 +104,8 @@ public final class Election {
       ElectionMachine machine,
       ActorRef<VoterStore.Command> store,
       Peers<Command> peers,
-      ActorRef<ElectionView> watcher,
-      ActorRef<Failover> winnings,
+      Consumer<ElectionView> watcher,
+      Consumer<Failover> failovers,
       Optional<Attempt> attempt) {
     this.context = context;
     this.stash = stash;
@@ -148,7 +113,7 @@ public final class Election {
     this.store = store;
     this.peers = peers;
     this.watcher = watcher;
-    this.winnings = winnings;
+    this.failovers = failovers;
     this.attempt = attempt;
     stored = context.messageAdapter(VoterStore.Reply.class, Stored::new);
   }
@@ -157,15 +122,15 @@ public final class Election {
    * An election for one agent.
    *
    * @param watcher is told whenever something changes, a renewal of the own lease included
-   * @param winnings is told of each fail-over that this node wins, before the watcher is
+   * @param failovers is told of each fail-over that this node wins, before the watcher is
    */
   static Behavior<Command> create(
       ElectionMachine machine,
       ActorRef<VoterStore.Command> store,
       Peers<Command> peers,
-      ActorRef<ElectionView> watcher,
-      ActorRef<Failover> winnings) {
-    return beside(Optional.empty(), machine, store, peers, watcher, winnings);
+      Consumer<ElectionView> watcher,
+      Consumer<Failover> failovers) {
+    return beside(Optional.empty(), machine, store, peers, watcher, failovers);
   }
 
   /**
@@ -178,14 +143,14 @@ public final class Election {
       ElectionMachine machine,
       ActorRef<VoterStore.Command> store,
       Peers<Command> peers,
-      ActorRef<ElectionView> watcher,
-      ActorRef<Failover> winnings) {
+      Consumer<ElectionView> watcher,
+      Consumer<Failover> failovers) {
     return Behaviors.withStash(
         STASH_MAX,
         stash ->
             Behaviors.setup(context -> {
               var election =
-                  new Election(context, stash, machine, store, peers, watcher, winnings, attempt);
+                  new Election(context, stash, machine, store, peers, watcher, failovers, attempt);
               store.tell(new VoterStore.Load(election.stored));
               context.scheduleOnce(SaveQueue.STALLS_AFTER, context.getSelf(), new Wake());
               return election.loading();
@@ -202,11 +167,11 @@ public final class Election {
             yield Behaviors.same();
           }
           case Stored(VoterStore.Saved _), Deliver _, Probed _ -> Behaviors.same();
-          case Tell tell -> {
-            toldEarly = Optional.of(tell);
+          case Requested(LeadershipRequest.Report _) -> {
+            earlyReport = Optional.of(command);
             yield Behaviors.same();
           }
-          case Change _, GiveUp _, Resign _, Force _, Found _, HearAll _ -> keep(command);
+          case Requested _, BootstrapWith _, LeftEtcd _ -> keep(command);
         });
   }
 
@@ -220,7 +185,7 @@ public final class Election {
             state.record().map(it -> it.term()).orElse(0L));
     return Behaviors.withTimers(timers -> {
       timers.startTimerAtFixedRate(new Wake(), TICK_EVERY);
-      toldEarly.ifPresent(this::keep);
+      earlyReport.ifPresent(this::keep);
       var booted = machine.booted(state, now());
       retime(booted);
       show(machine.outlook(booted, now()));
@@ -231,7 +196,7 @@ public final class Election {
   private Behavior<Command> ready(ElectionState state, SaveQueue saves) {
     return Behaviors.receiveMessage(command ->
         switch (command) {
-          case Deliver(var message) when isVoid(message) -> Behaviors.same();
+          case Deliver(var message) when isOfAnotherAttempt(message) -> Behaviors.same();
           case Deliver(var message) -> {
             if (message instanceof ElectionMessage.PreVote it
                 && it.round() != ElectionMessage.PreVote.INQUIRY) {
@@ -244,40 +209,42 @@ public final class Election {
             yield take(state, saves, new ElectionInput.Probed(now(), host, startedAt, found));
           }
           case Wake() -> take(state, saves, new ElectionInput.Tick(now(), jitter()));
-          case Tell(var local) -> {
-            warnOnce(state);
-            yield take(state, saves, new ElectionInput.LocalChanged(now(), local));
-          }
-          case Change(var change, var replyTo) -> {
-            var id = nextId++;
-            asked.put(id, replyTo);
-            yield take(state, saves, new ElectionInput.Propose(now(), id, change));
-          }
-          case GiveUp(var successor, var upTo, var because, var occasion, var stopTook) ->
-              take(
-                  state,
-                  saves,
-                  new ElectionInput.GiveUp(
-                      now(), successor, upTo, because, occasion, stopTook, jitter()));
-          case Resign() -> take(state, saves, new ElectionInput.Resign(now()));
-          case Found(var founding) -> {
+          case Requested(var request) -> take(state, saves, input(state, request));
+          case BootstrapWith(var founding) -> {
             machine =
                 new ElectionMachine(machine.self(), machine.members(), machine.timing(), founding);
             yield Behaviors.same();
           }
-          case HearAll() -> {
+          case LeftEtcd() -> {
             attempt = Optional.empty();
             timedBy = Optional.empty();
             yield Behaviors.same();
           }
-          case Force(var reason) -> take(state, saves, new ElectionInput.Force(now(), reason));
           case Stored(VoterStore.Saved _) -> perform(state, saves.saved(now()));
           case Stored(VoterStore.Broken(var reason)) -> silent(reason);
           case Stored(VoterStore.Loaded _) -> throw new IllegalStateException("loaded twice");
         });
   }
 
-  private boolean isVoid(ElectionMessage message) {
+  private ElectionInput input(ElectionState state, LeadershipRequest request) {
+    return switch (request) {
+      case LeadershipRequest.Report(var local) -> {
+        warnOnce(state);
+        yield new ElectionInput.LocalChanged(now(), local);
+      }
+      case LeadershipRequest.Change(var change, var replyTo) -> {
+        var id = nextId++;
+        asked.put(id, replyTo);
+        yield new ElectionInput.Propose(now(), id, change);
+      }
+      case LeadershipRequest.GiveUp(var successor, var upTo, var because, var occasion, var took) ->
+          new ElectionInput.GiveUp(now(), successor, upTo, because, occasion, took, jitter());
+      case LeadershipRequest.Resign() -> new ElectionInput.Resign(now());
+      case LeadershipRequest.Force(var reason) -> new ElectionInput.Force(now(), reason);
+    };
+  }
+
+  private boolean isOfAnotherAttempt(ElectionMessage message) {
     return attempt.isPresent() && !attempt.get().hears(message);
   }
 
@@ -321,7 +288,7 @@ public final class Election {
       }
     }
     if (output.view().lease() instanceof LeaseView.Mine mine) {
-      won.filter(it -> it.term() == mine.record().term()).ifPresent(winnings::tell);
+      won.filter(it -> it.term() == mine.record().term()).ifPresent(failovers);
       won = Optional.empty();
     }
     show(output.view().withSaveTime(output.queue().recentSaveTime(now())));
@@ -338,7 +305,7 @@ public final class Election {
   private void show(ElectionView view) {
     if (!shown.equals(view)) {
       shown = view;
-      watcher.tell(view);
+      watcher.accept(view);
     }
   }
 
@@ -367,9 +334,9 @@ public final class Election {
         new ElectionEffect.Verdict.Unknown("could not use the voter state file: " + reason);
     asked.values().forEach(it -> it.tell(refused));
     asked.clear();
-    watcher.tell(ElectionView.mute(shown));
+    watcher.accept(ElectionView.mute(shown));
     return Behaviors.receiveMessage(command -> {
-      if (command instanceof Change(_, var replyTo)) {
+      if (command instanceof Requested(LeadershipRequest.Change(_, var replyTo))) {
         replyTo.tell(refused);
       }
       return Behaviors.same();

@@ -2,6 +2,7 @@ package dev.matriarch.actors;
 
 import dev.matriarch.protocol.election.WarmUp;
 import dev.matriarch.protocol.election.state.ElectionMessage;
+import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
@@ -10,8 +11,12 @@ import org.apache.pekko.serialization.SerializationExtension;
 final class ElectionWarmUp {
   private ElectionWarmUp() {}
 
-  /** Returns at once. */
-  static void begin(ActorSystem<?> system) {
+  /** Returns at once. {@code wrap} and {@code unwrap} convert to and from the wire message. */
+  static <W> void begin(
+      ActorSystem<?> system,
+      Class<W> type,
+      Function<ElectionMessage, W> wrap,
+      Function<W, ElectionMessage> unwrap) {
     var serialization = SerializationExtension.get(system.classicSystem());
     var log = system.log();
     var _ =
@@ -20,7 +25,9 @@ final class ElectionWarmUp {
             .name("matriarch-rehearsal")
             .start(() -> {
               try {
-                var _ = WarmUp.play(message -> sent(serialization, message));
+                var _ =
+                    WarmUp.play(message ->
+                        unwrap.apply(roundTrip(serialization, wrap.apply(message), type)));
               } catch (RuntimeException e) {
                 log.warn(
                     "could not warm up the election code; the first election will be slower", e);
@@ -28,11 +35,7 @@ final class ElectionWarmUp {
             });
   }
 
-  private static ElectionMessage sent(Serialization serialization, ElectionMessage message) {
-    var wire = new Election.Deliver(message);
-    return serialization
-        .deserialize(serialization.serialize(wire).get(), Election.Deliver.class)
-        .get()
-        .message();
+  private static <W> W roundTrip(Serialization serialization, W message, Class<W> type) {
+    return serialization.deserialize(serialization.serialize(message).get(), type).get();
   }
 }

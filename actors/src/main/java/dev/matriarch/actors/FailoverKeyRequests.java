@@ -10,6 +10,7 @@ import dev.matriarch.protocol.store.key.StoreChange;
 import dev.matriarch.protocol.store.key.StoreWrite;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
@@ -26,7 +27,7 @@ final class FailoverKeyRequests {
 
   private final ActorContext<?> context;
   private final Store store;
-  private final ActorRef<Node.Ask> operator;
+  private final BiConsumer<SwitchoverRequest, ActorRef<OperatorAnswer>> operator;
   private final LongConsumer finished;
   private long handledRevision;
 
@@ -34,7 +35,10 @@ final class FailoverKeyRequests {
    * @param finished takes the revision of a request that has ended; called on any thread
    */
   FailoverKeyRequests(
-      ActorContext<?> context, Store store, ActorRef<Node.Ask> operator, LongConsumer finished) {
+      ActorContext<?> context,
+      Store store,
+      BiConsumer<SwitchoverRequest, ActorRef<OperatorAnswer>> operator,
+      LongConsumer finished) {
     this.context = context;
     this.store = store;
     this.operator = operator;
@@ -81,6 +85,6 @@ final class FailoverKeyRequests {
               finished.accept(revision);
               return Behaviors.stopped();
             }));
-    operator.tell(new Node.Ask(key.request(), replyTo));
+    operator.accept(key.request(), replyTo);
   }
 }

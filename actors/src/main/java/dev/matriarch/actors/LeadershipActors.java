@@ -1,16 +1,23 @@
 package dev.matriarch.actors;
 
+import dev.matriarch.actors.leadership.LeadershipListeners;
+import dev.matriarch.actors.leadership.LeadershipRef;
+import dev.matriarch.actors.leadership.Membership;
 import dev.matriarch.actors.link.Peers;
 import dev.matriarch.actors.store.LeavingFile;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.persistence.VoterStore;
+import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.election.ElectionMachine;
 import dev.matriarch.protocol.election.state.ElectionTiming;
+import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.BootstrapConfig;
+import dev.matriarch.protocol.status.Silence;
 import dev.matriarch.protocol.store.leaving.Attempt;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -20,25 +27,52 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 /**
  * The actors that decide on leadership and track the members: the built-in election, or etcd.
  *
- * @param store present with etcd; it is then also behind {@code election} and {@code members}
+ * @param election present if the agent was started without etcd
+ * @param store present if it was started with etcd
  */
 record LeadershipActors(
-    ActorRef<Election.Command> election,
-    ActorRef<Members.Command> members,
-    Optional<ActorRef<Object>> store) {
+    LeadershipRef<?> requests,
+    Membership members,
+    Optional<ActorRef<Election.Command>> election,
+    Optional<ActorRef<StoreExit.Command>> store) {
   /** A busy dispatcher must not cost the lease. */
   private static final DispatcherSelector OWN_THREAD =
       DispatcherSelector.fromConfig("matriarch.election-dispatcher");
 
-  /**
-   * Spawns the built-in election.
-   *
-   * @param attempt to leave etcd, if the election runs beside it
-   */
+  private record BuiltIn(
+      ActorRef<Election.Command> election,
+      Membership members,
+      Latest<SortedMap<NodeId, Silence>> silent)
+      implements StoreExit.BuiltInElection {
+    @Override
+    public LeadershipRef<?> requests() {
+      return new LeadershipRef<>(election, Election.Requested::new);
+    }
+
+    @Override
+    public void bootstrapWith(BootstrapConfig config) {
+      election.tell(new Election.BootstrapWith(config));
+    }
+
+    @Override
+    public void leftEtcd() {
+      election.tell(new Election.LeftEtcd());
+    }
+  }
+
+  /** Spawns and watches the actors of the built-in election. */
   static LeadershipActors withElection(
+      ActorContext<?> context, AgentSettings settings, LeadershipListeners listeners) {
+    var actors = spawnElection(context, settings, listeners, Optional.empty());
+    return new LeadershipActors(
+        actors.requests(), actors.members(), Optional.of(actors.election()), Optional.empty());
+  }
+
+  /** {@code attempt} is present while the election runs beside etcd. */
+  private static BuiltIn spawnElection(
       ActorContext<?> context,
       AgentSettings settings,
-      Node.Listeners listeners,
+      LeadershipListeners listeners,
       Optional<Attempt> attempt) {
     var self = settings.name();
     var members = settings.cluster().members();
@@ -52,18 +86,19 @@ record LeadershipActors(
                 machine(settings),
                 store,
                 Peers.of(system, self, members, Node.ELECTION),
-                listeners.leads(),
-                listeners.wins()),
+                listeners.leadership(),
+                listeners.failovers()),
             Node.ELECTION,
             OWN_THREAD);
-    var told =
+    var gossip =
         context.spawn(
             Members.create(
                 Peers.of(system, self, members, Node.MEMBERS),
-                listeners.hears(),
+                it -> listeners.members().accept(it.members()),
                 listeners.silent()),
             Node.MEMBERS);
-    return new LeadershipActors(election, told, Optional.empty());
+    List.of(election, gossip).forEach(context::watch);
+    return new BuiltIn(election, new Members.Ref(gossip), listeners.silent());
   }
 
   /**
@@ -74,7 +109,8 @@ record LeadershipActors(
   static LeadershipActors withStore(
       ActorContext<?> context,
       AgentSettings settings,
-      Node.Listeners listeners,
+      LeadershipListeners listeners,
+      LeadershipSource.NodeAccess access,
       LeadershipSource source,
       Consumer<String> renew) {
     var file = new LeavingFile(settings.cluster().dataDir());
@@ -84,18 +120,15 @@ record LeadershipActors(
             StoreExit.create(settings.name(), file, note, listeners, renew),
             "leadership",
             OWN_THREAD);
-    var heard = StoreExit.hearingStore(exit, listeners);
-    var store = context.spawn(source.begin(settings, heard, exit.narrow()), "store", OWN_THREAD);
-    context.watch(store);
-    var own =
-        note.map(it -> {
-          var ownListeners = StoreExit.hearingMembers(context, exit, listeners);
-          var actors = withElection(context, settings, ownListeners, it.beside());
-          List.of(actors.election(), actors.members()).forEach(context::watch);
-          return new StoreExit.Own(actors.election(), actors.members(), ownListeners.silent());
-        });
-    exit.tell(new StoreExit.Begin(store, own));
-    return new LeadershipActors(exit.narrow(), exit.narrow(), Optional.of(exit));
+    var with = new StoreElection.Surroundings(exit, listeners.silent(), access);
+    var store = context.spawn(source.begin(settings, with), "store", OWN_THREAD);
+    List.of(exit, store).forEach(context::watch);
+    var toExit = StoreExit.electionListeners(exit, listeners.silent().get());
+    exit.tell(
+        new StoreExit.Begin(
+            store, note.map(it -> spawnElection(context, settings, toExit, it.beside()))));
+    return new LeadershipActors(
+        StoreExit.requests(exit), StoreExit.membership(exit), Optional.empty(), Optional.of(exit));
   }
 
   private static ElectionMachine machine(AgentSettings settings) {

@@ -1,21 +1,30 @@
 package dev.matriarch.actors;
 
 import dev.matriarch.config.settings.AgentSettings;
+import dev.matriarch.postgres.os.Latest;
+import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
-import dev.matriarch.protocol.store.key.StoreWrite;
-import dev.matriarch.protocol.store.state.StoreState;
+import dev.matriarch.protocol.status.NodeView;
+import dev.matriarch.protocol.status.StoreReport;
+import java.util.Optional;
+import java.util.function.BiConsumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 
 /** Decides on leadership in place of the built-in election, and distributes the members' status. */
 public interface LeadershipSource {
   /**
-   * The actor that does so.
+   * What the etcd actor needs of the rest of the agent.
    *
-   * @param exit receives each state of the store, before the listeners receive what follows from it
-   * @return accepts {@link Election.Request}, {@link Members.Publish}, a {@link SwitchoverRequest}
-   *     for the leader, and a {@link StoreWrite}
+   * @param operator carries out a switchover that was requested through etcd
+   * @param view the member's current state
+   * @param report is set to what the REST API shows about etcd
    */
-  Behavior<Object> begin(
-      AgentSettings settings, Node.Listeners listeners, ActorRef<StoreState> exit);
+  record NodeAccess(
+      BiConsumer<SwitchoverRequest, ActorRef<OperatorAnswer>> operator,
+      Latest<Optional<NodeView>> view,
+      Latest<Optional<StoreReport>> report) {}
+
+  /** Creates the actor that talks to etcd. */
+  Behavior<StoreElection.Command> begin(AgentSettings settings, StoreElection.Surroundings with);
 }

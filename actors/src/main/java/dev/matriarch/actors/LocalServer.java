@@ -12,6 +12,7 @@ import dev.matriarch.actors.upgrade.PreparedData;
 import dev.matriarch.actors.upkeep.ArchiveWatch;
 import dev.matriarch.actors.upkeep.ConfigurationWatch;
 import dev.matriarch.actors.upkeep.GuardianKeeper;
+import dev.matriarch.actors.upkeep.JobReport;
 import dev.matriarch.actors.upkeep.PrimaryChores;
 import dev.matriarch.actors.upkeep.Problems;
 import dev.matriarch.actors.upkeep.RehearsalWatch;
@@ -39,6 +40,7 @@ import dev.matriarch.protocol.status.Rehearsal;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
@@ -85,28 +87,31 @@ final class LocalServer {
   private final VirtualAddresses addresses;
 
   LocalServer(
-      ActorContext<?> context, PostgresHost host, NodeInbox inbox, NodeState node, Duration now) {
+      ActorContext<?> context,
+      PostgresHost host,
+      NodeInbox inbox,
+      Consumer<JobReport> reports,
+      NodeState node,
+      Duration now) {
     this.host = host;
     this.inbox = inbox;
-    guardian = new GuardianKeeper(host, inbox, node, now);
+    guardian = new GuardianKeeper(host, reports, node, now);
     probe =
         context.spawn(
-            Probe.create(
-                host,
-                look ->
-                    inbox.send(at -> new NodeInput.Observed(at, look, guardian.postmasterRuns()))),
-            "probe");
+            Probe.create(host, look -> reports.accept(new JobReport.Observed(look))), "probe");
     streamRetry = context.spawn(WalReceiverRetry.create(), "stream-retry");
     arriving =
         new ArrivingWal(host::local, end -> inbox.send(at -> new NodeInput.WalReceived(at, end)));
-    current = new CurrentOperation(context, inbox, this::ended);
+    current =
+        new CurrentOperation(
+            context, inbox, it -> reports.accept(new JobReport.OperationEnded(it)));
     operations = new Operations(host, inbox, guardian::started, current::mayFollow);
-    rehearsals = new RehearsalWatch(host, inbox, operations::fenceWith);
+    rehearsals = new RehearsalWatch(host, reports, operations::fenceWith);
     rewindLogin = new RewindLoginWatch(host, problems);
-    sync = new SyncKeeper(host, inbox);
+    sync = new SyncKeeper(host, reports);
     writes = new WriteAttempts(host, inbox);
     stalls = new StallWatch(host, inbox);
-    chores = new PrimaryChores(host, inbox, problems, now);
+    chores = new PrimaryChores(host, inbox, reports, problems, now);
     archive = new ArchiveWatch(host, problems);
     backups = new Backups(host, problems);
     configuration = new ConfigurationWatch(host, problems);
@@ -204,10 +209,26 @@ final class LocalServer {
     current.begin(node.work().busy().orElseThrow(), work);
   }
 
-  private NodeInput ended(OperationResult result, Duration now) {
-
-    rehearsals.ended(result, now);
-    return new NodeInput.OperationEnded(now, result, guardian.postmasterRuns());
+  /** Passes a report to the job that sent it, and returns the node machine's input for it. */
+  public NodeInput onReport(JobReport report, Duration now) {
+    return switch (report) {
+      case JobReport.Observed(var observation) ->
+          new NodeInput.Observed(now, observation, guardian.postmasterRuns());
+      case JobReport.OperationEnded(var result) -> {
+        rehearsals.ended(result, now);
+        yield new NodeInput.OperationEnded(now, result, guardian.postmasterRuns());
+      }
+      case JobReport.SyncWorkEnded(var problem) -> sync.ended(problem, now);
+      case JobReport.OfGuardian it -> guardian.onReport(it, now);
+      case JobReport.Rehearsed(var result) -> {
+        rehearsals.finished(result, now);
+        yield new NodeInput.Changed(now);
+      }
+      case JobReport.OfChores it -> {
+        chores.onReport(it, now);
+        yield new NodeInput.Changed(now);
+      }
+    };
   }
 
   Optional<RecordChange> fork(NodeEffect.RecordFork fork) {

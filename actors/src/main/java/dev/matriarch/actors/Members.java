@@ -1,5 +1,6 @@
 package dev.matriarch.actors;
 
+import dev.matriarch.actors.leadership.Membership;
 import dev.matriarch.actors.link.Peers;
 import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.Latest;
@@ -14,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -64,11 +66,24 @@ public final class Members extends AbstractBehavior<Members.Command> {
   /** All that are heard, this node included. */
   public record Heard(SortedMap<NodeId, MemberStatus> members) {}
 
+  /** A reference to this actor for the packages that do not know its messages. */
+  record Ref(ActorRef<Command> actor) implements Membership {
+    @Override
+    public void publish(MemberStatus status) {
+      actor.tell(new Publish(status));
+    }
+
+    @Override
+    public void forgetAfter(Duration silence) {
+      actor.tell(new Remember(silence));
+    }
+  }
+
   private record Entry(MemberStatus status, Duration at) {}
 
   private final TimerScheduler<Command> timers;
   private final Peers<Command> peers;
-  private final ActorRef<Heard> watcher;
+  private final Consumer<Heard> watcher;
   private final Supplier<Duration> clock;
   private final SortedMap<NodeId, Entry> entries = new TreeMap<>();
   private final Latest<SortedMap<NodeId, Silence>> silent;
@@ -83,7 +98,7 @@ public final class Members extends AbstractBehavior<Members.Command> {
       ActorContext<Command> context,
       TimerScheduler<Command> timers,
       Peers<Command> peers,
-      ActorRef<Heard> watcher,
+      Consumer<Heard> watcher,
       Latest<SortedMap<NodeId, Silence>> silent,
       Supplier<Duration> clock) {
     super(context);
@@ -101,7 +116,7 @@ public final class Members extends AbstractBehavior<Members.Command> {
    *     watcher hears of each change
    */
   static Behavior<Command> create(
-      Peers<Command> peers, ActorRef<Heard> watcher, Latest<SortedMap<NodeId, Silence>> silent) {
+      Peers<Command> peers, Consumer<Heard> watcher, Latest<SortedMap<NodeId, Silence>> silent) {
     return create(peers, watcher, silent, () -> Duration.ofNanos(HostClock.bootNanos()));
   }
 
@@ -112,7 +127,7 @@ public final class Members extends AbstractBehavior<Members.Command> {
    */
   static Behavior<Command> create(
       Peers<Command> peers,
-      ActorRef<Heard> watcher,
+      Consumer<Heard> watcher,
       Latest<SortedMap<NodeId, Silence>> silent,
       Supplier<Duration> clock) {
     return Behaviors.withTimers(timers -> {
@@ -228,6 +243,6 @@ public final class Members extends AbstractBehavior<Members.Command> {
   private void show() {
     var heard = new TreeMap<NodeId, MemberStatus>();
     entries.forEach((node, entry) -> heard.put(node, entry.status()));
-    watcher.tell(new Heard(Collections.unmodifiableSortedMap(heard)));
+    watcher.accept(new Heard(Collections.unmodifiableSortedMap(heard)));
   }
 }

@@ -1,5 +1,6 @@
 package dev.matriarch.actors;
 
+import dev.matriarch.actors.leadership.LeadershipListeners;
 import dev.matriarch.actors.link.Joiner;
 import dev.matriarch.actors.link.LeaderProbe;
 import dev.matriarch.actors.link.LinkRecovery;
@@ -12,20 +13,16 @@ import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.LocalMember;
-import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.OperatorRequest;
 import dev.matriarch.protocol.operator.request.ScheduledRestart;
 import dev.matriarch.protocol.status.Failover;
 import dev.matriarch.protocol.status.NodeView;
-import dev.matriarch.protocol.status.Silence;
-import dev.matriarch.protocol.status.StoreReport;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -108,26 +105,6 @@ public final class Node {
       Latest<Ending> ending,
       Optional<LeadershipSource> store) {}
 
-  /**
-   * Who hears of it.
-   *
-   * @param leads is told whenever leadership changes, a renewal of the own lease included
-   * @param wins is told of each fail-over that this node wins, before {@code leads} is
-   * @param hears is told who is there
-   * @param silent gets who was there and is silent, for operators
-   * @param operator carries out what operators have asked of the leader
-   * @param view has the newest picture of this node
-   * @param store gets what is shown about etcd
-   */
-  public record Listeners(
-      ActorRef<ElectionView> leads,
-      ActorRef<Failover> wins,
-      ActorRef<Members.Heard> hears,
-      Latest<SortedMap<NodeId, Silence>> silent,
-      ActorRef<Ask> operator,
-      Latest<Optional<NodeView>> view,
-      Latest<Optional<StoreReport>> store) {}
-
   private final ActorContext<Command> context;
   private final Parts parts;
   private final ActorRef<Joiner.Command> joiner;
@@ -146,32 +123,33 @@ public final class Node {
     var members = settings.cluster().members();
     AgentDirectory.prepare(settings.cluster().dataDir());
     var silent = new Latest<>(Members.unheard(self, members.keySet(), parts.view().get()));
+    var actor = context.getSelf();
     var listeners =
-        new Listeners(
-            context.messageAdapter(ElectionView.class, Leads::new),
-            context.messageAdapter(Failover.class, Won::new),
-            context.messageAdapter(Members.Heard.class, Hears::new),
-            silent,
-            context.getSelf().narrow(),
+        new LeadershipListeners(
+            it -> actor.tell(new Leads(it)),
+            it -> actor.tell(new Won(it)),
+            it -> actor.tell(new Hears(new Members.Heard(it))),
+            silent);
+    var access =
+        new LeadershipSource.NodeAccess(
+            (request, replyTo) -> actor.tell(new Ask(request, replyTo)),
             parts.view(),
             new Latest<>(Optional.empty()));
-    Consumer<String> renew = because -> context.getSelf().tell(new Renew(because));
+    Consumer<String> renew = because -> actor.tell(new Renew(because));
     var leadership =
         parts
             .store()
-            .map(it -> LeadershipActors.withStore(context, settings, listeners, it, renew))
-            .orElseGet(() ->
-                LeadershipActors.withElection(context, settings, listeners, Optional.empty()));
-    var election = leadership.election();
-    var told = leadership.members();
+            .map(it -> LeadershipActors.withStore(context, settings, listeners, access, it, renew))
+            .orElseGet(() -> LeadershipActors.withElection(context, settings, listeners));
+    var election = leadership.requests();
     joiner = context.spawn(Joiner.create(self, members, renew), "joiner");
     var _ = context.spawn(LinkRecovery.create(members.values()), "lines");
     probe =
-        leadership.store().isPresent()
-            ? Optional.empty()
-            : Optional.of(
+        leadership
+            .election()
+            .map(to ->
                 context.spawn(
-                    LeaderProbe.create(members, it -> election.tell(new Election.Probed(it))),
+                    LeaderProbe.create(members, it -> to.tell(new Election.Probed(it))),
                     "leader-probe"));
     var cluster = Cluster.get(system);
     var scheduled = new Latest<>(Optional.<ScheduledRestart>empty());
@@ -180,9 +158,9 @@ public final class Node {
             parts.source(),
             parts.version(),
             () -> Joiner.life(cluster),
-            told,
+            leadership.members(),
             silent,
-            listeners.store(),
+            access.report(),
             parts.view(),
             scheduled);
     var node =
@@ -214,7 +192,7 @@ public final class Node {
                     scheduled,
                     leadership.store())),
             OPERATOR);
-    List.of(election, told, joiner, supervisor, operator).forEach(context::watch);
+    List.of(joiner, supervisor, operator).forEach(context::watch);
     context.scheduleOnce(REHEARSE_AFTER, context.getSelf(), new Rehearse());
   }
 
@@ -266,7 +244,11 @@ public final class Node {
         yield Behaviors.stopped();
       }
       case Rehearse() -> {
-        ElectionWarmUp.begin(context.getSystem());
+        ElectionWarmUp.begin(
+            context.getSystem(),
+            Election.Deliver.class,
+            Election.Deliver::new,
+            Election.Deliver::message);
         yield Behaviors.same();
       }
       case Reloaded() -> {

@@ -1,6 +1,10 @@
 package dev.matriarch.actors;
 
+import dev.matriarch.actors.leadership.LeadershipRef;
+import dev.matriarch.actors.leadership.LeadershipRequest;
 import dev.matriarch.actors.link.Peers;
+import dev.matriarch.actors.replacement.OwnAgent;
+import dev.matriarch.actors.schedule.RestartClock;
 import dev.matriarch.actors.upgrade.PeerCall;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.os.BlockingWork;
@@ -8,6 +12,7 @@ import dev.matriarch.postgres.os.HostClock;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.election.state.ElectionEffect.Verdict;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
 import dev.matriarch.protocol.operator.RemovalPolicy;
@@ -34,13 +39,15 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Executor;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
@@ -52,6 +59,10 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 public final class Operator extends AbstractBehavior<Operator.Command> {
 
   private static final Duration TICK = Duration.ofSeconds(1);
+  private static final Duration OWN_REQUEST_TIMEOUT = Duration.ofMinutes(10);
+
+  /** The ask pattern needs a timeout, but stopping a server may take any time. */
+  private static final Duration UNLIMITED = Duration.ofDays(100);
 
   /** What this actor reacts to; the private commands are its notes to itself. */
   public sealed interface Command {}
@@ -86,8 +97,13 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   /** Something that is scheduled may be due. */
   private record Tick() implements Command {}
 
-  /** What is to go on here after other work has ended elsewhere. */
-  private record GoOn(Runnable work) implements Command {}
+  private record Restarted(OperatorAnswer answer) implements Command {}
+
+  private record SwitchedOver(long id, OperatorAnswer answer) implements Command {}
+
+  private record Decided(long id, Verdict verdict) implements Command {}
+
+  private record ScheduleAccessed(RestartClock.FileResult result) implements Command {}
 
   /**
    * The rest of the agent.
@@ -102,18 +118,17 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
       Peers<Command> peers,
       Latest<Optional<NodeView>> view,
       ActorRef<Supervisor.Command> supervisor,
-      ActorRef<Election.Command> election,
+      LeadershipRef<?> election,
       Optional<PostgresHost> host,
       DynamicSettings founding,
       Latest<Optional<ScheduledRestart>> scheduled,
-      Optional<ActorRef<Object>> store) {}
+      Optional<ActorRef<StoreExit.Command>> store) {}
 
   private final Surroundings with;
   private final TimerScheduler<Command> timers;
   private final Map<Long, Consumer<OperatorAnswer>> waiting = new HashMap<>();
 
-  /** Runs work in this actor. */
-  private final Executor here;
+  private final Map<Long, Consumer<Verdict>> proposals = new HashMap<>();
 
   private final Schedules schedules;
   private final ServerRequests server;
@@ -122,7 +137,9 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   /** Switchovers that the supervisor has not answered yet. */
   private int switching;
 
-  private boolean restarting;
+  /** Receives the result of the restart in progress. */
+  private Optional<Consumer<OperatorAnswer>> restarting = Optional.empty();
+
   private long nextId;
 
   private Operator(
@@ -133,11 +150,48 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
     // An answer to a request of an earlier life must not be taken for one of this.
     nextId = HostClock.bootNanos();
     var self = context.getSelf();
-    here = work -> self.tell(new GoOn(work));
-    server = new ServerRequests(with.host(), with.supervisor());
-    data = new DataRequests(context, with);
-    schedules = new Schedules(with, this::propose, here);
+    server =
+        new ServerRequests(
+            with.host(),
+            (timeout, replyTo) -> with.supervisor().tell(new Supervisor.Restart(timeout, replyTo)),
+            () -> with.supervisor().tell(new Supervisor.Task(NodeTask.REBUILD)));
+    data =
+        new DataRequests(
+            with.host(),
+            ownAgent(context, with),
+            (member, id, call) ->
+                (member.equals(with.self()) ? Optional.of(self) : with.peers().of(member))
+                    .ifPresent(it -> it.tell(new ForwardedUpgrade(id, with.self(), call))));
+    schedules =
+        new Schedules(
+            with.host(),
+            with.scheduled(),
+            this::propose,
+            it -> self.tell(new ScheduleAccessed(it)));
     timers.startTimerWithFixedDelay(new Tick(), TICK);
+  }
+
+  private static OwnAgent ownAgent(ActorContext<Command> context, Surroundings with) {
+    var self = context.getSelf();
+    var scheduler = context.getSystem().scheduler();
+    return new OwnAgent(
+        request ->
+            AskPattern.<Command, OperatorAnswer>ask(
+                self, it -> new Ask(request, it), OWN_REQUEST_TIMEOUT, scheduler),
+        request -> {
+          // A stopped supervisor must not fail the procedure, which the next agent resumes.
+          var answer = new CompletableFuture<OperatorAnswer>();
+          var _ =
+              AskPattern.<Supervisor.Command, OperatorAnswer>ask(
+                      with.supervisor(),
+                      it -> new Supervisor.Request(request, it),
+                      UNLIMITED,
+                      scheduler)
+                  .thenAccept(answer::complete);
+          return answer;
+        },
+        made -> with.supervisor().tell(new Supervisor.Input(made)),
+        with.view()::get);
   }
 
   static Behavior<Command> create(Surroundings with) {
@@ -170,7 +224,8 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
       case Ask(RebuildRequest request, var replyTo) ->
           view()
               .ifPresentOrElse(
-                  it -> server.rebuild(request, it, replyTo::tell), () -> replyTo.tell(notYet()));
+                  it -> server.rebuild(request, it, replyTo),
+                  () -> replyTo.tell(OperatorAnswer.agentIsStarting()));
       case Ask(AcceptDataRequest request, var replyTo) -> data.take(request, replyTo::tell);
       case Ask(RestoreRequest request, var replyTo) -> data.take(request, replyTo::tell);
       case Ask(UpgradeRequest request, var replyTo) -> data.take(request, replyTo::tell);
@@ -193,7 +248,17 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
       case Unanswered(var id, var answer) -> answered(id, answer);
 
       case Tick() -> view().ifPresent(this::tick);
-      case GoOn(var work) -> work.run();
+      case Restarted(var answer) -> {
+        restarting.ifPresent(it -> it.accept(answer));
+        restarting = Optional.empty();
+      }
+      case SwitchedOver(var id, var answer) -> {
+        switching--;
+        answered(id, answer);
+      }
+      case Decided(var id, var verdict) ->
+          Optional.ofNullable(proposals.remove(id)).ifPresent(it -> it.accept(verdict));
+      case ScheduleAccessed(var result) -> schedules.onFile(result);
     }
     return this;
   }
@@ -217,26 +282,17 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
     with.peers().of(from).ifPresent(it -> it.tell(new Answered(id, answer)));
   }
 
-  static OperatorAnswer notYet() {
-    return OperatorAnswer.notPossible("the agent is starting. Try again in a moment.");
-  }
-
   private void restart(RestartRequest request, Consumer<OperatorAnswer> reply) {
     var view = view();
-    if (restarting || view.isEmpty()) {
+    if (restarting.isPresent() || view.isEmpty()) {
       reply.accept(
-          restarting ? new OperatorAnswer(Result.FAILED, "restart is in progress") : notYet());
+          restarting.isPresent()
+              ? new OperatorAnswer(Result.FAILED, "restart is in progress")
+              : OperatorAnswer.agentIsStarting());
       return;
     }
-    restarting = true;
-    server.restart(
-        request,
-        view.get(),
-        answer ->
-            here.execute(() -> {
-              restarting = false;
-              reply.accept(answer);
-            }));
+    restarting = Optional.of(reply);
+    server.restart(request, view.get(), replyAs(Restarted::new));
   }
 
   /** Empty: this one, or nobody leads. */
@@ -266,18 +322,26 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
 
   private void schedule(SwitchoverSchedule request, Consumer<OperatorAnswer> reply) {
     view()
-        .ifPresentOrElse(it -> schedules.change(request, it, reply), () -> reply.accept(notYet()));
+        .ifPresentOrElse(
+            it -> schedules.change(request, it, reply),
+            () -> reply.accept(OperatorAnswer.agentIsStarting()));
   }
 
   private void propose(RecordChange change, Consumer<Verdict> then) {
-    var end =
-        getContext()
-            .spawnAnonymous(
-                Behaviors.<Verdict>receiveMessage(verdict -> {
-                  here.execute(() -> then.accept(verdict));
-                  return Behaviors.stopped();
-                }));
-    with.election().tell(new Election.Change(change, end));
+    var id = nextId++;
+    proposals.put(id, then);
+    with.election().tell(new LeadershipRequest.Change(change, replyAs(it -> new Decided(id, it))));
+  }
+
+  /** An address for one reply, which reaches this actor as {@code message} however late it is. */
+  private <T> ActorRef<T> replyAs(Function<T, Command> message) {
+    var self = getContext().getSelf();
+    return getContext()
+        .spawnAnonymous(
+            Behaviors.<T>receiveMessage(reply -> {
+              self.tell(message.apply(reply));
+              return Behaviors.stopped();
+            }));
   }
 
   private void configure(SettingsRequest request, Consumer<OperatorAnswer> reply) {
@@ -285,7 +349,9 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
     var work = new SettingsWork(with.host(), with.election(), with.view()::get, scheduler);
     view()
         .flatMap(NodeView::record)
-        .ifPresentOrElse(it -> work.carryOut(it, request, reply), () -> reply.accept(notYet()));
+        .ifPresentOrElse(
+            it -> work.carryOut(it, request, reply),
+            () -> reply.accept(OperatorAnswer.agentIsStarting()));
   }
 
   private void checkSource(Consumer<OperatorAnswer> reply) {
@@ -304,7 +370,9 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
 
   private void remove(NodeId member, Consumer<OperatorAnswer> reply) {
     var obstacle =
-        view().map(it -> RemovalPolicy.obstacle(member, it)).orElse(Optional.of(notYet()));
+        view()
+            .map(it -> RemovalPolicy.obstacle(member, it))
+            .orElse(Optional.of(OperatorAnswer.agentIsStarting()));
     if (obstacle.isPresent()) {
       reply.accept(obstacle.get());
       return;
@@ -340,7 +408,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
       return;
     }
     if (leader.filter(it -> !it.equals(with.self())).isPresent() && isByStore()) {
-      with.store().orElseThrow().tell(request);
+      with.store().orElseThrow().tell(new StoreExit.RequestSwitchover(request));
       carryOut(request, true, replyTo::tell);
       return;
     }
@@ -366,15 +434,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
     var id = waiting(reply, late, elsewhere ? patience().plus(TICK) : patience());
     switching++;
     with.supervisor()
-        .tell(
-            new Supervisor.Switch(
-                request,
-                elsewhere,
-                answer ->
-                    here.execute(() -> {
-                      switching--;
-                      answered(id, answer);
-                    })));
+        .tell(new Supervisor.Switch(request, elsewhere, replyAs(it -> new SwitchedOver(id, it))));
   }
 
   private Optional<NodeView> view() {

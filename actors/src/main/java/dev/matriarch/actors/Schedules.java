@@ -2,25 +2,27 @@ package dev.matriarch.actors;
 
 import dev.matriarch.actors.schedule.RestartClock;
 import dev.matriarch.actors.schedule.SwitchoverClock;
+import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.file.AgentDirectory;
 import dev.matriarch.postgres.file.ScheduledRestartFile;
+import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.RestartRequest;
 import dev.matriarch.protocol.operator.request.RestartSchedule;
+import dev.matriarch.protocol.operator.request.ScheduledRestart;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.operator.request.SwitchoverSchedule;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.NodeView;
 import java.time.InstantSource;
 import java.util.Optional;
-import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Switchovers and restarts that operators have scheduled. Runs in the {@link Operator}. */
+/** Switchovers and restarts that operators have scheduled. Runs in the operator actor. */
 final class Schedules {
   private static final Logger LOG = LoggerFactory.getLogger(Schedules.class);
   private static final InstantSource WALL = InstantSource.system();
@@ -28,16 +30,20 @@ final class Schedules {
   private final SwitchoverClock switchovers;
   private final Optional<RestartClock> restarts;
 
-  /** {@code here} runs work in the actor. */
+  /** {@code actor} sends a result to the actor, which passes it to {@link #onFile}. */
   Schedules(
-      Operator.Surroundings with,
+      Optional<PostgresHost> host,
+      Latest<Optional<ScheduledRestart>> scheduled,
       BiConsumer<RecordChange, Consumer<ElectionEffect.Verdict>> propose,
-      Executor here) {
+      Consumer<RestartClock.FileResult> actor) {
     switchovers = new SwitchoverClock(propose::accept);
     restarts =
-        with.host()
-            .map(it -> new ScheduledRestartFile(AgentDirectory.control(it.agentDir())))
-            .map(it -> new RestartClock(it, with.scheduled(), here));
+        host.map(it -> new ScheduledRestartFile(AgentDirectory.control(it.agentDir())))
+            .map(it -> new RestartClock(it, scheduled, actor));
+  }
+
+  void onFile(RestartClock.FileResult result) {
+    restarts.orElseThrow().onFile(result);
   }
 
   void change(SwitchoverSchedule request, NodeView view, Consumer<OperatorAnswer> reply) {

@@ -4,7 +4,6 @@ import dev.matriarch.postgres.CopySpace;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.StartCheck;
 import dev.matriarch.postgres.os.BlockingWork;
-import dev.matriarch.protocol.node.state.NodeTask;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.RestartPolicy;
 import dev.matriarch.protocol.operator.request.RebuildRequest;
@@ -16,19 +15,22 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /** Checks an operator's restart or reinitialization, and passes it to the supervisor. */
-record ServerRequests(Optional<PostgresHost> host, ActorRef<Supervisor.Command> supervisor) {
+record ServerRequests(
+    Optional<PostgresHost> host,
+    BiConsumer<Duration, ActorRef<OperatorAnswer>> beginRestart,
+    Runnable beginRebuild) {
   private static final Duration RESTART_TIMEOUT = Duration.ofMinutes(5);
 
-  /** {@code reply} is called on any thread. */
-  void restart(RestartRequest request, NodeView view, Consumer<OperatorAnswer> reply) {
+  void restart(RestartRequest request, NodeView view, ActorRef<OperatorAnswer> replyTo) {
     var obstacle =
         RestartPolicy.obstacle(request.conditions(), view.self(), view.self().serverVersion());
     if (obstacle.isPresent()) {
-      reply.accept(failed(obstacle.get()));
+      replyTo.tell(failed(obstacle.get()));
       return;
     }
     check(
@@ -40,23 +42,21 @@ record ServerRequests(Optional<PostgresHost> host, ActorRef<Supervisor.Command> 
         failure ->
             failure.ifPresentOrElse(
                 it ->
-                    reply.accept(
+                    replyTo.tell(
                         failed(
                             "PostgreSQL was not restarted, because it would fail to start: " + it)),
-                () ->
-                    supervisor.tell(
-                        new Supervisor.Restart(request.timeout().orElse(RESTART_TIMEOUT), reply))));
+                () -> beginRestart.accept(request.timeout().orElse(RESTART_TIMEOUT), replyTo)));
   }
 
   /** Answers after the check of the disk space, because the copy may take hours. */
-  void rebuild(RebuildRequest request, NodeView view, Consumer<OperatorAnswer> reply) {
+  void rebuild(RebuildRequest request, NodeView view, ActorRef<OperatorAnswer> replyTo) {
     var self = view.self();
     var leader = view.leader().flatMap(it -> Optional.ofNullable(view.members().get(it)));
     var obstacle =
         RestartPolicy.obstacleToRebuild(
             self, leader, self.state() == PgState.CREATING_REPLICA, request.force());
     if (obstacle.isPresent()) {
-      reply.accept(failed(obstacle.get()));
+      replyTo.tell(failed(obstacle.get()));
       return;
     }
     // A canceled copy is removed, not kept.
@@ -64,7 +64,7 @@ record ServerRequests(Optional<PostgresHost> host, ActorRef<Supervisor.Command> 
     check(
         "copy-space",
         it -> isCopying ? Optional.<CopySpace>empty() : CopySpace.of(it.dataDir()),
-        space -> reply.accept(rebuild(request, space)));
+        space -> replyTo.tell(rebuild(request, space)));
   }
 
   private OperatorAnswer rebuild(RebuildRequest request, Optional<CopySpace> space) {
@@ -72,7 +72,7 @@ record ServerRequests(Optional<PostgresHost> host, ActorRef<Supervisor.Command> 
     if (shortage.isPresent()) {
       return failed(shortage.get());
     }
-    supervisor.tell(new Supervisor.Task(NodeTask.REBUILD));
+    beginRebuild.run();
     var details = space.filter(_ -> request.details()).map(it -> "\n" + it.kept());
     return new OperatorAnswer(
         OperatorAnswer.Result.DONE, "reinitialize started" + details.orElse(""));

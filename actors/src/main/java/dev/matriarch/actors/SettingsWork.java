@@ -1,5 +1,6 @@
 package dev.matriarch.actors;
 
+import dev.matriarch.actors.leadership.LeadershipRef;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.dynamic.SettingsChange;
 import dev.matriarch.config.dynamic.SettingsReview;
@@ -28,9 +29,7 @@ import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Scheduler;
-import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,7 +42,7 @@ import org.slf4j.LoggerFactory;
  */
 record SettingsWork(
     Optional<PostgresHost> host,
-    ActorRef<Election.Command> election,
+    LeadershipRef<?> election,
     Supplier<Optional<NodeView>> view,
     Scheduler scheduler) {
   private static final Logger LOG = LoggerFactory.getLogger(SettingsWork.class);
@@ -110,8 +109,8 @@ record SettingsWork(
   private Verdict propose(ClusterRecord record, SettingsChange.Proposed proposed) {
     var ttlMs = proposed.settings().ttl().toMillis();
     var change = new RecordChange.Configure(proposed.config(), ttlMs, Optional.of(record.config()));
-    return AskPattern.<Election.Command, Verdict>ask(
-            election, it -> new Election.Change(change, it), VERDICT_TIMEOUT, scheduler)
+    return election
+        .propose(change, VERDICT_TIMEOUT, scheduler)
         .exceptionally(_ -> new Verdict.Unknown("the other members did not respond in time"))
         .toCompletableFuture()
         .join();

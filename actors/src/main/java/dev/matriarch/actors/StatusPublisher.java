@@ -1,5 +1,6 @@
 package dev.matriarch.actors;
 
+import dev.matriarch.actors.leadership.Membership;
 import dev.matriarch.config.dynamic.EffectiveTags;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.os.Latest;
@@ -35,7 +36,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.apache.pekko.actor.typed.ActorRef;
 
 /** Publishes the node's state to the other members and to the REST API. */
 final class StatusPublisher {
@@ -50,7 +50,7 @@ final class StatusPublisher {
   private final Supplier<AgentSettings> settings;
   private final String version;
   private final Supplier<FormationView.Life> life;
-  private final ActorRef<Members.Command> members;
+  private final Membership members;
   private final Latest<SortedMap<NodeId, Silence>> silent;
   private final Latest<Optional<StoreReport>> store;
   private final Latest<Optional<NodeView>> published;
@@ -63,7 +63,7 @@ final class StatusPublisher {
       Supplier<AgentSettings> settings,
       String version,
       Supplier<FormationView.Life> life,
-      ActorRef<Members.Command> members,
+      Membership members,
       Latest<SortedMap<NodeId, Silence>> silent,
       Latest<Optional<StoreReport>> store,
       Latest<Optional<NodeView>> published,
@@ -124,12 +124,12 @@ final class StatusPublisher {
     var status = MemberReport.of(node, details, now);
     if (!toldMembers.equals(Optional.of(status))) {
       toldMembers = Optional.of(status);
-      members.tell(new Members.Publish(status));
+      members.publish(status);
     }
     var dynamic = node.dynamic();
     if (!silence.equals(Optional.of(dynamic.ttl()))) {
       silence = Optional.of(dynamic.ttl());
-      members.tell(new Members.Remember(dynamic.ttl()));
+      members.forgetAfter(dynamic.ttl());
     }
     if (node.leader().isPresent()) {
       lastQuorum = Optional.of(Instant.now());

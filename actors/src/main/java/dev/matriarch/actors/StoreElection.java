@@ -2,6 +2,7 @@ package dev.matriarch.actors;
 
 import static dev.matriarch.postgres.os.HostClock.now;
 
+import dev.matriarch.actors.leadership.LeadershipRequest;
 import dev.matriarch.actors.store.FailoverWatch;
 import dev.matriarch.actors.store.FailsafeEndpoint;
 import dev.matriarch.actors.store.LeaderNote;
@@ -13,6 +14,7 @@ import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.persistence.store.Store;
 import dev.matriarch.persistence.store.StoreException;
 import dev.matriarch.postgres.os.BlockingWork;
+import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
@@ -21,6 +23,8 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.ResumePolicy;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.record.ClusterRecord;
+import dev.matriarch.protocol.status.MemberStatus;
+import dev.matriarch.protocol.status.Silence;
 import dev.matriarch.protocol.status.StoreReport;
 import dev.matriarch.protocol.store.StoreMachine;
 import dev.matriarch.protocol.store.StoreTiming;
@@ -35,7 +39,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
+import java.util.SortedMap;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -43,15 +47,16 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a {@link StoreMachine}: makes inputs of mail, timers and answers, and performs effects on
- * virtual threads. It takes the mail of the own election and of {@link Members}, and decides
- * nothing.
+ * Runs a {@link StoreMachine}: turns messages, timers and responses into inputs, and performs the
+ * effects on virtual threads. It takes the place of both the built-in election and the exchange of
+ * the members' status, and decides nothing.
  */
 public final class StoreElection extends AbstractBehavior<StoreElection.Command> {
   private static final Logger LOG = LoggerFactory.getLogger(StoreElection.class);
@@ -59,29 +64,30 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
 
   private static final Duration FIRST_CHECK = Duration.ofSeconds(5);
   private static final Duration CHECK_EVERY = Duration.ofSeconds(30);
+  private static final Duration FAILSAFE_ANSWER_TIMEOUT = Duration.ofMinutes(1);
 
   /** What this actor reacts to. */
-  sealed interface Command {}
+  public sealed interface Command {}
 
   /** The store has no say any more. */
   record End() implements Command {}
 
   /** What leads the cluster out of the store; the keys tell what has become of it. */
-  private record Write(StoreWrite write) implements Command {}
+  record Write(StoreWrite write) implements Command {}
 
   /** From the rest of the node. */
-  private record Asked(Election.Command request) implements Command {}
+  record Requested(LeadershipRequest request) implements Command {}
 
   /** The member that {@link ResumePolicy} names has answered. */
-  private record Checked(Election.Change change) implements Command {}
+  private record Checked(LeadershipRequest.Change change) implements Command {}
 
-  private record Told(Members.Command message) implements Command {}
+  record Publish(MemberStatus status) implements Command {}
 
   /** By a leader that the store does not hear. */
-  private record AskedToWait(CompletableFuture<FailsafeAnswer> answer) implements Command {}
+  private record FailsafeRequest(ActorRef<FailsafeAnswer> replyTo) implements Command {}
 
   /** For the leader, which may be an agent of another kind. */
-  private record Wished(SwitchoverRequest request) implements Command {}
+  record RequestSwitchover(SwitchoverRequest request) implements Command {}
 
   private record Wake() implements Command {}
 
@@ -90,11 +96,21 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
   /** Something has ended on another thread; it counts from when it is heard of. */
   private record Ended(Function<Duration, StoreInput> input) implements Command {}
 
+  /**
+   * The rest of the agent.
+   *
+   * @param exit receives the reports of this actor
+   * @param silent is set to the members whose key has disappeared
+   */
+  public record Surroundings(
+      ActorRef<StoreExit.Command> exit,
+      Latest<SortedMap<NodeId, Silence>> silent,
+      LeadershipSource.NodeAccess node) {}
+
   private final Store store;
   private final MemberCalls calls;
   private final FailsafeEndpoint failsafe;
-  private final Node.Listeners listeners;
-  private final ActorRef<StoreState> exit;
+  private final Surroundings with;
   private final FailoverKeyRequests requests;
   private final MemberPresence presence;
   private final PatroniSlots slots;
@@ -113,58 +129,46 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
       Store store,
       MemberCalls calls,
       FailsafeEndpoint failsafe,
-      Node.Listeners listeners,
-      ActorRef<StoreState> exit) {
+      Surroundings with) {
     super(context);
     this.machine = machine;
     this.store = store;
     this.calls = calls;
     this.failsafe = failsafe;
-    this.listeners = listeners;
-    this.exit = exit;
+    this.with = with;
     timedBy = machine.founding().config();
     var self = context.getSelf();
     requests =
         new FailoverKeyRequests(
             context,
             store,
-            listeners.operator(),
+            with.node().operator(),
             revision -> self.tell(new Ended(now -> new StoreInput.WishEnded(now, revision))));
-    presence = new MemberPresence(listeners.silent());
-    slots = new PatroniSlots(machine.self(), listeners.view());
-    failsafe.open(it -> self.tell(new AskedToWait(it)));
+    presence = new MemberPresence(with.silent());
+    slots = new PatroniSlots(machine.self(), with.node().view());
+    var scheduler = context.getSystem().scheduler();
+    failsafe.open(answer -> {
+      var _ =
+          AskPattern.<Command, FailsafeAnswer>ask(
+                  self, FailsafeRequest::new, FAILSAFE_ANSWER_TIMEOUT, scheduler)
+              .thenAcceptAsync(answer::complete);
+    });
     store.watch(() -> self.tell(new Ended(StoreInput.Rang::new)));
   }
 
-  /**
-   * Closes the store when it ends. It reacts to {@link Election.Request} and {@link
-   * Members.Command}.
-   *
-   * @param exit hears of each state before the listeners hear what follows from it
-   */
-  public static Behavior<Object> create(
+  /** Creates the actor, which closes {@code store} when it stops. */
+  public static Behavior<Command> create(
       StoreMachine machine,
       Store store,
       MemberCalls calls,
       FailsafeEndpoint failsafe,
-      Node.Listeners listeners,
-      ActorRef<StoreState> exit) {
-    var behavior =
-        Behaviors.<Command>withTimers(timers -> {
-          timers.startTimerWithFixedDelay(new Wake(), TICK_EVERY);
-          timers.startTimerWithFixedDelay(new CheckMembers(), FIRST_CHECK, CHECK_EVERY);
-          return Behaviors.setup(context ->
-              new StoreElection(context, machine, store, calls, failsafe, listeners, exit));
-        });
-    return Behaviors.transformMessages(
-        Object.class,
-        behavior,
-        it ->
-            it.match(Command.class, own -> own)
-                .match(Election.Command.class, Asked::new)
-                .match(Members.Command.class, Told::new)
-                .match(SwitchoverRequest.class, Wished::new)
-                .match(StoreWrite.class, Write::new));
+      Surroundings with) {
+    return Behaviors.withTimers(timers -> {
+      timers.startTimerWithFixedDelay(new Wake(), TICK_EVERY);
+      timers.startTimerWithFixedDelay(new CheckMembers(), FIRST_CHECK, CHECK_EVERY);
+      return Behaviors.setup(
+          context -> new StoreElection(context, machine, store, calls, failsafe, with));
+    });
   }
 
   /** The timeouts that a dynamic configuration sets. */
@@ -196,21 +200,19 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
       case Wake() -> take(new StoreInput.Tick(now()));
       case CheckMembers() -> checkMembers();
       case Ended(var input) -> take(input.apply(now()));
-      case Asked(Election.Change change) -> propose(change);
+      case Requested(LeadershipRequest.Change change) -> propose(change);
       case Checked(var change) -> take(input(change));
-      case Asked(Election.Request request) -> take(input(request));
-      case Asked(var other) ->
-          LOG.warn("ignoring a request that does not apply with etcd: {}", other);
-      case Told(Members.Publish(var status)) -> take(new StoreInput.Announce(now(), status));
-      case Told _ -> {}
-      case AskedToWait(var reply) -> {
+      case Requested(LeadershipRequest request) -> take(input(request));
+      case Publish(var status) -> take(new StoreInput.Announce(now(), status));
+      case FailsafeRequest(var reply) -> {
         var answer = machine.failsafeAnswer(state);
         if (answer == FailsafeAnswer.ACCEPTED) {
           take(new StoreInput.HeardLeader(now()));
         }
-        reply.completeAsync(() -> answer);
+        reply.tell(answer);
       }
-      case Wished(var request) -> requests.write(request, shown.map(ElectionView::lease));
+      case RequestSwitchover(var request) ->
+          requests.write(request, shown.map(ElectionView::lease));
       case Write(var write) -> {
         var self = getContext().getSelf();
         BlockingWork.start(
@@ -220,7 +222,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
             e -> LOG.error("could not write to etcd while leaving it", e));
       }
       case End() -> {
-        listeners.store().set(Optional.empty());
+        with.node().report().set(Optional.empty());
         return Behaviors.stopped();
       }
     }
@@ -239,7 +241,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
   }
 
   /** The keys of an agent that has stopped stay for a whole lease, so it is asked directly. */
-  private void propose(Election.Change request) {
+  private void propose(LeadershipRequest.Change request) {
     var needed =
         state
             .memory()
@@ -269,18 +271,18 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
         _ -> request.replyTo().tell(refusal));
   }
 
-  private StoreInput input(Election.Request request) {
+  private StoreInput input(LeadershipRequest request) {
     return switch (request) {
-      case Election.Tell(var local) -> new StoreInput.LocalChanged(now(), local);
-      case Election.Change(var change, var replyTo) -> {
+      case LeadershipRequest.Report(var local) -> new StoreInput.LocalChanged(now(), local);
+      case LeadershipRequest.Change(var change, var replyTo) -> {
         var id = nextId++;
         asked.put(id, replyTo);
         yield new StoreInput.Propose(now(), id, change);
       }
-      case Election.GiveUp(var successor, var upTo, _, _, _) ->
+      case LeadershipRequest.GiveUp(var successor, var upTo, _, _, _) ->
           new StoreInput.GiveUp(now(), successor, upTo);
-      case Election.Resign() -> new StoreInput.Resign(now());
-      case Election.Force _ -> new StoreInput.Force(now());
+      case LeadershipRequest.Resign() -> new StoreInput.Resign(now());
+      case LeadershipRequest.Force _ -> new StoreInput.Force(now());
     };
   }
 
@@ -294,15 +296,18 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
     if (!state.because().equals(before.because()) && !state.because().isEmpty()) {
       LOG.info("this member is not the leader: {}", state.because());
     }
-    exit.tell(state);
+    with.exit().tell(new StoreExit.EtcdState(state));
     var view = machine.outlook(state, now());
-    listeners.store().set(Optional.of(new StoreReport(failures.current(), waiting())));
-    failovers.look(state, view.lease(), now()).ifPresent(listeners.wins()::tell);
+    with.node().report().set(Optional.of(new StoreReport(failures.current(), waiting())));
+    failovers
+        .look(state, view.lease(), now())
+        .map(StoreExit.EtcdWon::new)
+        .ifPresent(with.exit()::tell);
     if (!shown.equals(Optional.of(view))) {
       shown = Optional.of(view);
-      listeners.leads().tell(view);
+      with.exit().tell(new StoreExit.EtcdLeadership(view));
     }
-    presence.update(state).map(Members.Heard::new).ifPresent(listeners.hears()::tell);
+    presence.update(state).map(StoreExit.EtcdMembers::new).ifPresent(with.exit()::tell);
     failsafe.show(machine.facts(state, now()));
     machine
         .wish(state, now())

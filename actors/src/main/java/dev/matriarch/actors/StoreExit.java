@@ -2,6 +2,10 @@ package dev.matriarch.actors;
 
 import static dev.matriarch.postgres.os.HostClock.now;
 
+import dev.matriarch.actors.leadership.LeadershipListeners;
+import dev.matriarch.actors.leadership.LeadershipRef;
+import dev.matriarch.actors.leadership.LeadershipRequest;
+import dev.matriarch.actors.leadership.Membership;
 import dev.matriarch.actors.store.LeavingFile;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.os.Latest;
@@ -10,7 +14,9 @@ import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.OperatorAnswer.Result;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
+import dev.matriarch.protocol.record.BootstrapConfig;
 import dev.matriarch.protocol.status.Failover;
+import dev.matriarch.protocol.status.MemberStatus;
 import dev.matriarch.protocol.status.Silence;
 import dev.matriarch.protocol.store.leaving.LeavingEffect;
 import dev.matriarch.protocol.store.leaving.LeavingInput;
@@ -18,11 +24,11 @@ import dev.matriarch.protocol.store.leaving.LeavingMachine;
 import dev.matriarch.protocol.store.leaving.LeavingNote;
 import dev.matriarch.protocol.store.leaving.LeavingState;
 import dev.matriarch.protocol.store.state.StoreState;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
@@ -39,68 +45,78 @@ import org.slf4j.LoggerFactory;
 final class StoreExit extends AbstractBehavior<StoreExit.Command> {
   private static final Logger LOG = LoggerFactory.getLogger(StoreExit.class);
 
-  /** What this actor reacts to. */
-  sealed interface Command {}
+  /** The messages of this actor. */
+  public sealed interface Command {}
 
   /**
-   * To whom it speaks; comes first.
+   * Introduces the two sources of leadership, before any request arrives.
    *
-   * @param own absent: there is no election of the members yet
+   * @param election absent until the cluster begins to leave etcd
    */
-  record Begin(ActorRef<Object> store, Optional<Own> own) implements Command {}
+  public record Begin(ActorRef<StoreElection.Command> store, Optional<BuiltInElection> election)
+      implements Command {}
 
   /**
-   * An operator's request.
+   * An operator's request to leave etcd.
    *
-   * @param begins else only how far it is
+   * @param begins false if only the progress is requested
    */
-  record Leave(boolean begins, ActorRef<OperatorAnswer> replyTo) implements Command {}
+  public record Leave(boolean begins, ActorRef<OperatorAnswer> replyTo) implements Command {}
 
-  /** From the own election. */
-  record Elected(ElectionView view) implements Command {}
+  /** Passes a switchover request to the leader through etcd. */
+  public record RequestSwitchover(SwitchoverRequest request) implements Command {}
 
-  record Won(Failover failover) implements Command {}
+  private record Requested(LeadershipRequest request) implements Command {}
 
-  record Heard(Members.Heard heard) implements Command {}
+  private record Publish(MemberStatus status) implements Command {}
 
-  private record Asked(Election.Command request) implements Command {}
+  private record ForgetAfter(Duration silence) implements Command {}
 
-  private record Told(Members.Command message) implements Command {}
+  private record ElectionLeadership(ElectionView view) implements Command {}
 
-  private record Wished(SwitchoverRequest request) implements Command {}
+  private record ElectionWon(Failover failover) implements Command {}
 
-  private record StoreSays(ElectionView view) implements Command {}
+  private record ElectionMembers(SortedMap<NodeId, MemberStatus> members) implements Command {}
 
-  private record StoreWon(Failover failover) implements Command {}
+  record EtcdLeadership(ElectionView view) implements Command {}
 
-  private record StoreHeard(Members.Heard heard) implements Command {}
+  record EtcdWon(Failover failover) implements Command {}
 
-  private record Knew(StoreState state) implements Command {}
+  record EtcdMembers(SortedMap<NodeId, MemberStatus> members) implements Command {}
 
-  /**
-   * The members' own election.
-   *
-   * @param silent who is not heard by it
-   */
-  record Own(
-      ActorRef<Election.Command> election,
-      ActorRef<Members.Command> members,
-      Latest<SortedMap<NodeId, Silence>> silent) {}
+  /** Precedes the {@link EtcdLeadership} that follows from it. */
+  record EtcdState(StoreState state) implements Command {}
+
+  /** References to the actors of the built-in election. */
+  public interface BuiltInElection {
+    LeadershipRef<?> requests();
+
+    Membership members();
+
+    /** The members that these actors cannot reach. */
+    Latest<SortedMap<NodeId, Silence>> silent();
+
+    /** Sets the content of the first cluster record. */
+    void bootstrapWith(BootstrapConfig config);
+
+    /** Reports that the election alone decides on leadership from now on. */
+    void leftEtcd();
+  }
 
   private final LeavingMachine machine;
   private final LeavingFile file;
-  private final Node.Listeners listeners;
+  private final LeadershipListeners listeners;
   private final Consumer<String> renew;
   private LeavingState state;
   private Optional<Begin> with = Optional.empty();
-  private Optional<Members.Heard> heard = Optional.empty();
+  private Optional<SortedMap<NodeId, MemberStatus>> heard = Optional.empty();
 
   private StoreExit(
       ActorContext<Command> context,
       LeavingMachine machine,
       LeavingFile file,
       Optional<LeavingNote> note,
-      Node.Listeners listeners,
+      LeadershipListeners listeners,
       Consumer<String> renew) {
     super(context);
     this.machine = machine;
@@ -111,66 +127,46 @@ final class StoreExit extends AbstractBehavior<StoreExit.Command> {
   }
 
   /**
-   * Takes all that the own election and {@link Members} take, and what {@link Node.Listeners} hear
-   * of the store.
+   * Creates the actor.
    *
-   * @param renew begins a new life of the agent; takes the reason
+   * @param renew restarts the actor system; takes the reason
    */
-  static Behavior<Object> create(
+  static Behavior<Command> create(
       NodeId self,
       LeavingFile file,
       Optional<LeavingNote> note,
-      Node.Listeners listeners,
+      LeadershipListeners listeners,
       Consumer<String> renew) {
-    var behavior =
-        Behaviors.<Command>setup(context ->
-            new StoreExit(context, new LeavingMachine(self), file, note, listeners, renew));
-    return Behaviors.transformMessages(
-        Object.class,
-        behavior,
-        it ->
-            it.match(Command.class, own -> own)
-                .match(Election.Command.class, Asked::new)
-                .match(Members.Command.class, Told::new)
-                .match(SwitchoverRequest.class, Wished::new)
-                .match(ElectionView.class, StoreSays::new)
-                .match(Failover.class, StoreWon::new)
-                .match(Members.Heard.class, StoreHeard::new)
-                .match(StoreState.class, Knew::new));
+    return Behaviors.setup(
+        context -> new StoreExit(context, new LeavingMachine(self), file, note, listeners, renew));
   }
 
-  /** Has it hear what the store says of leadership. */
-  static Node.Listeners hearingStore(ActorRef<Object> exit, Node.Listeners node) {
-    return new Node.Listeners(
-        exit.narrow(),
-        exit.narrow(),
-        exit.narrow(),
-        node.silent(),
-        node.operator(),
-        node.view(),
-        node.store());
+  public static LeadershipRef<?> requests(ActorRef<Command> exit) {
+    return new LeadershipRef<>(exit, Requested::new);
   }
 
-  /** As above, of the own election. */
-  static Node.Listeners hearingMembers(
-      ActorContext<?> context, ActorRef<Object> exit, Node.Listeners node) {
-    return new Node.Listeners(
-        passingOn(context, exit, Elected::new),
-        passingOn(context, exit, Won::new),
-        passingOn(context, exit, Heard::new),
-        new Latest<>(node.silent().get()),
-        node.operator(),
-        node.view(),
-        node.store());
+  public static Membership membership(ActorRef<Command> exit) {
+    return new Membership() {
+      @Override
+      public void publish(MemberStatus status) {
+        exit.tell(new Publish(status));
+      }
+
+      @Override
+      public void forgetAfter(Duration silence) {
+        exit.tell(new ForgetAfter(silence));
+      }
+    };
   }
 
-  private static <T> ActorRef<T> passingOn(
-      ActorContext<?> context, ActorRef<Object> exit, Function<T, Command> form) {
-    return context.spawnAnonymous(
-        Behaviors.<T>receiveMessage(it -> {
-          exit.tell(form.apply(it));
-          return Behaviors.same();
-        }));
+  /** Listeners through which the built-in election reports to this actor. */
+  public static LeadershipListeners electionListeners(
+      ActorRef<Command> exit, SortedMap<NodeId, Silence> silent) {
+    return new LeadershipListeners(
+        it -> exit.tell(new ElectionLeadership(it)),
+        it -> exit.tell(new ElectionWon(it)),
+        it -> exit.tell(new ElectionMembers(it)),
+        new Latest<>(silent));
   }
 
   @Override
@@ -182,46 +178,51 @@ final class StoreExit extends AbstractBehavior<StoreExit.Command> {
     switch (command) {
       case Begin begin -> with = Optional.of(begin);
       case Leave(var begins, var replyTo) -> replyTo.tell(answer(begins));
-      case Elected(var view) -> take(new LeavingInput.MembersSay(now(), view));
-      case Knew(var store) -> take(new LeavingInput.Knew(now(), store));
-      case StoreSays(var view) -> take(new LeavingInput.StoreSays(now(), view));
-      case Asked(Election.Tell(var local)) -> {
-        toStore(new Election.Tell(local));
-        take(new LeavingInput.LocalChanged(now(), local));
+      case ElectionLeadership(var view) -> take(new LeavingInput.MembersSay(now(), view));
+      case EtcdState(var store) -> take(new LeavingInput.Knew(now(), store));
+      case EtcdLeadership(var view) -> take(new LeavingInput.StoreSays(now(), view));
+      case Requested(LeadershipRequest.Report report) -> {
+        toStore(new StoreElection.Requested(report));
+        take(new LeavingInput.LocalChanged(now(), report.local()));
       }
-      case Asked(var request) ->
-          own().ifPresentOrElse(it -> it.election().tell(request), () -> toStore(request));
-      case Told(var message) -> {
-        toStore(message);
-        with.flatMap(Begin::own).ifPresent(it -> it.members().tell(message));
+      case Requested(var request) ->
+          activeElection()
+              .ifPresentOrElse(
+                  it -> it.requests().tell(request),
+                  () -> toStore(new StoreElection.Requested(request)));
+      case Publish(var status) -> {
+        toStore(new StoreElection.Publish(status));
+        with.flatMap(Begin::election).ifPresent(it -> it.members().publish(status));
       }
-      case Wished(var request) -> toStore(request);
-      case StoreWon(var failover) when !state.hasLeft() -> listeners.wins().tell(failover);
-      case Won(var failover) when state.hasLeft() -> listeners.wins().tell(failover);
-      case StoreHeard(var all) when !state.hasLeft() -> listeners.hears().tell(all);
-      case Heard(var all) -> {
+      case ForgetAfter(var silence) ->
+          with.flatMap(Begin::election).ifPresent(it -> it.members().forgetAfter(silence));
+      case RequestSwitchover(var request) -> toStore(new StoreElection.RequestSwitchover(request));
+      case EtcdWon(var failover) when !state.hasLeft() -> listeners.failovers().accept(failover);
+      case ElectionWon(var failover) when state.hasLeft() -> listeners.failovers().accept(failover);
+      case EtcdMembers(var all) when !state.hasLeft() -> listeners.members().accept(all);
+      case ElectionMembers(var all) -> {
         heard = Optional.of(all);
-        tellWhoIsThere();
+        reportMembers();
       }
-      case StoreWon _, Won _, StoreHeard _ -> {}
+      case EtcdWon _, ElectionWon _, EtcdMembers _ -> {}
     }
     return this;
   }
 
   /** The own election, once it counts. */
-  private Optional<Own> own() {
-    return with.filter(_ -> state.hasLeft()).flatMap(Begin::own);
+  private Optional<BuiltInElection> activeElection() {
+    return with.filter(_ -> state.hasLeft()).flatMap(Begin::election);
   }
 
-  private void toStore(Object message) {
+  private void toStore(StoreElection.Command message) {
     with.filter(_ -> !state.hasLeft()).ifPresent(it -> it.store().tell(message));
   }
 
-  private void tellWhoIsThere() {
-    own()
+  private void reportMembers() {
+    activeElection()
         .ifPresent(own -> {
           listeners.silent().set(own.silent().get());
-          heard.ifPresent(listeners.hears()::tell);
+          heard.ifPresent(listeners.members());
         });
   }
 
@@ -250,13 +251,13 @@ final class StoreExit extends AbstractBehavior<StoreExit.Command> {
 
   private void perform(LeavingEffect effect) {
     switch (effect) {
-      case LeavingEffect.Show(var view) -> listeners.leads().tell(view);
-      case LeavingEffect.Write(var write) -> toStore(write);
+      case LeavingEffect.Show(var view) -> listeners.leadership().accept(view);
+      case LeavingEffect.Write(var write) -> toStore(new StoreElection.Write(write));
       case LeavingEffect.Found(var founding) ->
-          with.flatMap(Begin::own)
-              .ifPresent(it -> it.election().tell(new Election.Found(founding)));
+          with.flatMap(Begin::election).ifPresent(it -> it.bootstrapWith(founding));
       case LeavingEffect.Tell(var local) ->
-          with.flatMap(Begin::own).ifPresent(it -> it.election().tell(new Election.Tell(local)));
+          with.flatMap(Begin::election)
+              .ifPresent(it -> it.requests().tell(new LeadershipRequest.Report(local)));
       case LeavingEffect.BeginAnew(var note, var because) ->
           onDisk(
               () -> {
@@ -271,8 +272,8 @@ final class StoreExit extends AbstractBehavior<StoreExit.Command> {
       case LeavingEffect.Leave(var note) -> {
         LOG.info("the cluster has left etcd and uses the built-in election");
         with.ifPresent(it -> it.store().tell(new StoreElection.End()));
-        own().ifPresent(it -> it.election().tell(new Election.HearAll()));
-        tellWhoIsThere();
+        activeElection().ifPresent(BuiltInElection::leftEtcd);
+        reportMembers();
         onDisk(
             () -> {
               file.write(note);

@@ -2,6 +2,9 @@ package dev.matriarch.actors;
 
 import dev.matriarch.actors.journal.FailoverTracker;
 import dev.matriarch.actors.journal.Journal;
+import dev.matriarch.actors.leadership.LeadershipRef;
+import dev.matriarch.actors.leadership.LeadershipRequest;
+import dev.matriarch.actors.upkeep.JobReport;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.os.HostClock;
@@ -75,19 +78,21 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
 
   record Task(NodeTask task) implements Command {}
 
-  /** {@code reply} is called in this actor. */
-  record Restart(Duration timeout, Consumer<OperatorAnswer> reply) implements Command {}
+  record Restart(Duration timeout, ActorRef<OperatorAnswer> replyTo) implements Command {}
 
   record Backup(BackupRequest request, ActorRef<OperatorAnswer> replyTo) implements Command {}
 
-  /** See {@link NodeInput.SwitchoverAsked}; {@code reply} is called in this actor. */
-  record Switch(SwitchoverRequest request, boolean elsewhere, Consumer<OperatorAnswer> reply)
+  /** See {@link NodeInput.SwitchoverAsked}. */
+  record Switch(SwitchoverRequest request, boolean elsewhere, ActorRef<OperatorAnswer> replyTo)
       implements Command {}
 
-  /** Of a procedure; {@code reply} is called in this actor. */
-  record Request(Action.NodeRequest request, Consumer<OperatorAnswer> reply) implements Command {}
+  /** A request of a procedure, such as a restore. */
+  record Request(Action.NodeRequest request, ActorRef<OperatorAnswer> replyTo) implements Command {}
 
+  /** An input that lacks only its time; see {@link NodeInbox}. */
   record Input(Function<Duration, NodeInput> made) implements Command {}
+
+  private record Reported(JobReport report) implements Command {}
 
   private record Poll() implements Command {}
 
@@ -95,7 +100,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
   private final TurnTimer next = new TurnTimer();
   private final Journal journal = new Journal();
   private final FailoverTracker failovers;
-  private final ActorRef<Election.Command> election;
+  private final LeadershipRef<?> election;
   private final ActorRef<ElectionEffect.Verdict> verdicts;
   private final ActorRef<ElectionEffect.Verdict> syncVerdicts;
   private final ActorRef<ElectionEffect.Verdict> upgradeVerdicts;
@@ -104,7 +109,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
   /** Absent on a witness. */
   private final Optional<LocalServer> server;
 
-  private final Map<Long, Consumer<OperatorAnswer>> replies = new HashMap<>();
+  private final Map<Long, ActorRef<OperatorAnswer>> replies = new HashMap<>();
   private long lastRequest;
   private NodeState node;
   private Optional<ActorRef<Stopped>> stopReply = Optional.empty();
@@ -115,7 +120,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
       TimerScheduler<Command> timers,
       NodeState node,
       Optional<PostgresHost> host,
-      ActorRef<Election.Command> election,
+      LeadershipRef<?> election,
       StatusPublisher publisher) {
     super(context);
     this.timers = timers;
@@ -135,7 +140,15 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
         context.spawn(
             forEach(verdict -> inbox.send(now -> new NodeInput.UpgradeDecided(now, verdict))),
             "upgrade-verdicts");
-    server = host.map(it -> new LocalServer(context, it, inbox, node, HostClock.now()));
+    server =
+        host.map(it ->
+            new LocalServer(
+                context,
+                it,
+                inbox,
+                report -> self.tell(new Reported(report)),
+                node,
+                HostClock.now()));
     // No decision may come before this, so the effects of the step are left to the first poll.
     server
         .flatMap(it -> it.upgrade().left())
@@ -147,7 +160,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
   static Behavior<Command> create(
       NodeState node,
       Optional<PostgresHost> host,
-      ActorRef<Election.Command> election,
+      LeadershipRef<?> election,
       StatusPublisher publisher) {
     return Behaviors.setup(context ->
         Behaviors.withTimers(timers -> {
@@ -180,16 +193,17 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
     var now = HostClock.now();
     switch (command) {
       case Input(var made) -> take(made.apply(now));
+      case Reported(var report) -> take(server.orElseThrow().onReport(report, now));
       case Leadership(var view) -> take(new NodeInput.Leadership(now, view));
       case Saw(var heard) -> take(new NodeInput.MembersHeard(now, heard.members()));
       case Task(var task) -> take(new NodeInput.TaskAsked(now, task));
-      case Restart(var timeout, var reply) ->
-          take(new NodeInput.RestartAsked(now, expect(reply), timeout));
-      case Switch(var request, var elsewhere, var reply) -> {
+      case Restart(var timeout, var replyTo) ->
+          take(new NodeInput.RestartAsked(now, expect(replyTo), timeout));
+      case Switch(var request, var elsewhere, var replyTo) -> {
         var stopTimeout = server.map(LocalServer::stopTimeout).orElse(Duration.ZERO);
-        take(new NodeInput.SwitchoverAsked(now, expect(reply), request, elsewhere, stopTimeout));
+        take(new NodeInput.SwitchoverAsked(now, expect(replyTo), request, elsewhere, stopTimeout));
       }
-      case Request(var request, var reply) -> take(request.at(now, expect(reply)));
+      case Request(var request, var replyTo) -> take(request.at(now, expect(replyTo)));
       case Stop(var replyTo) -> {
         stopReply = Optional.of(replyTo);
         take(new NodeInput.StopAsked(now));
@@ -209,8 +223,8 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
     return stopped ? Behaviors.stopped() : this;
   }
 
-  private long expect(Consumer<OperatorAnswer> reply) {
-    replies.put(++lastRequest, reply);
+  private long expect(ActorRef<OperatorAnswer> replyTo) {
+    replies.put(++lastRequest, replyTo);
     return lastRequest;
   }
 
@@ -248,7 +262,7 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
       }
       case NodeEffect.Publish(var decision, var pollIn) -> publish(decision, pollIn, now);
       case NodeEffect.Answer(var id, var answer) ->
-          Optional.ofNullable(replies.remove(id)).ifPresent(it -> it.accept(answer));
+          Optional.ofNullable(replies.remove(id)).ifPresent(it -> it.tell(answer));
       case NodeEffect.Stopped(var runsOn) -> {
         stopReply.ifPresent(it -> it.tell(new Stopped(runsOn)));
         stopped = true;
@@ -279,34 +293,34 @@ public final class Supervisor extends AbstractBehavior<Supervisor.Command> {
 
   private void tell(NodeEffect.OnElection request) {
     switch (request) {
-      case NodeEffect.Report(var local) -> election.tell(new Election.Tell(local));
+      case NodeEffect.Report(var local) -> election.tell(new LeadershipRequest.Report(local));
       case NodeEffect.Identify(var change) -> propose(change);
       case NodeEffect.RecordFork fork ->
           server.flatMap(it -> it.fork(fork)).ifPresent(this::propose);
       case NodeEffect.ChangeSyncSet(var set) ->
-          election.tell(new Election.Change(new RecordChange.Synchronise(set), syncVerdicts));
+          election.tell(
+              new LeadershipRequest.Change(new RecordChange.Synchronise(set), syncVerdicts));
       case NodeEffect.ReleaseLease(var successor, var upTo, var because, var occasion, var took) ->
-          election.tell(new Election.GiveUp(successor, upTo, because, occasion, took));
+          election.tell(new LeadershipRequest.GiveUp(successor, upTo, because, occasion, took));
       case NodeEffect.ProposeUpgrade(var change) ->
-          election.tell(new Election.Change(change, upgradeVerdicts));
+          election.tell(new LeadershipRequest.Change(change, upgradeVerdicts));
       case NodeEffect.ProposeReplacement(var change) -> proposeReplacement(change);
-      case NodeEffect.Resign() -> election.tell(new Election.Resign());
-      case NodeEffect.ForceElection(var reason) -> election.tell(new Election.Force(reason));
+      case NodeEffect.Resign() -> election.tell(new LeadershipRequest.Resign());
+      case NodeEffect.ForceElection(var reason) ->
+          election.tell(new LeadershipRequest.Force(reason));
     }
   }
 
   private void propose(RecordChange change) {
-    election.tell(new Election.Change(change, verdicts));
+    election.tell(new LeadershipRequest.Change(change, verdicts));
   }
 
   private void proposeReplacement(RecordChange.Replace change) {
     var silence = new ElectionEffect.Verdict.Unknown("the election did not respond");
+    var timeout = OperatorAnswer.patience(node.dynamic().loopWait());
     getContext()
-        .ask(
-            ElectionEffect.Verdict.class,
-            election,
-            OperatorAnswer.patience(node.dynamic().loopWait()),
-            it -> new Election.Change(change, it),
+        .pipeToSelf(
+            election.propose(change, timeout, getContext().getSystem().scheduler()),
             (verdict, _) ->
                 new Input(now ->
                     new NodeInput.ProposalDecided(

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
+import dev.matriarch.actors.leadership.LeadershipRequest;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestInstance;
 import dev.matriarch.postgres.TestPlace;
@@ -182,7 +183,10 @@ class ArchiveAfterFailoverTest {
       c.hears(new LeaseView.Vacant(Optional.of(a.record(1, A, 1, Optional.of(identifier)))));
       c.told(
           "a position",
-          it -> it instanceof Election.Tell(var local) ? local.position() : Optional.empty());
+          it ->
+              it instanceof LeadershipRequest.Report(var local)
+                  ? local.position()
+                  : Optional.empty());
       assertThat(hostC.query("SELECT n FROM later")).isEqualTo("7");
       kit.stop(c.supervisor);
     }

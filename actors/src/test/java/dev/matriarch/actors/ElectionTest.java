@@ -2,6 +2,7 @@ package dev.matriarch.actors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.actors.leadership.LeadershipRequest;
 import dev.matriarch.actors.link.Peers;
 import dev.matriarch.persistence.VoterStore;
 import dev.matriarch.protocol.election.ElectionMachine;
@@ -110,11 +111,11 @@ class ElectionTest {
     watcher.expectMessage(VACANT);
     election.tell(prepare(OTHERS));
     var save = save();
-    election.tell(new Election.Change(CHANGE, verdicts.ref()));
+    election.tell(new Election.Requested(new LeadershipRequest.Change(CHANGE, verdicts.ref())));
     save.replyTo().tell(new VoterStore.Broken("damaged"));
     watcher.expectMessage(outlook(new LeaseView.Mute(Optional.empty())));
     election.tell(prepare(new Ballot(9, B, OTHERS.store())));
-    election.tell(new Election.Change(CHANGE, verdicts.ref()));
+    election.tell(new Election.Requested(new LeadershipRequest.Change(CHANGE, verdicts.ref())));
     assertThat(verdicts.receiveMessage()).isInstanceOf(ElectionEffect.Verdict.Unknown.class);
     store.expectNoMessage(Duration.ZERO);
     b.expectNoMessage(Duration.ZERO);
@@ -123,7 +124,7 @@ class ElectionTest {
   @Test
   void whoWaitsForAnAnswerGetsOneFromABrokenStore() {
     var election = loaded(List.of(A, B, C));
-    election.tell(new Election.Change(CHANGE, verdicts.ref()));
+    election.tell(new Election.Requested(new LeadershipRequest.Change(CHANGE, verdicts.ref())));
     // Without a leader, this node campaigns in order to apply the change itself.
     save().replyTo().tell(new VoterStore.Broken("damaged"));
     assertThat(verdicts.receiveMessage()).isInstanceOf(ElectionEffect.Verdict.Unknown.class);
@@ -146,7 +147,7 @@ class ElectionTest {
     for (var i = 0; i < 2_000; i++) {
       election.tell(prepare(new Ballot(1, B, OTHERS.store())));
     }
-    election.tell(new Election.Change(CHANGE, verdicts.ref()));
+    election.tell(new Election.Requested(new LeadershipRequest.Change(CHANGE, verdicts.ref())));
     saved(save);
     save().replyTo().tell(new VoterStore.Broken("the test is over"));
     assertThat(verdicts.receiveMessage()).isInstanceOf(ElectionEffect.Verdict.Unknown.class);
@@ -182,8 +183,8 @@ class ElectionTest {
             machine,
             store.ref(),
             Peers.of(Map.of(B, b.ref(), C, c.ref())),
-            watcher.ref(),
-            winnings.ref()));
+            watcher.ref()::tell,
+            winnings.ref()::tell));
   }
 
   private VoterStore.Load load() {

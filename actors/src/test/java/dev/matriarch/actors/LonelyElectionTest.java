@@ -2,6 +2,7 @@ package dev.matriarch.actors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.actors.leadership.LeadershipRequest;
 import dev.matriarch.actors.link.Peers;
 import dev.matriarch.persistence.VoterStore;
 import dev.matriarch.protocol.election.ElectionMachine;
@@ -61,7 +62,8 @@ class LonelyElectionTest {
     winnings = kit.createTestProbe();
     election =
         kit.spawn(
-            Election.create(machine, store, Peers.of(Map.of()), watcher.ref(), winnings.ref()));
+            Election.create(
+                machine, store, Peers.of(Map.of()), watcher.ref()::tell, winnings.ref()::tell));
   }
 
   @AfterEach
@@ -71,7 +73,7 @@ class LonelyElectionTest {
 
   @Test
   void itLeadsRenewsChangesTheRecordAndGivesUp() {
-    election.tell(new Election.Tell(local(Optional.empty())));
+    election.tell(new Election.Requested(new LeadershipRequest.Report(local(Optional.empty()))));
     var first = (LeaseView.Mine) await(LeaseView.Mine.class::isInstance);
     assertThat(first.record().leader()).contains(A);
     var renewed =
@@ -80,42 +82,47 @@ class LonelyElectionTest {
                 it instanceof LeaseView.Mine mine && mine.until().compareTo(first.until()) > 0);
     assertThat(renewed.ballot()).isEqualTo(first.ballot());
 
-    election.tell(new Election.Tell(local(Optional.of(1))));
+    election.tell(new Election.Requested(new LeadershipRequest.Report(local(Optional.of(1)))));
     election.tell(
-        new Election.GiveUp(
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty()));
-    election.tell(new Election.Change(new RecordChange.Identify("7"), verdicts.ref()));
+        new Election.Requested(
+            new LeadershipRequest.GiveUp(
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty())));
+    election.tell(
+        new Election.Requested(
+            new LeadershipRequest.Change(new RecordChange.Identify("7"), verdicts.ref())));
     assertThat(verdicts.receiveMessage(PATIENCE))
         .as("the lease is kept while PostgreSQL runs as primary")
         .isInstanceOf(ElectionEffect.Verdict.Chosen.class);
 
-    election.tell(new Election.Tell(local(Optional.empty())));
+    election.tell(new Election.Requested(new LeadershipRequest.Report(local(Optional.empty()))));
     election.tell(
-        new Election.GiveUp(
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
-            Optional.of(Duration.ofMillis(140))));
+        new Election.Requested(
+            new LeadershipRequest.GiveUp(
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.of(Duration.ofMillis(140)))));
     await(LeaseView.Vacant.class::isInstance);
     winnings.expectNoMessage(Duration.ZERO); // bootstrap is not a failover
 
     var position = new Position(1, new Lsn(100));
     election.tell(
-        new Election.Tell(
-            new LocalPostgres(
-                true,
-                Optional.of(true),
-                Optional.empty(),
-                Optional.of(position),
-                Optional.of("7"),
-                1,
-                0,
-                LocalPostgres.Replication.NONE)));
+        new Election.Requested(
+            new LeadershipRequest.Report(
+                new LocalPostgres(
+                    true,
+                    Optional.of(true),
+                    Optional.empty(),
+                    Optional.of(position),
+                    Optional.of("7"),
+                    1,
+                    0,
+                    LocalPostgres.Replication.NONE))));
     var again = winnings.receiveMessage(PATIENCE);
     assertThat(again.kind()).isEqualTo("hand-over");
     assertThat(again.timeline()).isEqualTo(2);

@@ -46,7 +46,8 @@ class MembersTest {
     silent.set(Members.unheard(A, Set.of(A, B), Optional.empty()));
     members =
         kit.spawn(
-            Members.create(Peers.of(Map.of(B, peer.ref())), watcher.ref(), silent, clock::get));
+            Members.create(
+                Peers.of(Map.of(B, peer.ref())), watcher.ref()::tell, silent, clock::get));
   }
 
   @AfterEach

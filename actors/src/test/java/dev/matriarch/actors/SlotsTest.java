@@ -2,6 +2,7 @@ package dev.matriarch.actors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.actors.leadership.LeadershipRequest;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
@@ -97,7 +98,7 @@ class SlotsTest {
     return agent.told(
         type.getSimpleName(),
         it ->
-            it instanceof Election.Change(var change, _) && type.isInstance(change)
+            it instanceof LeadershipRequest.Change(var change, _) && type.isInstance(change)
                 ? Optional.of(type.cast(change))
                 : Optional.empty());
   }

@@ -2,6 +2,7 @@ package dev.matriarch.actors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.actors.leadership.LeadershipRequest;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestPlace;
 import dev.matriarch.postgres.file.MemberSlotsFile;
@@ -225,7 +226,9 @@ class SupervisorTest {
   void aStandbyStartsWithNoLessThanItsControlFileSaysAndByTheRecordsParameters() throws Exception {
     var identifier = bootstrap();
     a.supervisor.tell(new Supervisor.Stop(kit.<Supervisor.Stopped>createTestProbe().ref()));
-    a.told("giving up", it -> it instanceof Election.GiveUp ? Optional.of(it) : Optional.empty());
+    a.told(
+        "giving up",
+        it -> it instanceof LeadershipRequest.GiveUp ? Optional.of(it) : Optional.empty());
     a.hears(NOBODY);
     TestHost.eventually(
         "a is down", () -> Files.notExists(hostA.dataDir().resolve("postmaster.pid")));
@@ -279,7 +282,9 @@ class SupervisorTest {
     a.forgetTold();
     a.supervisor.tell(new Supervisor.Stop(stopped.ref()));
     a.toldLocal("PostgreSQL is down", it -> it.primaryOn().isEmpty() && !it.able());
-    a.told("giving up", it -> it instanceof Election.GiveUp ? Optional.of(it) : Optional.empty());
+    a.told(
+        "giving up",
+        it -> it instanceof LeadershipRequest.GiveUp ? Optional.of(it) : Optional.empty());
     stopped.expectNoMessage(Duration.ZERO);
     a.hears(NOBODY);
     stopped.expectMessage(TestHost.PATIENCE, new Supervisor.Stopped(false));

@@ -2,6 +2,7 @@ package dev.matriarch.actors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.actors.leadership.LeadershipRequest;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.process.PostgresInstallation;
 import dev.matriarch.protocol.election.state.LeaseView;
@@ -73,7 +74,10 @@ class SwitchoverStopTest {
     var giveUp =
         a.told(
             "giving up",
-            it -> it instanceof Election.GiveUp found ? Optional.of(found) : Optional.empty());
+            it ->
+                it instanceof LeadershipRequest.GiveUp found
+                    ? Optional.of(found)
+                    : Optional.empty());
     assertThat(giveUp.successor()).contains(B);
     assertThat(giveUp.upTo().orElseThrow().timeline()).isEqualTo(1);
     assertThat(giveUp.upTo().orElseThrow().lsn()).isGreaterThanOrEqualTo(written);
@@ -86,7 +90,9 @@ class SwitchoverStopTest {
     var followers = new EarlyFollowers(B, Set.of(new NodeId("c")));
     streams(new NodeId("c"));
     handOver();
-    a.told("giving up", it -> it instanceof Election.GiveUp ? Optional.of(it) : Optional.empty());
+    a.told(
+        "giving up",
+        it -> it instanceof LeadershipRequest.GiveUp ? Optional.of(it) : Optional.empty());
     a.hears(new LeaseView.Vacant(Optional.of(record)));
     a.decides("no leader");
     assertThat(a.view().self().earlyFollowers()).contains(followers);
@@ -101,7 +107,9 @@ class SwitchoverStopTest {
   void itIsNotStartedWhileTheSuccessorHasItsTurn() throws Exception {
     var postmaster = host.postmaster();
     handOver();
-    a.told("giving up", it -> it instanceof Election.GiveUp ? Optional.of(it) : Optional.empty());
+    a.told(
+        "giving up",
+        it -> it instanceof LeadershipRequest.GiveUp ? Optional.of(it) : Optional.empty());
     a.hears(new LeaseView.Vacant(Optional.of(record)));
     a.decides(
         "waiting before the next attempt at startup as standby: no leader; the election needs");
@@ -142,7 +150,7 @@ class SwitchoverStopTest {
     assertThat(host.query("SELECT timeline_id FROM pg_control_checkpoint()")).isEqualTo("1");
     assertThat(host.query("SELECT x FROM t")).isEqualTo("1");
     a.decides("I am (a), the leader with the lock");
-    a.forgetTold(Election.GiveUp.class);
+    a.forgetTold(LeadershipRequest.GiveUp.class);
   }
 
   /** Starts a replication client that hangs, so that the stop takes seconds. */
@@ -172,7 +180,7 @@ class SwitchoverStopTest {
     streams(B);
     var request =
         new SwitchoverRequest(SwitchoverRequest.Kind.SWITCHOVER, Optional.of(A), Optional.of(B));
-    a.supervisor.tell(new Supervisor.Switch(request, false, answers.ref()::tell));
+    a.supervisor.tell(new Supervisor.Switch(request, false, answers.ref()));
   }
 
   private void streams(NodeId standby) throws Exception {

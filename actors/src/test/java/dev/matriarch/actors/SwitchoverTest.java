@@ -2,6 +2,8 @@ package dev.matriarch.actors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.actors.leadership.LeadershipRef;
+import dev.matriarch.actors.leadership.LeadershipRequest;
 import dev.matriarch.actors.link.Peers;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.postgres.TestHost;
@@ -78,7 +80,7 @@ class SwitchoverTest {
             Peers.of(Map.of()),
             a.view,
             a.supervisor,
-            a.election.ref(),
+            new LeadershipRef<>(a.election.ref(), it -> it),
             Optional.of(host.postgres),
             DynamicSettingsReader.read(Map.of()).settings(),
             a.scheduled,
@@ -134,7 +136,7 @@ class SwitchoverTest {
     thaw();
     a.decides("I am (a), the leader with the lock");
     assertThat(host.postmaster()).isEqualTo(postmaster);
-    a.forgetTold(Election.GiveUp.class);
+    a.forgetTold(LeadershipRequest.GiveUp.class);
 
     ask(Optional.of(B));
     assertThat(givenUp().successor()).as("the next request is carried out").contains(B);
@@ -158,7 +160,7 @@ class SwitchoverTest {
                     + " (b is not streaming from the leader)"));
     a.decides("I am (a), the leader with the lock");
     assertThat(host.postmaster()).isEqualTo(postmaster);
-    a.forgetTold(Election.GiveUp.class);
+    a.forgetTold(LeadershipRequest.GiveUp.class);
   }
 
   /** Only the original candidate is checked again, because no other was announced. */
@@ -173,7 +175,7 @@ class SwitchoverTest {
     thaw();
     assertThat(answers.receiveMessage(TestHost.PATIENCE).text())
         .contains("b is not streaming from the leader");
-    a.forgetTold(Election.GiveUp.class);
+    a.forgetTold(LeadershipRequest.GiveUp.class);
   }
 
   @Test
@@ -185,7 +187,7 @@ class SwitchoverTest {
     ask(Optional.of(B));
     TestHost.eventually("c is to go over", () -> a.view().self().earlyFollowers().isPresent());
     host.execute("CREATE TABLE t AS SELECT 1 AS x");
-    a.forgetTold(Election.GiveUp.class);
+    a.forgetTold(LeadershipRequest.GiveUp.class);
     said(Statuses.candidate(dataOfC, NOWHERE, FAR_AHEAD).streaming().upstream(B).build());
     assertThat(givenUp().successor()).contains(B);
   }
@@ -208,7 +210,7 @@ class SwitchoverTest {
     assertThat(answers.receiveMessage(TestHost.PATIENCE).text())
         .contains("b is not streaming from the leader");
     TestHost.eventually("c is to stay", () -> a.view().self().earlyFollowers().isEmpty());
-    a.forgetTold(Election.GiveUp.class);
+    a.forgetTold(LeadershipRequest.GiveUp.class);
   }
 
   @Test
@@ -242,7 +244,10 @@ class SwitchoverTest {
     var gone =
         b.told(
             "giving up",
-            it -> it instanceof Election.GiveUp giveUp ? Optional.of(giveUp) : Optional.empty());
+            it ->
+                it instanceof LeadershipRequest.GiveUp giveUp
+                    ? Optional.of(giveUp)
+                    : Optional.empty());
     assertThat(gone.successor()).contains(A);
     assertThat(gone.occasion()).contains("it could not be promoted");
     assertThat(hostB.query("SELECT pg_is_in_recovery()")).isEqualTo("t");
@@ -318,10 +323,10 @@ class SwitchoverTest {
         "it is heard", () -> List.copyOf(a.view().members().values()).contains(status));
   }
 
-  private Election.GiveUp givenUp() {
+  private LeadershipRequest.GiveUp givenUp() {
     return a.told(
         "giving up",
-        it -> it instanceof Election.GiveUp found ? Optional.of(found) : Optional.empty());
+        it -> it instanceof LeadershipRequest.GiveUp found ? Optional.of(found) : Optional.empty());
   }
 
   private void freezeCheckpointer() throws Exception {

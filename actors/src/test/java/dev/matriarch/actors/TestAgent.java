@@ -2,6 +2,8 @@ package dev.matriarch.actors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.actors.leadership.LeadershipRef;
+import dev.matriarch.actors.leadership.LeadershipRequest;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.file.IncarnationFile;
 import dev.matriarch.postgres.os.HostClock;
@@ -46,7 +48,7 @@ public final class TestAgent {
   private static final Duration LONG = Duration.ofMinutes(10);
 
   final TestHost host;
-  final TestProbe<Election.Command> election;
+  final TestProbe<LeadershipRequest> election;
   public final ActorRef<Supervisor.Command> supervisor;
   public final Latest<Optional<NodeView>> view = new Latest<>(Optional.empty());
   final Latest<Optional<ScheduledRestart>> scheduled = new Latest<>(Optional.empty());
@@ -59,7 +61,7 @@ public final class TestAgent {
             () -> host.agent,
             "test",
             () -> new FormationView.Life("life", Set.of()),
-            hub.ref,
+            new Members.Ref(hub.ref),
             new Latest<>(new TreeMap<>()),
             new Latest<>(Optional.empty()),
             view,
@@ -73,7 +75,12 @@ public final class TestAgent {
                 host.agent.bootstrap().dcs(),
                 false));
     supervisor =
-        kit.spawn(Supervisor.create(node, Optional.of(host.postgres), election.ref(), publisher));
+        kit.spawn(
+            Supervisor.create(
+                node,
+                Optional.of(host.postgres),
+                new LeadershipRef<>(election.ref(), it -> it),
+                publisher));
     hub.supervisors.add(supervisor);
   }
 
@@ -173,7 +180,7 @@ public final class TestAgent {
   }
 
   /** Waits for the next message to the election for which {@code wanted} returns a value. */
-  public <T> T told(String what, Function<Election.Command, Optional<T>> wanted) {
+  public <T> T told(String what, Function<LeadershipRequest, Optional<T>> wanted) {
     var last =
         election
             .fishForMessage(
@@ -192,7 +199,7 @@ public final class TestAgent {
     return told(
         "the system identifier",
         it ->
-            it instanceof Election.Change(RecordChange.Identify(var id, _), _)
+            it instanceof LeadershipRequest.Change(RecordChange.Identify(var id, _), _)
                 ? Optional.of(id)
                 : Optional.empty());
   }
@@ -200,7 +207,7 @@ public final class TestAgent {
   /** Discards the messages sent to the election so far. */
   public void forgetTold() {
     var mark =
-        new Election.GiveUp(
+        new LeadershipRequest.GiveUp(
             Optional.of(new NodeId("mark")),
             Optional.empty(),
             Optional.empty(),
@@ -211,9 +218,9 @@ public final class TestAgent {
   }
 
   /** As {@link #forgetTold()}, and asserts that none was of this type. */
-  public void forgetTold(Class<? extends Election.Command> never) {
+  public void forgetTold(Class<? extends LeadershipRequest> never) {
     var mark =
-        new Election.GiveUp(
+        new LeadershipRequest.GiveUp(
             Optional.of(new NodeId("mark")),
             Optional.empty(),
             Optional.empty(),
@@ -231,7 +238,7 @@ public final class TestAgent {
     return told(
         what,
         it ->
-            it instanceof Election.Tell(var local) && wanted.apply(local)
+            it instanceof LeadershipRequest.Report(var local) && wanted.apply(local)
                 ? Optional.of(local)
                 : Optional.empty());
   }

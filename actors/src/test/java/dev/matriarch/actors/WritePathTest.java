@@ -2,6 +2,7 @@ package dev.matriarch.actors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.actors.leadership.LeadershipRequest;
 import dev.matriarch.postgres.FrozenDisk;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.process.RunningPostmaster;
@@ -89,10 +90,10 @@ class WritePathTest {
     return b;
   }
 
-  private Election.GiveUp givenUp() {
+  private LeadershipRequest.GiveUp givenUp() {
     return a.told(
         "the lease given up",
-        it -> it instanceof Election.GiveUp gone ? Optional.of(gone) : Optional.empty());
+        it -> it instanceof LeadershipRequest.GiveUp gone ? Optional.of(gone) : Optional.empty());
   }
 
   @Test
@@ -128,7 +129,7 @@ class WritePathTest {
     assertThat(hostA.postmaster()).isNotEqualTo(before);
     assertThat(hostA.query("SELECT pg_is_in_recovery()")).isEqualTo("f");
     a.decides("the leader with the lock");
-    a.forgetTold(Election.GiveUp.class);
+    a.forgetTold(LeadershipRequest.GiveUp.class);
   }
 
   /**

@@ -1,7 +1,6 @@
 package dev.matriarch.app;
 
 import dev.matriarch.actors.LeadershipSource;
-import dev.matriarch.actors.Node;
 import dev.matriarch.actors.StoreElection;
 import dev.matriarch.actors.store.FailsafeEndpoint;
 import dev.matriarch.config.settings.AgentSettings;
@@ -12,18 +11,16 @@ import dev.matriarch.persistence.store.EtcdStore;
 import dev.matriarch.persistence.store.StoreException;
 import dev.matriarch.protocol.record.BootstrapConfig;
 import dev.matriarch.protocol.store.StoreMachine;
-import dev.matriarch.protocol.store.state.StoreState;
 import java.util.Map;
 import java.util.Optional;
-import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 
 /** Leader election through a lease in etcd. */
 record EtcdLease(EtcdSettings etcd, FailsafeEndpoint failsafe, MemberFile file)
     implements LeadershipSource {
   @Override
-  public Behavior<Object> begin(
-      AgentSettings settings, Node.Listeners listeners, ActorRef<StoreState> exit) {
+  public Behavior<StoreElection.Command> begin(
+      AgentSettings settings, StoreElection.Surroundings with) {
     var founding = settings.bootstrap().dcs();
     var timing = StoreElection.timing(founding);
     var machine =
@@ -34,8 +31,7 @@ record EtcdLease(EtcdSettings etcd, FailsafeEndpoint failsafe, MemberFile file)
         new EtcdStore(etcd),
         new PeerCalls(new ApiClient(file::memberTls), () -> file.get().restApi().authentication()),
         failsafe,
-        listeners,
-        exit);
+        with);
   }
 
   /**

@@ -4,11 +4,10 @@ import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
 import dev.matriarch.protocol.node.state.Operation;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
@@ -17,16 +16,14 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 public final class CurrentOperation {
   private final ActorContext<?> context;
   private final NodeInbox inbox;
-  private final BiFunction<OperationResult, Duration, NodeInput> ended;
+  private final Consumer<OperationResult> ended;
   private Optional<ActorRef<OperationRunner.Command>> running = Optional.empty();
   private volatile CompletableFuture<Boolean> mayFollow = new CompletableFuture<>();
   private int count;
 
-  /** {@code ended} is called in the supervisor. */
+  /** {@code ended} is called on any thread. */
   public CurrentOperation(
-      ActorContext<?> context,
-      NodeInbox inbox,
-      BiFunction<OperationResult, Duration, NodeInput> ended) {
+      ActorContext<?> context, NodeInbox inbox, Consumer<OperationResult> ended) {
     this.context = context;
     this.inbox = inbox;
     this.ended = ended;
@@ -35,10 +32,7 @@ public final class CurrentOperation {
   public void begin(Operation operation, Supplier<OperationResult> work) {
     var runner =
         OperationRunner.create(
-            operation,
-            work,
-            failure -> OperationResult.broken(operation, failure),
-            result -> inbox.send(now -> ended.apply(result, now)));
+            operation, work, failure -> OperationResult.broken(operation, failure), ended);
     running = Optional.of(context.spawn(runner, "%s-%d".formatted(operation, ++count)));
   }
 

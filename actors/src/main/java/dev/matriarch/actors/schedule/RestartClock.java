@@ -11,7 +11,7 @@ import dev.matriarch.protocol.operator.request.RestartSchedule;
 import dev.matriarch.protocol.operator.request.ScheduledRestart;
 import java.time.InstantSource;
 import java.util.Optional;
-import java.util.concurrent.Executor;
+import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,48 +25,73 @@ import org.slf4j.LoggerFactory;
 public final class RestartClock {
   private static final Logger LOG = LoggerFactory.getLogger(RestartClock.class);
 
+  /** The result of reading or writing the file, which the actor passes to {@link #onFile}. */
+  public sealed interface FileResult {}
+
+  private record Stored(Optional<ScheduledRestart> restart) implements FileResult {}
+
+  private record Failed(Throwable cause) implements FileResult {}
+
+  private record Pending(Runnable done, Consumer<Throwable> failed) {}
+
   private final ScheduledRestartFile file;
   private final Latest<Optional<ScheduledRestart>> planned;
-  private final Executor actor;
+  private final Consumer<FileResult> actor;
 
-  /** The file is being read or written: only one at a time may do that. */
-  private boolean busy;
+  /** What follows the file access in progress. There is one at a time. */
+  private Optional<Pending> pending = Optional.empty();
 
   /**
    * Begins to read the file.
    *
    * @param planned gets what is scheduled, for others to see
-   * @param actor runs what has to be done when the disk has answered
+   * @param actor sends a result to the actor
    */
   public RestartClock(
-      ScheduledRestartFile file, Latest<Optional<ScheduledRestart>> planned, Executor actor) {
+      ScheduledRestartFile file,
+      Latest<Optional<ScheduledRestart>> planned,
+      Consumer<FileResult> actor) {
     this.file = file;
     this.planned = planned;
     this.actor = actor;
-    busy = true;
-    BlockingWork.start(
-        "scheduled-restart",
+    access(
         file::read,
-        found -> actor.execute(() -> is(found)),
-        failure ->
-            actor.execute(() -> {
-              is(Optional.empty());
-              LOG.error(
-                  "could not read the scheduled restart. If one was scheduled, schedule it again."
-                      + " Reason: {}",
-                  failure.getMessage());
-            }));
+        () -> {},
+        failure -> {
+          planned.set(Optional.empty());
+          LOG.error(
+              "could not read the scheduled restart. If one was scheduled, schedule it again."
+                  + " Reason: {}",
+              failure.getMessage());
+        });
   }
 
-  private void is(Optional<ScheduledRestart> now) {
-    planned.set(now);
-    busy = false;
+  private void access(
+      Callable<Optional<ScheduledRestart>> work, Runnable done, Consumer<Throwable> failed) {
+    pending = Optional.of(new Pending(done, failed));
+    BlockingWork.start(
+        "scheduled-restart",
+        work,
+        it -> actor.accept(new Stored(it)),
+        e -> actor.accept(new Failed(e)));
+  }
+
+  public void onFile(FileResult result) {
+    var next = pending.orElseThrow();
+    pending = Optional.empty();
+    switch (result) {
+      case Stored(var restart) -> {
+        planned.set(restart);
+        next.done().run();
+      }
+      case Failed(var cause) -> next.failed().accept(cause);
+    }
   }
 
   /** Answers when it is on disk. */
   public void change(RestartSchedule request, Consumer<OperatorAnswer> reply) {
     var wanted = request.wanted();
-    if (busy) {
+    if (pending.isPresent()) {
       reply.accept(
           new OperatorAnswer(
               Result.BUSY,
@@ -89,7 +114,7 @@ public final class RestartClock {
 
   /** Again and again; {@code begin} is called when it is due. */
   public void look(boolean paused, InstantSource clock, Consumer<RestartRequest> begin) {
-    if (busy || planned.get().isEmpty()) {
+    if (pending.isPresent() || planned.get().isEmpty()) {
       return;
     }
     var it = planned.get().get();
@@ -126,22 +151,12 @@ public final class RestartClock {
   }
 
   private void write(Optional<ScheduledRestart> wanted, Runnable then, Consumer<String> failed) {
-    busy = true;
-    BlockingWork.start(
-        "scheduled-restart",
+    access(
         () -> {
           file.write(wanted);
           return wanted;
         },
-        written ->
-            actor.execute(() -> {
-              is(written);
-              then.run();
-            }),
-        failure ->
-            actor.execute(() -> {
-              busy = false;
-              failed.accept(failure.toString());
-            }));
+        then,
+        failure -> failed.accept(failure.toString()));
   }
 }

@@ -6,7 +6,6 @@ import dev.matriarch.postgres.guardian.GuardianClock;
 import dev.matriarch.postgres.guardian.GuardianLink;
 import dev.matriarch.postgres.guardian.Watchdog;
 import dev.matriarch.postgres.os.BlockingWork;
-import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.postgres.os.ProcessId;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.lifecycle.state.NodeInput;
@@ -16,6 +15,7 @@ import dev.matriarch.protocol.node.GuardianRules;
 import dev.matriarch.protocol.node.state.HaView;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,7 +24,7 @@ public final class GuardianKeeper {
   private static final Logger LOG = LoggerFactory.getLogger(GuardianKeeper.class);
 
   private final PostgresHost host;
-  private final NodeInbox inbox;
+  private final Consumer<? super JobReport.OfGuardian> reports;
   private final GuardianLink link = new GuardianLink();
 
   /** The end of the lease while an operation makes a primary; its guardian starts with it. */
@@ -33,9 +33,13 @@ public final class GuardianKeeper {
   private boolean exitIsExpected;
 
   /** Reconnects to a guardian that an earlier agent has left. */
-  public GuardianKeeper(PostgresHost host, NodeInbox inbox, NodeState node, Duration now) {
+  public GuardianKeeper(
+      PostgresHost host,
+      Consumer<? super JobReport.OfGuardian> reports,
+      NodeState node,
+      Duration now) {
     this.host = host;
-    this.inbox = inbox;
+    this.reports = reports;
     link.use(new Watchdog(host.agent().watchdog()));
     link.use(GuardianClock.measure());
     Guardian.find(host.resources().guardian().controlDir())
@@ -81,10 +85,19 @@ public final class GuardianKeeper {
 
   /** A guardian has started; for any thread. */
   public void started(Guardian guardian) {
-    inbox.send(now -> {
-      watch(guardian, startDeadline);
-      return new NodeInput.AdoptionEnded(now);
-    });
+    reports.accept(new JobReport.GuardianStarted(guardian));
+  }
+
+  /** Applies a report, and returns the node machine's input for it. */
+  public NodeInput onReport(JobReport.OfGuardian report, Duration now) {
+    return switch (report) {
+      case JobReport.GuardianStarted(var guardian) -> {
+        watch(guardian, startDeadline);
+        yield new NodeInput.AdoptionEnded(now);
+      }
+      case JobReport.AdoptionFailed() -> new NodeInput.AdoptionEnded(now);
+      case JobReport.PostmasterExited(var guardian) -> exited(guardian, now);
+    };
   }
 
   public void adopt(ProcessId postmaster, Optional<Duration> deadline) {
@@ -104,12 +117,15 @@ public final class GuardianKeeper {
 
   private void notAdopted(String reason) {
     LOG.warn("PostgreSQL is running without a guardian: {}", reason);
-    inbox.send(NodeInput.AdoptionEnded::new);
+    reports.accept(new JobReport.AdoptionFailed());
   }
 
   private void watch(Guardian guardian, Optional<Duration> deadline) {
     link.watch(guardian, deadline);
-    var _ = guardian.postmasterExit().thenRun(() -> inbox.send(now -> exited(guardian, now)));
+    var _ =
+        guardian
+            .postmasterExit()
+            .thenRun(() -> reports.accept(new JobReport.PostmasterExited(guardian)));
   }
 
   private NodeInput exited(Guardian guardian, Duration now) {

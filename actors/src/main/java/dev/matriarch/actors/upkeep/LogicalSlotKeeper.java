@@ -49,11 +49,15 @@ final class LogicalSlotKeeper {
 
   private static final String SUBJECT = "logical slots";
 
+  /** {@code leader} was the leader when the work began. */
+  record Ended(Result result, Optional<NodeId> leader) implements JobReport.OfChores {}
+
   /** How a plan has ended. */
-  private record Result(List<String> failures, Optional<SlotFiles.Change> change) {}
+  record Result(List<String> failures, Optional<SlotFiles.Change> change) {}
 
   private final PostgresHost host;
   private final NodeInbox inbox;
+  private final Consumer<JobReport> reports;
   private final Problems problems;
   private final Latest<Duration> stepTimeout = new Latest<>(LogicalSlots.TIMEOUT);
   private Set<String> copies;
@@ -72,9 +76,15 @@ final class LogicalSlotKeeper {
    *
    * @param copies slots that the previous agent may have copied
    */
-  LogicalSlotKeeper(PostgresHost host, NodeInbox inbox, Problems problems, Set<String> copies) {
+  LogicalSlotKeeper(
+      PostgresHost host,
+      NodeInbox inbox,
+      Consumer<JobReport> reports,
+      Problems problems,
+      Set<String> copies) {
     this.host = host;
     this.inbox = inbox;
+    this.reports = reports;
     this.problems = problems;
     this.copies = copies;
   }
@@ -179,7 +189,7 @@ final class LogicalSlotKeeper {
     working = true;
     var dynamic = node.dynamic();
     var from = leader;
-    Consumer<Result> ended = result -> inbox.run(now -> ended(result, from, now));
+    Consumer<Result> ended = result -> reports.accept(new Ended(result, from));
     BlockingWork.start(
         "logical-slots",
         () -> {
@@ -233,7 +243,7 @@ final class LogicalSlotKeeper {
         .filter(it -> !it.add().isEmpty() || !it.remove().isEmpty());
   }
 
-  private void ended(Result result, Optional<NodeId> from, Duration now) {
+  void ended(Result result, Optional<NodeId> from, Duration now) {
     working = false;
     prepared = result.change().filter(_ -> from.equals(leader));
     if (!result.failures().isEmpty()) {

@@ -47,7 +47,7 @@ public final class PrimaryChores {
   private static final Duration EVERY = Duration.ofSeconds(2);
 
   /** How a piece of work ended. */
-  private sealed interface Report {
+  sealed interface Report extends JobReport.OfChores {
     /** The primary of {@code timeline} has checkpointed. */
     record Checkpointed(int timeline, boolean done) implements Report {}
 
@@ -61,7 +61,7 @@ public final class PrimaryChores {
   }
 
   private final PostgresHost host;
-  private final Consumer<Report> reports;
+  private final Consumer<JobReport> reports;
   private final SlotNotes notes;
   private final SlotKeeper slots;
   private final LogicalSlotKeeper logicalSlots;
@@ -77,16 +77,21 @@ public final class PrimaryChores {
   private Duration rolesAt = Duration.ZERO;
   private Duration nextCheckpointAt = Duration.ZERO;
 
-  public PrimaryChores(PostgresHost host, NodeInbox inbox, Problems problems, Duration now) {
+  public PrimaryChores(
+      PostgresHost host,
+      NodeInbox inbox,
+      Consumer<JobReport> reports,
+      Problems problems,
+      Duration now) {
     this.host = host;
-    reports = report -> inbox.run(_ -> done(report));
+    this.reports = reports;
     notes =
         new SlotNotes(
             host.resources().guardian().controlDir(),
             names -> reports.accept(new Report.SlotsNoted(names)));
     slots =
         new SlotKeeper(notes.names(), now, problems, it -> LOG.warn("replication slots: {}", it));
-    logicalSlots = new LogicalSlotKeeper(host, inbox, problems, notes.names());
+    logicalSlots = new LogicalSlotKeeper(host, inbox, reports, problems, notes.names());
   }
 
   /** The change of the record that notes new permanent logical slots, if one is due. */
@@ -101,6 +106,14 @@ public final class PrimaryChores {
   public boolean isReady() {
     return slots.areReadyOnStandby()
         || (checkpointed.isPresent() && checkpointed.equals(slots.madeOn()));
+  }
+
+  public void onReport(JobReport.OfChores report, Duration now) {
+    switch (report) {
+      case Report own -> done(own);
+      case LogicalSlotKeeper.Ended(var result, var leader) ->
+          logicalSlots.ended(result, leader, now);
+    }
   }
 
   private void done(Report report) {

@@ -3,7 +3,6 @@ package dev.matriarch.actors.upkeep;
 import dev.matriarch.postgres.FailoverRehearsal;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.fence.StandbyFence;
-import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.postgres.process.PostgresInstallation.Tools;
 import dev.matriarch.protocol.lifecycle.state.NodeState;
 import dev.matriarch.protocol.lifecycle.state.server.OperationResult;
@@ -24,6 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -45,7 +45,7 @@ public final class RehearsalWatch {
   private static final Duration AFTER_FENCE = Duration.ofSeconds(1);
 
   private final PostgresHost host;
-  private final NodeInbox inbox;
+  private final Consumer<JobReport> reports;
   private final Function<Tools, StandbyFence> fences;
   private RehearsalSchedule schedule = new RehearsalSchedule();
   private Optional<Thread> running = Optional.empty();
@@ -53,9 +53,10 @@ public final class RehearsalWatch {
   private List<Object> settings = List.of();
   private Optional<String> logged = Optional.empty();
 
-  public RehearsalWatch(PostgresHost host, NodeInbox inbox, Function<Tools, StandbyFence> fences) {
+  public RehearsalWatch(
+      PostgresHost host, Consumer<JobReport> reports, Function<Tools, StandbyFence> fences) {
     this.host = host;
-    this.inbox = inbox;
+    this.reports = reports;
     this.fences = fences;
   }
 
@@ -87,11 +88,9 @@ public final class RehearsalWatch {
     return status;
   }
 
-  private void finished(Rehearsal result) {
-    inbox.run(now -> {
-      running = Optional.empty();
-      schedule.finished(result, now);
-    });
+  public void finished(Rehearsal result, Duration now) {
+    running = Optional.empty();
+    schedule.finished(result, now);
   }
 
   /** An operation has ended. */
@@ -152,7 +151,7 @@ public final class RehearsalWatch {
             Thread.ofPlatform()
                 .daemon()
                 .name("rehearsal")
-                .start(() -> finished(run(rehearsal, guarded))));
+                .start(() -> reports.accept(new JobReport.Rehearsed(run(rehearsal, guarded)))));
   }
 
   private static Rehearsal run(FailoverRehearsal rehearsal, boolean guarded) {

@@ -3,7 +3,6 @@ package dev.matriarch.actors.upkeep;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.os.HostClock;
-import dev.matriarch.postgres.os.NodeInbox;
 import dev.matriarch.postgres.sync.SyncSettingRollout;
 import dev.matriarch.postgres.sync.SyncSettingWriter;
 import dev.matriarch.protocol.lifecycle.SyncRules;
@@ -16,6 +15,7 @@ import dev.matriarch.protocol.sync.StandbyNames;
 import dev.matriarch.protocol.sync.SyncStep;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -27,15 +27,15 @@ public final class SyncKeeper {
   private static final Duration LOG_WAIT_AFTER = Duration.ofSeconds(2);
 
   private final SyncSettingWriter writer;
-  private final NodeInbox inbox;
+  private final Consumer<? super JobReport.SyncWorkEnded> reports;
   private Optional<SyncStep> last = Optional.empty();
   private Duration lastSince = Duration.ZERO;
   private String logged = "";
   private Optional<String> lastProblem = Optional.empty();
 
-  public SyncKeeper(PostgresHost host, NodeInbox inbox) {
+  public SyncKeeper(PostgresHost host, Consumer<? super JobReport.SyncWorkEnded> reports) {
     writer = host.resources().synchrony();
-    this.inbox = inbox;
+    this.reports = reports;
   }
 
   public Readings.Sync read(NodeState node) {
@@ -85,11 +85,11 @@ public final class SyncKeeper {
           writer.look(HostClock.now());
           return problem;
         },
-        problem -> inbox.send(now -> ended(problem, now)),
-        e -> inbox.send(now -> ended(Optional.of("unexpected error: " + e), now)));
+        problem -> reports.accept(new JobReport.SyncWorkEnded(problem)),
+        e -> reports.accept(new JobReport.SyncWorkEnded(Optional.of("unexpected error: " + e))));
   }
 
-  private NodeInput ended(Optional<String> problem, Duration now) {
+  public NodeInput ended(Optional<String> problem, Duration now) {
     if (!problem.equals(lastProblem)) {
       problem.ifPresent(it -> LOG.info("could not apply synchronous_standby_names yet: {}", it));
       lastProblem = problem;

@@ -2,10 +2,10 @@ package dev.matriarch.actors.operation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.Election;
 import dev.matriarch.actors.Supervisor;
 import dev.matriarch.actors.TestAgent;
 import dev.matriarch.actors.TestSystem;
+import dev.matriarch.actors.leadership.LeadershipRequest;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.TestPlace;
 import dev.matriarch.protocol.election.state.LeaseView;
@@ -95,7 +95,7 @@ class ScriptsTest {
   private String givesUp() {
     return a.told(
         "giving up",
-        it -> it instanceof Election.GiveUp giveUp ? giveUp.occasion() : Optional.empty());
+        it -> it instanceof LeadershipRequest.GiveUp giveUp ? giveUp.occasion() : Optional.empty());
   }
 
   /** Makes a the leader while its server runs as a standby. */

@@ -37,19 +37,19 @@ class RestartClockTest {
               Optional.of(Duration.ofSeconds(90))));
 
   @TempDir private Path control;
-  private final BlockingQueue<Runnable> mail = new LinkedBlockingQueue<>();
+  private final BlockingQueue<RestartClock.FileResult> mail = new LinkedBlockingQueue<>();
   private final Latest<Optional<ScheduledRestart>> shown = new Latest<>(Optional.empty());
   private final List<OperatorAnswer> answers = new ArrayList<>();
   private final List<RestartRequest> begun = new ArrayList<>();
 
-  private void receive() throws InterruptedException {
-    requireNonNull(mail.poll(10, TimeUnit.SECONDS), "nothing has come back").run();
+  private void receive(RestartClock clock) throws InterruptedException {
+    clock.onFile(requireNonNull(mail.poll(10, TimeUnit.SECONDS), "nothing has come back"));
   }
 
   /** As when an agent starts. */
   private RestartClock clock() throws InterruptedException {
     var clock = new RestartClock(new ScheduledRestartFile(control), shown, mail::add);
-    receive();
+    receive(clock);
     return clock;
   }
 
@@ -65,7 +65,7 @@ class RestartClockTest {
   void itOutlivesTheAgentAndHappensOnce() throws Exception {
     var before = clock();
     change(before, Optional.of(PLANNED));
-    receive();
+    receive(before);
     assertThat(said()).isEqualTo("Restart scheduled");
     change(before, Optional.of(PLANNED));
     assertThat(said()).isEqualTo("Another restart is already scheduled");
@@ -78,7 +78,7 @@ class RestartClockTest {
     clock.look(false, InstantSource.fixed(DUE), begun::add);
     clock.look(false, InstantSource.fixed(DUE), begun::add);
     assertThat(begun).as("not before the disk has forgotten it").isEmpty();
-    receive();
+    receive(clock);
     assertThat(control).isEmptyDirectory();
     clock.look(false, InstantSource.fixed(DUE), begun::add);
     assertThat(begun).containsExactly(PLANNED.request());
@@ -91,9 +91,9 @@ class RestartClockTest {
     change(clock, Optional.empty());
     assertThat(said()).isEqualTo("no restarts are scheduled");
     change(clock, Optional.of(PLANNED));
-    receive();
+    receive(clock);
     change(clock, Optional.empty());
-    receive();
+    receive(clock);
     assertThat(said()).isEqualTo("scheduled restart deleted");
     assertThat(shown.get()).isEmpty();
     assertThat(control).isEmptyDirectory();
@@ -102,8 +102,9 @@ class RestartClockTest {
   @Test
   void anAgentThatWasAwayLetsItBe() throws Exception {
     new ScheduledRestartFile(control).write(Optional.of(PLANNED));
-    clock().look(false, InstantSource.fixed(DUE.plusSeconds(60)), begun::add);
-    receive();
+    var clock = clock();
+    clock.look(false, InstantSource.fixed(DUE.plusSeconds(60)), begun::add);
+    receive(clock);
     assertThat(begun).isEmpty();
     assertThat(shown.get()).isEmpty();
     assertThat(control).isEmptyDirectory();
@@ -113,9 +114,10 @@ class RestartClockTest {
   void whoseDiskTakesTooLongLetsItBe() throws Exception {
     new ScheduledRestartFile(control).write(Optional.of(PLANNED));
     var time = new Latest<>(DUE);
-    clock().look(false, time::get, begun::add);
+    var clock = clock();
+    clock.look(false, time::get, begun::add);
     time.set(DUE.plusSeconds(60));
-    receive();
+    receive(clock);
     assertThat(begun).isEmpty();
   }
 
@@ -127,7 +129,8 @@ class RestartClockTest {
     for (var broken :
         List.of("", text.substring(0, text.length() - 3), text.replace("request", "x"))) {
       Files.writeString(file, broken);
-      clock().look(false, InstantSource.fixed(DUE), begun::add);
+      var clock = clock();
+      clock.look(false, InstantSource.fixed(DUE), begun::add);
       assertThat(shown.get()).as(broken).isEmpty();
       assertThat(mail).isEmpty();
     }
@@ -138,7 +141,7 @@ class RestartClockTest {
     var clock = clock();
     Files.delete(control);
     change(clock, Optional.of(PLANNED));
-    receive();
+    receive(clock);
     assertThat(said()).startsWith("nothing was changed: ");
     assertThat(shown.get()).isEmpty();
     Files.createDirectory(control);

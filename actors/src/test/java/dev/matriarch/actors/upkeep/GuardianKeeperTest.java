@@ -24,7 +24,6 @@ import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -34,7 +33,7 @@ import org.slf4j.LoggerFactory;
 class GuardianKeeperTest {
   private static final Duration TTL = Duration.ofSeconds(60);
 
-  private final BlockingQueue<Function<Duration, NodeInput>> inbox = new LinkedBlockingQueue<>();
+  private final BlockingQueue<JobReport.OfGuardian> inbox = new LinkedBlockingQueue<>();
 
   /** The notice of the exit may arrive after the result of the operation that caused it. */
   @ParameterizedTest
@@ -62,7 +61,7 @@ class GuardianKeeperTest {
       var now = Duration.ofNanos(HostClock.bootNanos());
       var keeper = new GuardianKeeper(host.postgres, inbox::add, idle, now);
       keeper.started(guardian);
-      assertThat(next(now)).isEqualTo(new NodeInput.AdoptionEnded(now));
+      assertThat(next(keeper, now)).isEqualTo(new NodeInput.AdoptionEnded(now));
       keeper.obey(new GuardianRules.Order.StopBefore(now.plus(TTL), TTL, Duration.ZERO));
       keeper.decided(node.state());
       if (!during) {
@@ -73,7 +72,8 @@ class GuardianKeeperTest {
       keeper.decided(idle);
 
       var noticed = afterDeadline ? now.plus(TTL) : now;
-      assertThat(next(noticed)).isEqualTo(new NodeInput.PostmasterExited(noticed, afterDeadline));
+      assertThat(next(keeper, noticed))
+          .isEqualTo(new NodeInput.PostmasterExited(noticed, afterDeadline));
       assertThat(lines.list.getLast().getFormattedMessage()).endsWith(logged);
     } finally {
       logger.detachAppender(lines);
@@ -81,7 +81,7 @@ class GuardianKeeperTest {
     }
   }
 
-  private NodeInput next(Duration now) throws InterruptedException {
-    return Objects.requireNonNull(inbox.poll(30, TimeUnit.SECONDS)).apply(now);
+  private NodeInput next(GuardianKeeper keeper, Duration now) throws InterruptedException {
+    return keeper.onReport(Objects.requireNonNull(inbox.poll(30, TimeUnit.SECONDS)), now);
   }
 }

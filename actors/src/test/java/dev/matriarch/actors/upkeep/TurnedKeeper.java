@@ -59,7 +59,7 @@ final class TurnedKeeper {
   final DrivenNode node;
   private final Incarnation me;
   private final SyncKeeper keeper;
-  private final BlockingQueue<Function<Duration, NodeInput>> worked = new LinkedBlockingQueue<>();
+  private final BlockingQueue<JobReport.SyncWorkEnded> worked = new LinkedBlockingQueue<>();
   private final List<Optional<SyncSet>> asked = new ArrayList<>();
   private final List<String> problems = new ArrayList<>();
   private Map<String, Object> config = Map.of();
@@ -182,8 +182,9 @@ final class TurnedKeeper {
   /** Operations end at once, and leave the server as it is. */
   private void turn() {
     for (var ended = worked.poll(); ended != null; ended = worked.poll()) {
+      var problem = ended.problem();
       pieces++;
-      takeAndNoteProblem(ended);
+      takeAndNoteProblem(at -> keeper.ended(problem, at));
     }
     decide();
     if (!node.state().work().isIdle() && !holdsOperation) {

@@ -80,4 +80,8 @@ public record OperatorAnswer(Result result, String text) {
     var twoLoops = loopWait.multipliedBy(2);
     return twoLoops.compareTo(PATIENCE_AT_LEAST) > 0 ? twoLoops : PATIENCE_AT_LEAST;
   }
+
+  public static OperatorAnswer agentIsStarting() {
+    return notPossible("the agent is starting. Try again in a moment.");
+  }
 }

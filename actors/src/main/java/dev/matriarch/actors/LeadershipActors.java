@@ -1,10 +1,13 @@
 package dev.matriarch.actors;
 
+import dev.matriarch.actors.etcd.LeadershipSource;
+import dev.matriarch.actors.etcd.LeavingFile;
+import dev.matriarch.actors.etcd.StoreElection;
+import dev.matriarch.actors.etcd.StoreExit;
 import dev.matriarch.actors.leadership.LeadershipListeners;
 import dev.matriarch.actors.leadership.LeadershipRef;
 import dev.matriarch.actors.leadership.Membership;
 import dev.matriarch.actors.link.Peers;
-import dev.matriarch.actors.store.LeavingFile;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.persistence.VoterStore;

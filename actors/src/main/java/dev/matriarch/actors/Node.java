@@ -1,10 +1,13 @@
 package dev.matriarch.actors;
 
+import dev.matriarch.actors.etcd.LeadershipSource;
+import dev.matriarch.actors.leadership.ElectionWarmUp;
 import dev.matriarch.actors.leadership.LeadershipListeners;
 import dev.matriarch.actors.link.Joiner;
 import dev.matriarch.actors.link.LeaderProbe;
 import dev.matriarch.actors.link.LinkRecovery;
 import dev.matriarch.actors.link.Peers;
+import dev.matriarch.actors.server.StatusPublisher;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.HostResources;
 import dev.matriarch.postgres.PostgresHost;

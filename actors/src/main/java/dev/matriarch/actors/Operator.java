@@ -1,10 +1,16 @@
 package dev.matriarch.actors;
 
+import dev.matriarch.actors.etcd.StoreExit;
 import dev.matriarch.actors.leadership.LeadershipRef;
 import dev.matriarch.actors.leadership.LeadershipRequest;
 import dev.matriarch.actors.link.Peers;
 import dev.matriarch.actors.replacement.OwnAgent;
+import dev.matriarch.actors.request.DataRequests;
+import dev.matriarch.actors.request.ServerRequests;
+import dev.matriarch.actors.request.SettingsWork;
+import dev.matriarch.actors.request.SourceChecks;
 import dev.matriarch.actors.schedule.RestartClock;
+import dev.matriarch.actors.schedule.Schedules;
 import dev.matriarch.actors.upgrade.PeerCall;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.os.BlockingWork;

@@ -2,6 +2,7 @@ package dev.matriarch.actors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.actors.server.Probe;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.file.RebuildMark;
 import dev.matriarch.postgres.os.HostClock;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.actors.leadership.LeadershipRef;
 import dev.matriarch.actors.leadership.LeadershipRequest;
+import dev.matriarch.actors.server.StatusPublisher;
 import dev.matriarch.postgres.TestHost;
 import dev.matriarch.postgres.file.IncarnationFile;
 import dev.matriarch.postgres.os.HostClock;

@@ -1,8 +1,8 @@
 package dev.matriarch.app;
 
-import dev.matriarch.actors.LeadershipSource;
 import dev.matriarch.actors.Node;
-import dev.matriarch.actors.store.FailsafeEndpoint;
+import dev.matriarch.actors.etcd.FailsafeEndpoint;
+import dev.matriarch.actors.etcd.LeadershipSource;
 import dev.matriarch.app.callback.Callbacks;
 import dev.matriarch.app.cli.Version;
 import dev.matriarch.app.tls.AgentTls;

@@ -1,8 +1,8 @@
 package dev.matriarch.app;
 
-import dev.matriarch.actors.LeadershipSource;
-import dev.matriarch.actors.StoreElection;
-import dev.matriarch.actors.store.FailsafeEndpoint;
+import dev.matriarch.actors.etcd.FailsafeEndpoint;
+import dev.matriarch.actors.etcd.LeadershipSource;
+import dev.matriarch.actors.etcd.StoreElection;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.EtcdSettings;
 import dev.matriarch.http.ApiClient;

@@ -1,6 +1,6 @@
 package dev.matriarch.app;
 
-import dev.matriarch.actors.store.LeavingFile;
+import dev.matriarch.actors.etcd.LeavingFile;
 import dev.matriarch.app.tls.Expiry;
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.config.settings.PostgresSettings;

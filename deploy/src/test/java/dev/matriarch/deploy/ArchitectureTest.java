@@ -192,13 +192,14 @@ class ArchitectureTest {
   @Test
   void onlyTheNodeMachinesEffectsStartStopOrSwap() {
     onlyCalledBy(
-        "PostgresHost\\.(stop|start|standby)\\w*", "LocalServer|operation\\..*|postgres\\..*");
+        "PostgresHost\\.(stop|start|standby)\\w*",
+        "server\\.LocalServer|operation\\..*|postgres\\..*");
     // The server of a restore runs beside the data directory.
     onlyCalledBy(
         "(PgStop|DrainingStop|PgStart)\\.<init>",
         "operation\\..*|postgres\\..*|restore\\.PrivateServer");
     onlyCalledBy("DirectorySwap\\.run", "replacement\\.NewData|upgrade\\.PreparedData");
-    onlyCalledBy("NewData\\.beginSwap|PreparedData\\.adopt", "LocalServer|Supervisor");
+    onlyCalledBy("NewData\\.beginSwap|PreparedData\\.adopt", "server\\.LocalServer|Supervisor");
   }
 
   private static void onlyCalledBy(String methods, String callers) {

@@ -1,8 +1,8 @@
 package dev.matriarch.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.matriarch.actors.store.LeaderNote;
-import dev.matriarch.actors.store.MemberCalls;
+import dev.matriarch.actors.etcd.LeaderNote;
+import dev.matriarch.actors.etcd.MemberCalls;
 import dev.matriarch.config.settings.RestApiSettings.Login;
 import dev.matriarch.http.exchange.Json;
 import dev.matriarch.protocol.model.Lsn;

@@ -1,7 +1,7 @@
 package dev.matriarch.http.control;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.matriarch.actors.store.FailsafeEndpoint;
+import dev.matriarch.actors.etcd.FailsafeEndpoint;
 import dev.matriarch.config.dynamic.RequestJson;
 import dev.matriarch.http.exchange.AgentAccess;
 import dev.matriarch.http.exchange.Answer;

@@ -1,6 +1,6 @@
 package dev.matriarch.http.exchange;
 
-import dev.matriarch.actors.store.FailsafeEndpoint;
+import dev.matriarch.actors.etcd.FailsafeEndpoint;
 import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.OperatorRequest;
 import dev.matriarch.protocol.settings.DynamicSettings;

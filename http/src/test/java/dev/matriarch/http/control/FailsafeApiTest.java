@@ -2,7 +2,7 @@ package dev.matriarch.http.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.matriarch.actors.store.FailsafeEndpoint;
+import dev.matriarch.actors.etcd.FailsafeEndpoint;
 import dev.matriarch.http.LiveServer;
 import dev.matriarch.http.Views;
 import dev.matriarch.http.exchange.AgentAccess;

@@ -1,4 +1,4 @@
-package dev.matriarch.actors;
+package dev.matriarch.actors.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package dev.matriarch.actors;
+package dev.matriarch.actors.server;
 
 import dev.matriarch.config.settings.FoundingMethod;
 import dev.matriarch.postgres.NonEmpty;

@@ -1,4 +1,4 @@
-package dev.matriarch.actors;
+package dev.matriarch.actors.request;
 
 import dev.matriarch.actors.replacement.DataAcceptance;
 import dev.matriarch.actors.replacement.OwnAgent;
@@ -25,7 +25,7 @@ import java.util.function.Consumer;
  * Passes the requests that replace the cluster's data to the work that they begin: {@code
  * accept-data}, {@code restore} and {@code upgrade}. Used only by the operator actor.
  */
-final class DataRequests {
+public final class DataRequests {
   /** Sends a call to a member's agent, which may be this one. The answer carries the same ID. */
   public interface Sender {
     void send(NodeId member, long id, PeerCall call);
@@ -44,7 +44,7 @@ final class DataRequests {
 
   private final Map<Long, CompletableFuture<OperatorAnswer>> calls = new ConcurrentHashMap<>();
 
-  DataRequests(Optional<PostgresHost> host, OwnAgent agent, Sender sender) {
+  public DataRequests(Optional<PostgresHost> host, OwnAgent agent, Sender sender) {
     this.agent = agent;
     var links = new UpgradeLinks(agent, (member, call) -> send(sender, member, call));
     acceptance = new DataAcceptance(host, agent);
@@ -62,22 +62,22 @@ final class DataRequests {
   }
 
   /** The IDs of calls are negative, and those of the operator's own requests are not. */
-  void answered(long id, OperatorAnswer answer) {
+  public void answered(long id, OperatorAnswer answer) {
     Optional.ofNullable(calls.get(id)).ifPresent(it -> it.complete(answer));
   }
 
   /** Continues the work of an earlier agent, once the record is known. */
-  void resume() {
+  public void resume() {
     restores.ifPresent(Restores::resume);
     upgrades.ifPresent(Upgrades::resume);
   }
 
-  void close() {
+  public void close() {
     restores.ifPresent(Restores::close);
     upgrades.ifPresent(Upgrades::close);
   }
 
-  void take(AcceptDataRequest request, Consumer<OperatorAnswer> reply) {
+  public void take(AcceptDataRequest request, Consumer<OperatorAnswer> reply) {
     agent
         .views()
         .get()
@@ -86,16 +86,16 @@ final class DataRequests {
             () -> reply.accept(OperatorAnswer.agentIsStarting()));
   }
 
-  void take(RestoreRequest request, Consumer<OperatorAnswer> reply) {
+  public void take(RestoreRequest request, Consumer<OperatorAnswer> reply) {
     whenReady(restores, reply, it -> it.take(request, reply));
   }
 
-  void take(UpgradeRequest request, Consumer<OperatorAnswer> reply) {
+  public void take(UpgradeRequest request, Consumer<OperatorAnswer> reply) {
     whenReady(upgrades, reply, it -> it.take(request, reply));
   }
 
   /** A witness only shows that its agent knows of upgrades. */
-  void take(PeerCall call, Consumer<OperatorAnswer> reply) {
+  public void take(PeerCall call, Consumer<OperatorAnswer> reply) {
     if (upgrades.isEmpty()) {
       reply.accept(new OperatorAnswer(OperatorAnswer.Result.DONE, ""));
     } else {

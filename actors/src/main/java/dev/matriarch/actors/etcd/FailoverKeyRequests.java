@@ -1,4 +1,4 @@
-package dev.matriarch.actors;
+package dev.matriarch.actors.etcd;
 
 import dev.matriarch.persistence.store.Store;
 import dev.matriarch.postgres.os.BlockingWork;

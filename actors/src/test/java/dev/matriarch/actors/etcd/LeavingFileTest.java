@@ -1,4 +1,4 @@
-package dev.matriarch.actors.store;
+package dev.matriarch.actors.etcd;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -1,4 +1,4 @@
-package dev.matriarch.actors.store;
+package dev.matriarch.actors.etcd;
 
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.model.NodeId;

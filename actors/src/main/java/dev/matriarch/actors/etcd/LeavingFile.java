@@ -1,4 +1,4 @@
-package dev.matriarch.actors.store;
+package dev.matriarch.actors.etcd;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;

@@ -1,4 +1,4 @@
-package dev.matriarch.actors;
+package dev.matriarch.actors.leadership;
 
 import dev.matriarch.protocol.election.WarmUp;
 import dev.matriarch.protocol.election.state.ElectionMessage;
@@ -8,11 +8,11 @@ import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
 
 /** Plays an election in memory, with the messages as they are on the wire; see {@link WarmUp}. */
-final class ElectionWarmUp {
+public final class ElectionWarmUp {
   private ElectionWarmUp() {}
 
   /** Returns at once. {@code wrap} and {@code unwrap} convert to and from the wire message. */
-  static <W> void begin(
+  public static <W> void begin(
       ActorSystem<?> system,
       Class<W> type,
       Function<ElectionMessage, W> wrap,

@@ -1,15 +1,8 @@
-package dev.matriarch.actors;
+package dev.matriarch.actors.etcd;
 
 import static dev.matriarch.postgres.os.HostClock.now;
 
 import dev.matriarch.actors.leadership.LeadershipRequest;
-import dev.matriarch.actors.store.FailoverWatch;
-import dev.matriarch.actors.store.FailsafeEndpoint;
-import dev.matriarch.actors.store.LeaderNote;
-import dev.matriarch.actors.store.MemberCalls;
-import dev.matriarch.actors.store.MemberPresence;
-import dev.matriarch.actors.store.PatroniSlots;
-import dev.matriarch.actors.store.StoreFailures;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
 import dev.matriarch.persistence.store.Store;
 import dev.matriarch.persistence.store.StoreException;

@@ -1,4 +1,4 @@
-package dev.matriarch.actors;
+package dev.matriarch.actors.request;
 
 import dev.matriarch.postgres.CopySpace;
 import dev.matriarch.postgres.PostgresHost;
@@ -20,13 +20,13 @@ import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /** Checks an operator's restart or reinitialization, and passes it to the supervisor. */
-record ServerRequests(
+public record ServerRequests(
     Optional<PostgresHost> host,
     BiConsumer<Duration, ActorRef<OperatorAnswer>> beginRestart,
     Runnable beginRebuild) {
   private static final Duration RESTART_TIMEOUT = Duration.ofMinutes(5);
 
-  void restart(RestartRequest request, NodeView view, ActorRef<OperatorAnswer> replyTo) {
+  public void restart(RestartRequest request, NodeView view, ActorRef<OperatorAnswer> replyTo) {
     var obstacle =
         RestartPolicy.obstacle(request.conditions(), view.self(), view.self().serverVersion());
     if (obstacle.isPresent()) {
@@ -49,7 +49,7 @@ record ServerRequests(
   }
 
   /** Answers after the check of the disk space, because the copy may take hours. */
-  void rebuild(RebuildRequest request, NodeView view, ActorRef<OperatorAnswer> replyTo) {
+  public void rebuild(RebuildRequest request, NodeView view, ActorRef<OperatorAnswer> replyTo) {
     var self = view.self();
     var leader = view.leader().flatMap(it -> Optional.ofNullable(view.members().get(it)));
     var obstacle =

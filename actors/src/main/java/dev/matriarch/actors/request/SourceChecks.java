@@ -1,4 +1,4 @@
-package dev.matriarch.actors;
+package dev.matriarch.actors.request;
 
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.connection.PgConnection;
@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /** What an operator should know of the source before a cluster is demoted or promoted. Blocks. */
-record SourceChecks(PostgresHost host, NodeView view) {
+public record SourceChecks(PostgresHost host, NodeView view) {
   private static final Pattern IGNORES_THE_SECTION = Pattern.compile("0\\.[12]\\..*");
 
   /** Why {@code standby_cluster} must not be changed to {@code source}. */
@@ -46,7 +46,7 @@ record SourceChecks(PostgresHost host, NodeView view) {
   }
 
   /** Whether the source still accepts writes, and how much of its WAL this member lacks. */
-  OperatorAnswer describe() {
+  public OperatorAnswer describe() {
     var source = view.settings().standbyCluster();
     if (source.isEmpty()) {
       return OperatorAnswer.notPossible("this is not a standby cluster");

@@ -1,4 +1,4 @@
-package dev.matriarch.actors;
+package dev.matriarch.actors.server;
 
 import dev.matriarch.actors.address.KeeperPipe;
 import dev.matriarch.actors.address.VirtualAddresses;
@@ -46,16 +46,16 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 
 /** Performs the node machine's effects on the local PostgreSQL, and runs its background jobs. */
-final class LocalServer {
+public final class LocalServer {
   /** What the background jobs add to the member's status. */
-  record Upkeep(
+  public record Upkeep(
       boolean ready,
       Rebuilding.Amount copied,
       Optional<Rehearsal> rehearsal,
       List<String> problems,
       Optional<ArchiveBacklog> archiveBacklog,
       Optional<BackupReport> backup) {
-    static final Upkeep NONE =
+    public static final Upkeep NONE =
         new Upkeep(
             false,
             Rebuilding.Amount.UNKNOWN,
@@ -86,7 +86,7 @@ final class LocalServer {
   private final StallWatch stalls;
   private final VirtualAddresses addresses;
 
-  LocalServer(
+  public LocalServer(
       ActorContext<?> context,
       PostgresHost host,
       NodeInbox inbox,
@@ -120,69 +120,69 @@ final class LocalServer {
         new VirtualAddresses(KeeperPipe.directory(), host.agent().virtualIps(), inbox, problems);
   }
 
-  void close() {
+  public void close() {
     pgBouncer.close();
     addresses.close();
     backups.close();
   }
 
-  PreparedData upgrade() {
+  public PreparedData upgrade() {
     return new PreparedData(host, inbox);
   }
 
-  void swap(NodeEffect.SwapData effect) {
+  public void swap(NodeEffect.SwapData effect) {
     NewData.beginSwap(host, effect, inbox);
   }
 
-  Backups backups() {
+  public Backups backups() {
     return backups;
   }
 
-  PgBouncerKeeper pgBouncer() {
+  public PgBouncerKeeper pgBouncer() {
     return pgBouncer;
   }
 
-  void perform(NodeEffect.OnAddress order) {
+  public void perform(NodeEffect.OnAddress order) {
     addresses.perform(order);
   }
 
-  GuardianKeeper guardian() {
+  public GuardianKeeper guardian() {
     return guardian;
   }
 
-  SyncKeeper sync() {
+  public SyncKeeper sync() {
     return sync;
   }
 
-  WriteAttempts writes() {
+  public WriteAttempts writes() {
     return writes;
   }
 
-  Duration stopTimeout() {
+  public Duration stopTimeout() {
     return host.settings().pgCtlTimeout();
   }
 
-  void observe(long epoch, NodeState node) {
+  public void observe(long epoch, NodeState node) {
     probe.tell(new Probe.Look(epoch, node.record(), node.replacement().generation()));
   }
 
-  void leadershipChanged(NodeState node) {
+  public void leadershipChanged(NodeState node) {
     operations.heard(node);
   }
 
-  void renew(GuardianRules.Order order) {
+  public void renew(GuardianRules.Order order) {
     if (!guardian.obey(order)) {
       inbox.send(NodeInput.Changed::new);
     }
   }
 
   /** An operation may follow, which a wake-up of the WAL receiver would disturb. */
-  void beforeOperation(NodeState node) {
+  public void beforeOperation(NodeState node) {
     streamRetry.tell(WalReceiverRetry.CareFor.of(node));
     arriving.await(node.isNamedSuccessor(), node.election().view().heir());
   }
 
-  void perform(NodeEffect.OnOperation effect, NodeState node) {
+  public void perform(NodeEffect.OnOperation effect, NodeState node) {
     switch (effect) {
       case NodeEffect.Begin(var decision) ->
           begin(
@@ -231,16 +231,16 @@ final class LocalServer {
     };
   }
 
-  Optional<RecordChange> fork(NodeEffect.RecordFork fork) {
+  public Optional<RecordChange> fork(NodeEffect.RecordFork fork) {
     return chores.fork(fork.timeline(), fork.planned());
   }
 
-  Optional<RecordChange> createdSlots(NodeState node, Duration now) {
+  public Optional<RecordChange> createdSlots(NodeState node, Duration now) {
     return chores.createdSlots(node, now);
   }
 
   /** Begins the background jobs that are due. Called after each decision. */
-  Upkeep keepUp(NodeState node, Duration now) {
+  public Upkeep keepUp(NodeState node, Duration now) {
     guardian.decided(node);
     chores.look(node, now);
     rewindLogin.look(node, now);

@@ -1,4 +1,4 @@
-package dev.matriarch.actors;
+package dev.matriarch.actors.etcd;
 
 import static dev.matriarch.postgres.os.HostClock.now;
 
@@ -6,7 +6,6 @@ import dev.matriarch.actors.leadership.LeadershipListeners;
 import dev.matriarch.actors.leadership.LeadershipRef;
 import dev.matriarch.actors.leadership.LeadershipRequest;
 import dev.matriarch.actors.leadership.Membership;
-import dev.matriarch.actors.store.LeavingFile;
 import dev.matriarch.postgres.os.BlockingWork;
 import dev.matriarch.postgres.os.Latest;
 import dev.matriarch.protocol.election.state.ElectionView;
@@ -42,7 +41,7 @@ import org.slf4j.LoggerFactory;
  * Runs a {@link LeavingMachine} between the node and both who can say who leads it, and decides
  * nothing: mail for leadership goes to the one that counts, and only that one is heard.
  */
-final class StoreExit extends AbstractBehavior<StoreExit.Command> {
+public final class StoreExit extends AbstractBehavior<StoreExit.Command> {
   private static final Logger LOG = LoggerFactory.getLogger(StoreExit.class);
 
   /** The messages of this actor. */
@@ -131,7 +130,7 @@ final class StoreExit extends AbstractBehavior<StoreExit.Command> {
    *
    * @param renew restarts the actor system; takes the reason
    */
-  static Behavior<Command> create(
+  public static Behavior<Command> create(
       NodeId self,
       LeavingFile file,
       Optional<LeavingNote> note,

@@ -1,4 +1,4 @@
-package dev.matriarch.actors;
+package dev.matriarch.actors.server;
 
 import dev.matriarch.actors.leadership.Membership;
 import dev.matriarch.config.dynamic.EffectiveTags;
@@ -38,7 +38,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Publishes the node's state to the other members and to the REST API. */
-final class StatusPublisher {
+public final class StatusPublisher {
   private static final DateTimeFormatter TIMESTAMP =
       new DateTimeFormatterBuilder()
           .appendPattern("uuuu-MM-dd HH:mm:ss")
@@ -59,7 +59,7 @@ final class StatusPublisher {
   private Optional<Duration> silence = Optional.empty();
   private Optional<Instant> lastQuorum = Optional.empty();
 
-  StatusPublisher(
+  public StatusPublisher(
       Supplier<AgentSettings> settings,
       String version,
       Supplier<FormationView.Life> life,
@@ -78,24 +78,24 @@ final class StatusPublisher {
     this.scheduled = scheduled;
   }
 
-  Tags tags(DynamicSettings dynamic) {
+  public Tags tags(DynamicSettings dynamic) {
     return EffectiveTags.of(settings.get(), dynamic).tags();
   }
 
-  Optional<String> storeFailure() {
+  public Optional<String> storeFailure() {
     return store.get().flatMap(StoreReport::failure);
   }
 
   /** What the REST API answers from. */
-  Optional<NodeView> shown() {
+  public Optional<NodeView> shown() {
     return published.get();
   }
 
-  void renewed(NodeState node) {
+  public void renewed(NodeState node) {
     published.set(published.get().map(it -> it.withLeaseUntil(leaseUntil(node))));
   }
 
-  NodeView show(
+  public NodeView show(
       NodeState node,
       LocalServer.Upkeep upkeep,
       FailoverLog failovers,

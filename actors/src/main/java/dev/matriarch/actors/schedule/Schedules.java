@@ -1,7 +1,5 @@
-package dev.matriarch.actors;
+package dev.matriarch.actors.schedule;
 
-import dev.matriarch.actors.schedule.RestartClock;
-import dev.matriarch.actors.schedule.SwitchoverClock;
 import dev.matriarch.postgres.PostgresHost;
 import dev.matriarch.postgres.file.AgentDirectory;
 import dev.matriarch.postgres.file.ScheduledRestartFile;
@@ -23,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Switchovers and restarts that operators have scheduled. Runs in the operator actor. */
-final class Schedules {
+public final class Schedules {
   private static final Logger LOG = LoggerFactory.getLogger(Schedules.class);
   private static final InstantSource WALL = InstantSource.system();
 
@@ -31,7 +29,7 @@ final class Schedules {
   private final Optional<RestartClock> restarts;
 
   /** {@code actor} sends a result to the actor, which passes it to {@link #onFile}. */
-  Schedules(
+  public Schedules(
       Optional<PostgresHost> host,
       Latest<Optional<ScheduledRestart>> scheduled,
       BiConsumer<RecordChange, Consumer<ElectionEffect.Verdict>> propose,
@@ -42,15 +40,15 @@ final class Schedules {
             .map(it -> new RestartClock(it, scheduled, actor));
   }
 
-  void onFile(RestartClock.FileResult result) {
+  public void onFile(RestartClock.FileResult result) {
     restarts.orElseThrow().onFile(result);
   }
 
-  void change(SwitchoverSchedule request, NodeView view, Consumer<OperatorAnswer> reply) {
+  public void change(SwitchoverSchedule request, NodeView view, Consumer<OperatorAnswer> reply) {
     switchovers.change(request, view, reply);
   }
 
-  void change(RestartSchedule request, Consumer<OperatorAnswer> reply) {
+  public void change(RestartSchedule request, Consumer<OperatorAnswer> reply) {
     restarts.ifPresentOrElse(
         it -> it.change(request, reply),
         () ->
@@ -59,7 +57,7 @@ final class Schedules {
                     OperatorAnswer.Result.FAILED, "this member is a witness without PostgreSQL")));
   }
 
-  void beginWhatIsDue(
+  public void beginWhatIsDue(
       NodeView view,
       BiConsumer<SwitchoverRequest, Consumer<OperatorAnswer>> switchover,
       BiConsumer<RestartRequest, Consumer<OperatorAnswer>> restart) {

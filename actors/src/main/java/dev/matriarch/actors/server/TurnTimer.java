@@ -1,4 +1,4 @@
-package dev.matriarch.actors;
+package dev.matriarch.actors.server;
 
 import java.time.Duration;
 import java.util.Optional;
@@ -7,11 +7,11 @@ import java.util.Optional;
  * When the supervisor turns again if nothing happens. What does happen may make it earlier: a
  * standby that fell silent is not to be looked at only when a calm second is over.
  */
-final class TurnTimer {
+public final class TurnTimer {
   private Optional<Duration> at = Optional.empty();
 
   /** It has come. */
-  void turned() {
+  public void turned() {
     at = Optional.empty();
   }
 
@@ -22,7 +22,7 @@ final class TurnTimer {
    * @param pause what is thought right now
    * @param now monotonic
    */
-  Optional<Duration> timer(Duration pause, Duration now) {
+  public Optional<Duration> timer(Duration pause, Duration now) {
     var due = now.plus(pause);
     if (at.filter(it -> it.compareTo(due) <= 0).isPresent()) {
       return Optional.empty();

@@ -1,4 +1,4 @@
-package dev.matriarch.actors.store;
+package dev.matriarch.actors.etcd;
 
 import dev.matriarch.protocol.store.state.FailsafeAnswer;
 import dev.matriarch.protocol.store.state.StoreFacts;

@@ -1,4 +1,4 @@
-package dev.matriarch.actors;
+package dev.matriarch.actors.request;
 
 import dev.matriarch.actors.leadership.LeadershipRef;
 import dev.matriarch.config.dynamic.DynamicSettingsReader;
@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * @param host asked what PostgreSQL would refuse; a witness has none
  * @param view of this node; it shows a new record a moment after the election has stored it
  */
-record SettingsWork(
+public record SettingsWork(
     Optional<PostgresHost> host,
     LeadershipRef<?> election,
     Supplier<Optional<NodeView>> view,
@@ -59,7 +59,8 @@ record SettingsWork(
    *
    * @param reply called once, from that thread
    */
-  void carryOut(ClusterRecord record, SettingsRequest request, Consumer<OperatorAnswer> reply) {
+  public void carryOut(
+      ClusterRecord record, SettingsRequest request, Consumer<OperatorAnswer> reply) {
     BlockingWork.start(
         "settings",
         () -> attempt(record, request, ATTEMPTS_MAX),

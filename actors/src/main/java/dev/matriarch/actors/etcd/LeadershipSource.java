@@ -1,4 +1,4 @@
-package dev.matriarch.actors;
+package dev.matriarch.actors.etcd;
 
 import dev.matriarch.config.settings.AgentSettings;
 import dev.matriarch.postgres.os.Latest;

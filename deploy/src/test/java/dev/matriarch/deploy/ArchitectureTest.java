@@ -8,9 +8,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaModifier;
+import com.tngtech.archunit.core.domain.JavaType;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -211,6 +215,78 @@ class ArchitectureTest {
                 .map(it -> it.getOriginOwner().getName()))
         .isNotEmpty()
         .allMatch(it -> it.matches("dev\\.matriarch\\.(actors\\.)?(%s)".formatted(callers)));
+  }
+
+  /** Members and Operator declare wire messages, whose class names include the package. */
+  @Test
+  void theRootOfActorsHasOnlyTheMainActorsAndTheirWiring() {
+    classes()
+        .that()
+        .resideInAPackage("dev.matriarch.actors")
+        .and()
+        .areTopLevelClasses()
+        .should()
+        .haveNameMatching(
+            ".*\\.(Node|Supervisor|Election|Members|Operator|WireMessage"
+                + "|LeadershipActors|NodeShutdown|package-info)")
+        .check(OURS);
+  }
+
+  @Test
+  void onlyTheEtcdActorsKnowTheEtcdMachinesAndTheClient() {
+    noClasses()
+        .that()
+        .resideInAPackage(packageOf("actors"))
+        .and()
+        .resideOutsideOfPackage("dev.matriarch.actors.etcd")
+        .should()
+        .dependOnClassesThat()
+        .haveNameMatching(".*\\.(StoreMachine|LeavingMachine|persistence\\.store\\..*)")
+        .check(OURS);
+  }
+
+  @Test
+  void noActorAcceptsArbitraryObjects() {
+    for (var type : OURS) {
+      var signatures = new ArrayList<JavaType>();
+      type.getFields().forEach(it -> signatures.add(it.getType()));
+      for (var method : type.getCodeUnits()) {
+        signatures.add(method.getReturnType());
+        signatures.addAll(method.getParameterTypes());
+      }
+      assertThat(signatures)
+          .as(type.getName())
+          .noneMatch(it -> it.getName().matches(".*\\.(ActorRef|Behavior)<java.lang.Object>.*"));
+    }
+  }
+
+  /**
+   * The exception is a machine's input that lacks its time or ID, which the actor has to supply.
+   */
+  @Test
+  void messagesCarryNoCode() {
+    var unstampedInput = ".*Function<java.time.Duration, .*\\.(Node|Store)Input>|.*\\$NodeRequest";
+    var fields =
+        OURS.stream()
+            .filter(it -> it.getAllRawInterfaces().stream().anyMatch(ArchitectureTest::isProtocol))
+            .flatMap(it -> it.getFields().stream())
+            .filter(it -> !it.getType().getName().matches(unstampedInput));
+    assertThat(fields)
+        .isNotEmpty()
+        .noneMatch(it -> it.getAllInvolvedRawTypes().stream().anyMatch(ArchitectureTest::isCode));
+  }
+
+  private static boolean isProtocol(JavaClass type) {
+    return type.getName()
+        .matches(
+            "dev\\.matriarch\\.(actors|persistence)\\..*(Command|LeadershipRequest|JobReport|FileResult)");
+  }
+
+  private static boolean isCode(JavaClass type) {
+    var abstractMethods =
+        type.getMethods().stream().filter(it -> it.getModifiers().contains(JavaModifier.ABSTRACT));
+    return type.getPackageName().matches("java\\.util\\.(function|concurrent)")
+        || (type.isInterface() && !type.reflect().isSealed() && abstractMethods.count() == 1);
   }
 
   @Test

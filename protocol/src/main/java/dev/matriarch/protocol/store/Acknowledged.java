@@ -8,14 +8,15 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Whether a node holds every commit that was acknowledged, in synchronous mode.
+ * Decides whether this member has every acknowledged commit, in synchronous mode.
  *
- * <p>At most {@code quorum} members of the set lack any of them. So whoever holds as much as more
- * members than these, itself included, holds all. Positions count by their timeline first: what an
- * older one has behind the fork was never acknowledged, and the history may not tell of it yet.
+ * <p>A commit is missing on at most {@code quorum} members of the synchronous set. A member whose
+ * WAL reaches as far as that of {@code quorum + 1} of them, counting itself, therefore has all
+ * commits. Positions are compared by timeline first: WAL of an older timeline beyond the fork was
+ * never acknowledged, and the history key may not show that fork yet.
  */
 record Acknowledged(RaceView view, SyncKey sync) {
-  /** Empty: commits wait for nobody. */
+  /** Empty if the sync key names no leader, as in asynchronous mode. */
   static Optional<Acknowledged> of(RaceView view) {
     return view.memory()
         .keys()
@@ -25,10 +26,10 @@ record Acknowledged(RaceView view, SyncKey sync) {
         .map(it -> new Acknowledged(view, it));
   }
 
-  /** What shows before anybody is asked; for people. */
+  /** Why this member cannot be promoted, as far as that is clear without querying the others. */
   Optional<String> obstacle() {
-    var isLeft = view.timing().mode() == SyncMode.PRIORITY && !isMember(view.self());
-    return isLeft
+    var isOutsideSet = view.timing().mode() == SyncMode.PRIORITY && !isMember(view.self());
+    return isOutsideSet
         ? Optional.of("this member was not a synchronous standby and may be missing commits")
         : Optional.empty();
   }
@@ -38,8 +39,8 @@ record Acknowledged(RaceView view, SyncKey sync) {
   }
 
   /**
-   * Whether this node keeps back for {@code node} if that one has more WAL. The last leader may
-   * hold more than was acknowledged; nobody waits for that.
+   * Whether this member defers to {@code node} if that has more WAL. It does not defer to the last
+   * leader, whose additional WAL was never acknowledged.
    */
   boolean isRival(NodeId node) {
     return isMember(node) && !isLastLeader(node);
@@ -49,18 +50,21 @@ record Acknowledged(RaceView view, SyncKey sync) {
     return sync.leader().equals(Optional.of(node));
   }
 
-  /** Whether nothing is missing here, by the answers of the others. */
+  /** Whether the answers prove that this member has every acknowledged commit. */
   boolean isWhole(Map<NodeId, PeerAnswer> answers) {
-    return hasLed() || votes(answers) > sync.quorum();
+    return wasLastPrimary() || votes(answers) > sync.quorum();
   }
 
-  /** Whether more answers would do once all that could answer have cut themselves off from WAL. */
+  /** Whether enough members have answered for a proof, although some may not be fenced yet. */
   boolean isClose(Map<NodeId, PeerAnswer> answers) {
-    return answers.keySet().stream().filter(this::isMember).count() + own() > sync.quorum();
+    return answers.keySet().stream().filter(this::isMember).count() + ownVote() > sync.quorum();
   }
 
-  /** Nobody was primary since: whoever is about to be says so in the set. */
-  private boolean hasLed() {
+  /**
+   * The last leader has all commits. A successor would have replaced its name in the sync key
+   * before being promoted.
+   */
+  private boolean wasLastPrimary() {
     return isLastLeader(view.self())
         && view.local()
             .position()
@@ -69,28 +73,29 @@ record Acknowledged(RaceView view, SyncKey sync) {
   }
 
   private long votes(Map<NodeId, PeerAnswer> answers) {
-    return own()
+    return ownVote()
         + answers.entrySet().stream()
             .filter(it -> !it.getKey().equals(view.self()) && isMember(it.getKey()))
             .filter(it -> counts(it.getKey(), it.getValue()))
             .count();
   }
 
-  private int own() {
+  private int ownVote() {
     return isMember(view.self()) ? 1 : 0;
   }
 
   /**
-   * An agent of ours must have seen to it that nothing is confirmed any more: the last leader may
-   * be there yet, without a lease. Patroni's members cannot do that.
+   * A Matriarch standby counts only once it is fenced. Otherwise it could confirm more commits to
+   * an old primary that still runs without a lease. Patroni cannot fence, so its members count as
+   * they are.
    */
   private boolean counts(NodeId node, PeerAnswer answer) {
     var mine = view.local().position();
-    var isAlien =
+    var isPatroni =
         Optional.ofNullable(view.memory().keys().members().get(node))
             .filter(it -> !it.ours())
             .isPresent();
-    return (answer.fenced() || isAlien)
+    return (answer.fenced() || isPatroni)
         && mine.isPresent()
         && answer.position().filter(it -> it.compareTo(mine.get()) <= 0).isPresent();
   }

@@ -10,8 +10,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The own member's key: what others wait for is told at once, the rest with the renewals. What has
- * not changed is told now and then as well: an older word that was lost may have come in last.
+ * Writes this member's key. A change that other members wait for is written at once, and any other
+ * at the interval of the lease renewals. An unchanged status is rewritten every {@code loop_wait},
+ * because an older write that timed out may have been applied last.
  */
 final class AnnouncementRules {
   private AnnouncementRules() {}
@@ -22,12 +23,12 @@ final class AnnouncementRules {
     }
     var status = turn.own.get();
     var lease = turn.lease.map(HeldLease::id).get();
-    var isTold =
+    var isCurrent =
         turn.announced
             .filter(it -> it.lease() == lease && !status.isNewsAfter(it.status()))
-            .filter(it -> !turn.reached(it.at().plus(pause(turn, it.status().equals(status)))))
+            .filter(it -> !turn.reached(it.at().plus(interval(turn, it.status().equals(status)))))
             .isPresent();
-    if (!isTold) {
+    if (!isCurrent) {
       turn.announced = Optional.of(new Announced(status, lease, turn.now));
       turn.write(
           StoreCall.ANNOUNCE,
@@ -35,7 +36,7 @@ final class AnnouncementRules {
     }
   }
 
-  private static Duration pause(StoreTurn turn, boolean isSame) {
+  private static Duration interval(StoreTurn turn, boolean isSame) {
     return isSame ? turn.timing().loopWait() : turn.timing().renewal();
   }
 

@@ -18,17 +18,17 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Whether a node may take the leader's key: the first row that fits.
+ * Decides whether this member may acquire the leader key. The first matching rule applies.
  *
- * <p>The rows are those by which Patroni's members judge, so that both kinds agree in one cluster;
- * ours wait besides until the last leader's lease has ended by their own clock, for a store has
- * taken leases away too early.
+ * <p>The rules are those of Patroni's leader race, so that both kinds of agent agree in a mixed
+ * cluster. In addition, Matriarch waits until the last leader's lease has expired by the local
+ * clock, because etcd can revoke a lease early.
  */
 final class CandidateCheck {
-  /** How soon others may have cut themselves off from WAL. */
-  private static final Duration FENCING = Duration.ofMillis(200);
+  /** How soon to check again while waiting for standbys to stop receiving WAL. */
+  private static final Duration RECHECK_INTERVAL = Duration.ofMillis(200);
 
-  private static final Duration SITE_GOES_FIRST = Duration.ofSeconds(5);
+  private static final Duration SITE_PREFERENCE_TIMEOUT = Duration.ofSeconds(5);
   private static final Position NOTHING = new Position(0, Lsn.ZERO);
 
   private static final String TOO_FEW =
@@ -36,13 +36,13 @@ final class CandidateCheck {
 
   private final RaceView view;
   private final StoreKeys keys;
-  private final Optional<FailoverKey> order;
+  private final Optional<FailoverKey> request;
   private final Optional<Acknowledged> acknowledged;
 
   private CandidateCheck(RaceView view) {
     this.view = view;
     keys = view.memory().keys();
-    order = keys.failover().value().filter(it -> it.scheduledAt().isEmpty());
+    request = keys.failover().value().filter(it -> it.scheduledAt().isEmpty());
     acknowledged = Acknowledged.of(view).filter(_ -> !isForced());
   }
 
@@ -50,12 +50,12 @@ final class CandidateCheck {
     return new CandidateCheck(view).judge();
   }
 
-  /** What keeps this node from leading, whatever the others hold; for people. */
+  /** Why this member cannot become the leader, regardless of the others' WAL positions. */
   static Optional<String> obstacle(RaceView view) {
     return new CandidateCheck(view).obstacle();
   }
 
-  /** What keeps it from going on as the leader. */
+  /** Why this member cannot be the leader even if the leader key already has its name. */
   static Optional<String> unfitness(RaceView view) {
     return new CandidateCheck(view).unfitness();
   }
@@ -85,39 +85,40 @@ final class CandidateCheck {
               .formatted(unbound.get()));
     }
     var free =
-        wasLed()
+        hadLeader()
             ? view.memory().free(view.timing().ttl())
             : view.memory().signAt().plus(view.timing().loopWait());
-    var isOwn = isRunning() && PauseRules.unbound(keys).equals(Optional.of(view.self()));
+    var isOwn = runsAsPrimary() && PauseRules.unbound(keys).equals(Optional.of(view.self()));
     if (mustWait() && !isOwn && view.now().compareTo(free) < 0) {
       return new RaceVerdict.Wait(
           free,
-          wasLed()
+          hadLeader()
               ? "the previous leader's lease may not have expired"
               : "the bootstrap waits for loop_wait, in case another member has data");
     }
     if (backsOff(view.memory(), view.local(), view.timing(), view.now())) {
       return new RaceVerdict.Wait(
-          view.now().plus(FENCING), "the primary is still sending WAL (primary_race_backoff)");
+          view.now().plus(RECHECK_INTERVAL),
+          "the primary is still sending WAL (primary_race_backoff)");
     }
     if (acknowledged.isPresent()) {
       return synchronous(acknowledged.get());
     }
-    if (isOrdered(view.self()) && view.memory().released()) {
+    if (isRequested(view.self()) && view.memory().released()) {
       return new RaceVerdict.Stand("an operator's order");
     }
-    if (!isOrdered(view.self()) && lag() > view.local().lagMaxBytes()) {
+    if (!isRequested(view.self()) && lag() > view.local().lagMaxBytes()) {
       return new RaceVerdict.KeepBack(
-          "the replication lag exceeds maximum_lag_on_failover", isLeft());
+          "the replication lag exceeds maximum_lag_on_failover", hasDiverged());
     }
     return view.answers().map(this::compare).orElseGet(RaceVerdict.Ask::new);
   }
 
-  /** How much WAL is missing here does not matter, if nothing of it was acknowledged. */
+  /** The lag limit does not apply here: missing WAL is harmless if none of it was acknowledged. */
   private RaceVerdict synchronous(Acknowledged rules) {
-    var left = rules.obstacle();
-    if (left.isPresent()) {
-      return new RaceVerdict.KeepBack(left.get());
+    var obstacle = rules.obstacle();
+    if (obstacle.isPresent()) {
+      return new RaceVerdict.KeepBack(obstacle.get());
     }
     return view.answers()
         .map(answers -> {
@@ -125,7 +126,7 @@ final class CandidateCheck {
             return compare(answers);
           }
           return rules.isClose(answers)
-              ? new RaceVerdict.Wait(view.now().plus(FENCING), TOO_FEW)
+              ? new RaceVerdict.Wait(view.now().plus(RECHECK_INTERVAL), TOO_FEW)
               : new RaceVerdict.KeepBack(TOO_FEW);
         })
         .orElseGet(RaceVerdict.Ask::new);
@@ -135,7 +136,7 @@ final class CandidateCheck {
     if (view.memory().full()) {
       return Optional.of("etcd's database is full");
     }
-    if (PauseRules.isPaused(keys) && !isOrdered(view.self()) && !isRunning()) {
+    if (PauseRules.isPaused(keys) && !isRequested(view.self()) && !runsAsPrimary()) {
       return Optional.of("the cluster is paused");
     }
     return RaceView.isAsked(view.memory(), view.self())
@@ -160,58 +161,63 @@ final class CandidateCheck {
     }
     if (identifier.isEmpty()
         && view.local().hasNothing()
-        && hasSomebodyData()
-        && !isOrdered(view.self())) {
+        && anotherMemberHasData()
+        && !isRequested(view.self())) {
       return Optional.of("another member has data, from which the cluster will be bootstrapped");
     }
-    if (view.local().hasData().isEmpty() || (!view.local().able() && !isRunning())) {
+    if (view.local().hasData().isEmpty() || (!view.local().able() && !runsAsPrimary())) {
       return Optional.of("this member cannot be promoted at the moment");
     }
     return Leaderships.isOutdated(view.local(), view.memory())
-            || (isRunning() && !SyncKeys.isLedBy(view.self(), keys.sync()))
+            || (runsAsPrimary() && !SyncKeys.isLedBy(view.self(), keys.sync()))
         ? Optional.of("another member has been elected since; PostgreSQL must stop first")
         : Optional.empty();
   }
 
-  private boolean isRunning() {
+  private boolean runsAsPrimary() {
     return view.local().primaryOn().isPresent();
   }
 
-  private boolean isFounded() {
+  private boolean isBootstrapped() {
     return keys.initialize().value().isPresent();
   }
 
-  private boolean wasLed() {
-    return isFounded() || view.memory().led().isPresent() || keys.status().modified() > 0;
+  private boolean hadLeader() {
+    return isBootstrapped() || view.memory().led().isPresent() || keys.status().modified() > 0;
   }
 
-  /** Before anybody has led only who has no data waits, for who has some. */
+  /**
+   * After a leader, all wait for its lease unless it was released. Before the first leader, only a
+   * member without data waits, so that one with data bootstraps the cluster.
+   */
   private boolean mustWait() {
-    return wasLed() ? !view.memory().released() : view.local().hasNothing();
+    return hadLeader() ? !view.memory().released() : view.local().hasNothing();
   }
 
-  /** Also a leader that has written, and was gone before it said of which cluster it is. */
-  private boolean hasSomebodyData() {
+  /** Includes a leader that wrote WAL and failed before it stored the system identifier. */
+  private boolean anotherMemberHasData() {
     return keys.status().value().filter(it -> it.end().compareTo(Lsn.ZERO) > 0).isPresent()
         || view.memory().company().entrySet().stream()
             .filter(it -> !it.getKey().equals(view.self()))
             .anyMatch(it -> it.getValue().systemIdentifier().isPresent());
   }
 
-  private boolean isOrdered(NodeId node) {
-    return order.flatMap(FailoverKey::member).equals(Optional.of(node));
+  private boolean isRequested(NodeId node) {
+    return request.flatMap(FailoverKey::member).equals(Optional.of(node));
   }
 
-  /** Whoever names no leader takes the loss of commits into account. */
+  /**
+   * A request that names no current leader is a manual failover, which accepts the loss of commits.
+   */
   private boolean isForced() {
-    return isOrdered(view.self()) && order.flatMap(FailoverKey::leader).isEmpty();
+    return isRequested(view.self()) && request.flatMap(FailoverKey::leader).isEmpty();
   }
 
-  /** Bytes that the last leader had and this node has not. */
+  /** How many bytes this member is behind the last position that a leader reported. */
   private long lag() {
     var end = keys.status().value().map(StatusKey::end).orElse(Lsn.ZERO);
-    return isFounded()
-        ? view.local().position().map(this::common).orElse(Lsn.ZERO).bytesBehind(end)
+    return isBootstrapped()
+        ? view.local().position().map(this::undivergedEnd).orElse(Lsn.ZERO).bytesBehind(end)
         : 0;
   }
 
@@ -221,31 +227,31 @@ final class CandidateCheck {
         return new RaceVerdict.KeepBack(entry.getKey() + " is running as primary");
       }
     }
-    if (isOrdered(view.self())) {
+    if (isRequested(view.self())) {
       return new RaceVerdict.Stand("an operator's order");
     }
     for (var entry : answers.entrySet()) {
       var node = entry.getKey();
-      var its = entry.getValue();
-      var canLead = its.running() && its.tags().mayLead();
+      var theirs = entry.getValue();
+      var canLead = theirs.running() && theirs.tags().mayLead();
       if (acknowledged.filter(it -> !it.isRival(node)).isPresent()) {
         continue;
       }
-      var ahead = ahead(its);
-      // It may lack acknowledged commits, and must not lead then.
-      var isLess = acknowledged.isPresent() && ahead < 0;
-      if (canLead && isOrdered(node) && !isLess) {
+      var ahead = ahead(theirs);
+      // A requested candidate that is behind may lack acknowledged commits, so do not defer to it.
+      var isBehind = acknowledged.isPresent() && ahead < 0;
+      if (canLead && isRequested(node) && !isBehind) {
         return new RaceVerdict.KeepBack(node + " is the candidate that an operator requested");
       }
       if (canLead && ahead > 0) {
-        return new RaceVerdict.KeepBack(node + " has more WAL", endsLaterThan(its));
+        return new RaceVerdict.KeepBack(node + " has more WAL", endsLaterThan(theirs));
       }
-      if (canLead && ahead == 0 && its.tags().failoverPriority() > view.local().priority()) {
+      if (canLead && ahead == 0 && theirs.tags().failoverPriority() > view.local().priority()) {
         return new RaceVerdict.KeepBack(node + " has a higher priority");
       }
       if (canLead
           && ahead == 0
-          && its.tags().failoverPriority() == view.local().priority()
+          && theirs.tags().failoverPriority() == view.local().priority()
           && isNearerToLastLeader(node)) {
         return new RaceVerdict.KeepBack(node + " is on the site of the last leader");
       }
@@ -260,23 +266,29 @@ final class CandidateCheck {
     return site.isPresent()
         && siteOf(other).equals(site)
         && !siteOf(view.self()).equals(site)
-        && view.now().compareTo(memory.free(Duration.ZERO).plus(SITE_GOES_FIRST)) < 0;
+        && view.now().compareTo(memory.free(Duration.ZERO).plus(SITE_PREFERENCE_TIMEOUT)) < 0;
   }
 
   private Optional<String> siteOf(NodeId member) {
     return Optional.ofNullable(view.memory().company().get(member)).flatMap(it -> it.tags().site());
   }
 
-  /** Positive: there is more of the log that counts than here. */
+  /** Positive if the other member has more WAL of the cluster's current history than this one. */
   private int ahead(PeerAnswer answer) {
-    var its = answer.position();
+    var theirs = answer.position();
     var mine = view.local().position();
     return acknowledged.isPresent()
-        ? its.orElse(NOTHING).compareTo(mine.orElse(NOTHING))
-        : its.map(this::common).orElse(Lsn.ZERO).compareTo(mine.map(this::common).orElse(Lsn.ZERO));
+        ? theirs.orElse(NOTHING).compareTo(mine.orElse(NOTHING))
+        : theirs
+            .map(this::undivergedEnd)
+            .orElse(Lsn.ZERO)
+            .compareTo(mine.map(this::undivergedEnd).orElse(Lsn.ZERO));
   }
 
-  /** Although the other one has more of the log that counts. */
+  /**
+   * Compares bare LSNs, as Patroni does. Diverged WAL can end later and still contain less of the
+   * current history.
+   */
   private boolean endsLaterThan(PeerAnswer answer) {
     return end(view.local().position()).compareTo(end(answer.position())) > 0;
   }
@@ -285,20 +297,23 @@ final class CandidateCheck {
     return position.map(Position::lsn).orElse(Lsn.ZERO);
   }
 
-  private boolean isLeft() {
-    return view.local().position().filter(it -> common(it).compareTo(it.lsn()) < 0).isPresent();
+  private boolean hasDiverged() {
+    return view.local()
+        .position()
+        .filter(it -> undivergedEnd(it).compareTo(it.lsn()) < 0)
+        .isPresent();
   }
 
   private String reason() {
     var last = view.memory().led().map(it -> it.name()).orElse("the last leader");
-    if (!isFounded()) {
+    if (!isBootstrapped()) {
       return HistoryEntry.BOOTSTRAP;
     }
     return view.memory().released() ? last + " has given up" : "the lease of the leader has ended";
   }
 
-  /** Without what lies behind the point where its timeline was left: that is another log. */
-  private Lsn common(Position position) {
+  /** The position without the diverged WAL beyond the point where the cluster left its timeline. */
+  private Lsn undivergedEnd(Position position) {
     var end = position.lsn();
     for (var row : keys.history().value().orElse(List.<HistoryRow>of())) {
       if (row.timeline() >= position.timeline() && row.fork().compareTo(end) < 0) {

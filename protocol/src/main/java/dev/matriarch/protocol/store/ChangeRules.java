@@ -22,12 +22,13 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Changes of what the cluster knows of itself, one after the other. Each names what it was made
- * from and under which leadership, so one that comes late changes nothing.
+ * Applies proposed changes of the cluster record to etcd, one at a time. Each write is conditional
+ * on the revision that it was derived from, and a leader's write also on its leader key, so a
+ * delayed write cannot overwrite a newer one.
  */
 final class ChangeRules {
-  /** Whoever asked does not wait for longer. */
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  /** After this time a proposal is answered, and no longer retried. */
+  private static final Duration PROPOSAL_TIMEOUT = Duration.ofSeconds(10);
 
   private ChangeRules() {}
 
@@ -36,7 +37,7 @@ final class ChangeRules {
       return;
     }
     var request = turn.requests.getFirst();
-    if (turn.reached(request.at().plus(PATIENCE)) && !isAwaited(turn, request)) {
+    if (turn.reached(request.at().plus(PROPOSAL_TIMEOUT)) && !mustLearnOutcome(turn, request)) {
       end(
           turn,
           request.done() > 0
@@ -91,7 +92,8 @@ final class ChangeRules {
     conditions.add(new StoreWrite.Condition.Unmodified(StoreKey.CONFIG, key.modified()));
     if (endsLeaseOfLeader(turn, configure)) {
       if (!(turn.role instanceof StoreRole.Leading leading) || FailsafeRules.isActive(turn)) {
-        // What may come in yet, a leader has to reckon with: see leases().
+        // A leader keeps a request whose write may still be applied, because it has to allow for
+        // that ttl in failsafe mode.
         if (!request.unsure() || turn.leadsUnder() == 0) {
           end(
               turn,
@@ -109,8 +111,9 @@ final class ChangeRules {
   }
 
   /**
-   * A leader that goes on without the store counts on the ttl that it knows, and members of Patroni
-   * take its place by the one of the settings. Those who are away may be of Patroni too.
+   * Whether the change could cause a split brain in failsafe mode. A leader that cannot reach etcd
+   * relies on the ttl that it knows, while Patroni would take over after the new, shorter one. An
+   * absent member may run Patroni too.
    */
   private static boolean endsLeaseOfLeader(StoreTurn turn, RecordChange.Configure configure) {
     var keys = turn.keys().orElseThrow();
@@ -121,7 +124,7 @@ final class ChangeRules {
             .anyMatch(it -> it.filter(MemberKey::ours).isEmpty());
   }
 
-  /** The lengths that the settings may get from here at any time. */
+  /** The ttl values of the pending proposals, which may take effect at any time. */
   static Stream<Duration> leases(StoreTurn turn) {
     return turn.requests.stream()
         .flatMap(it ->
@@ -163,7 +166,7 @@ final class ChangeRules {
         turn.memory = turn.memory.map(it -> it.with(reign.timeline(), course));
         end(turn, chosen(turn, keys.revision()));
       }
-      case RecordChange.Synchronise(var set) -> synchronise(turn, request, conditions, set);
+      case RecordChange.Synchronise(var set) -> changeSyncSet(turn, request, conditions, set);
       case RecordChange.Configure _,
           RecordChange.Disenfranchise _,
           RecordChange.Enfranchise _,
@@ -175,8 +178,11 @@ final class ChangeRules {
     }
   }
 
-  /** A set counts for the PostgreSQL that it was made for, which may have begun anew since. */
-  private static void synchronise(
+  /**
+   * A synchronous set is valid only under the lease in which it was proposed, because PostgreSQL
+   * may have been restarted with other settings since.
+   */
+  private static void changeSyncSet(
       StoreTurn turn,
       StoreRequest request,
       List<StoreWrite.Condition> conditions,
@@ -201,8 +207,11 @@ final class ChangeRules {
                 .orElseGet(() -> new StoreChange.Delete(StoreKey.SYNC))));
   }
 
-  /** What may come in yet is waited for: the leader cannot change the set before it knows. */
-  private static boolean isAwaited(StoreTurn turn, StoreRequest request) {
+  /**
+   * A write of the synchronous set with an unknown outcome does not time out. It may still be
+   * applied, and the leader cannot plan the next change without knowing the current set.
+   */
+  private static boolean mustLearnOutcome(StoreTurn turn, StoreRequest request) {
     return request.change() instanceof RecordChange.Synchronise
         && request.unsure()
         && request.done() == 0
@@ -222,7 +231,8 @@ final class ChangeRules {
         turn.requests.set(0, request.isDone(revision));
         turn.wrote(revision);
       }
-      // The keys have changed since they were read, perhaps by what was lost before: they tell.
+      // The keys have changed, perhaps by an earlier attempt that timed out. The next read shows
+      // it.
       case StoreWrite.Outcome.Refused _ -> turn.again(StoreCall.CHANGE);
       case StoreWrite.Outcome.Unknown _, StoreWrite.Outcome.Full _ -> {
         turn.requests.set(0, request.isLost());
@@ -232,7 +242,7 @@ final class ChangeRules {
     turn.readAnew();
   }
 
-  /** Whoever is told that it is done also finds it so. */
+  /** Answers a proposal only after a read has shown it, so that the proposer sees its own write. */
   static void read(StoreTurn turn) {
     var revision = turn.keys().orElseThrow().revision();
     while (!turn.requests.isEmpty()
@@ -246,7 +256,7 @@ final class ChangeRules {
     return new Verdict.Chosen(new Version(StoreRecord.ballot(revision, turn.self()), revision));
   }
 
-  /** A write of it that was lost may have been done. */
+  /** A refusal, unless an earlier attempt timed out and may have been applied. */
   private static Verdict unsure(StoreRequest request, String why) {
     return request.unsure() ? new Verdict.Unknown(why) : new Verdict.Refused(why);
   }

@@ -24,22 +24,23 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * How a leader goes on while the store is silent: every member that could take its place agrees to
- * wait for another lease.
+ * Patroni's failsafe mode: a leader that cannot reach etcd keeps its lease if every member that
+ * could replace it agrees to wait for another ttl.
  *
- * <p>Who could is in the store: a member that is not named there does not stand, {@link
- * CandidateCheck}, and who takes the key has read the newest names, {@link LeaderKeyRules}. So a
- * leader that asks all that may be named there asks everybody.
+ * <p>The key {@code failsafe} lists those members. An unlisted member does not campaign ({@link
+ * CandidateCheck}), and acquiring the leader key is conditional on the list being unchanged ({@link
+ * LeaderKeyRules}). A leader that asks every member that may be listed has therefore asked every
+ * possible successor.
  */
 final class FailsafeRules {
-  private static final Duration ASK_AGAIN = Duration.ofMillis(500);
+  private static final Duration RETRY_INTERVAL = Duration.ofMillis(500);
   private static final Set<String> YES = Set.of("true", "on", "yes", "1");
 
   private FailsafeRules() {}
 
   static boolean isOn(StoreKeys keys) {
-    var said = keys.config().value().orElse(Map.of()).get("failsafe_mode");
-    return YES.contains(String.valueOf(said).strip().toLowerCase(Locale.ROOT));
+    var setting = keys.config().value().orElse(Map.of()).get("failsafe_mode");
+    return YES.contains(String.valueOf(setting).strip().toLowerCase(Locale.ROOT));
   }
 
   static void look(StoreTurn turn) {
@@ -50,12 +51,12 @@ final class FailsafeRules {
     turn.lease
         .filter(it -> it.id() == leading.reign().lease())
         .ifPresent(it -> turn.failsafe = turn.failsafe.withLease(it.asked()));
-    protect(turn, leading.reign());
+    updateMemberList(turn, leading.reign());
     ask(turn, leading);
   }
 
-  private static void protect(StoreTurn turn, StoreRole.Reign reign) {
-    // Whoever is named from now on was not asked for the lease that runs.
+  private static void updateMemberList(StoreTurn turn, StoreRole.Reign reign) {
+    // The list must not change during a failsafe lease: an added member has not agreed to it.
     if (!turn.isUpToDate()
         || !turn.isDue(StoreCall.PROTECT)
         || turn.own.isEmpty()
@@ -64,13 +65,14 @@ final class FailsafeRules {
       return;
     }
     var keys = turn.keys().orElseThrow();
-    // Members of Patroni that it does not name never stand, also if the cluster is not made yet.
-    var isMade = keys.initialize().value().isPresent();
-    var wanted = Optional.of(members(turn, keys)).filter(_ -> isMade && isOn(keys));
+    // No list before the bootstrap has finished. If it failed, Patroni members that are not listed
+    // would never campaign.
+    var isBootstrapped = keys.initialize().value().isPresent();
+    var wanted = Optional.of(members(turn, keys)).filter(_ -> isBootstrapped && isOn(keys));
     var known = keys.failsafe();
-    var isThere = wanted.isPresent() ? wanted.equals(known.value()) : known.modified() == 0;
-    // What was lost may come in yet, unless something else is written after it.
-    if (isThere && turn.failsafe.written().size() < 2) {
+    var isCurrent = wanted.isPresent() ? wanted.equals(known.value()) : known.modified() == 0;
+    // A write that timed out may still be applied, unless a later one changes the key's revision.
+    if (isCurrent && turn.failsafe.written().size() < 2) {
       return;
     }
     turn.failsafe = turn.failsafe.writing(wanted.orElse(Map.of()));
@@ -100,7 +102,7 @@ final class FailsafeRules {
     turn.readAnew();
   }
 
-  /** Half of the lease is over, and the store has not renewed it. */
+  /** Asks the members once half of the lease has passed without a renewal by etcd. */
   private static void ask(StoreTurn turn, StoreRole.Leading leading) {
     var left = leading.until().minus(turn.now);
     if (left.multipliedBy(2).compareTo(turn.failsafe.lease()) <= 0
@@ -110,11 +112,11 @@ final class FailsafeRules {
     }
   }
 
-  /** Empty: it is not known who could take this node's place, or the mode is off. */
+  /** The members that must agree. Empty if they are unknown, or if failsafe mode is off. */
   private static Optional<Map<NodeId, String>> others(StoreTurn turn, StoreRole.Reign reign) {
     return turn.keys()
         .filter(it -> it.revision() >= reign.created() && isOn(it))
-        .filter(it -> it.initialize().value().isPresent()) // before that others may stand unasked
+        .filter(it -> it.initialize().value().isPresent()) // the list is ignored before that
         .flatMap(it -> it.failsafe().value())
         .filter(it -> it.containsKey(turn.self()))
         .map(named -> {
@@ -125,14 +127,17 @@ final class FailsafeRules {
         });
   }
 
-  /** The lease that they grant counts from before the first of them was asked. */
+  /**
+   * Extends the lease if all members have agreed. It counts from when the first request was sent.
+   */
   static void agreed(StoreTurn turn, Duration sentAt, Set<NodeId> members) {
     turn.calls.remove(StoreCall.FAILSAFE);
-    turn.due(StoreCall.FAILSAFE, turn.now.plus(ASK_AGAIN));
+    turn.due(StoreCall.FAILSAFE, turn.now.plus(RETRY_INTERVAL));
     if (turn.role instanceof StoreRole.Leading(var reign, var until, var renewal, var retake)
         && turn.now.compareTo(until) < 0
         && others(turn, reign).filter(it -> members.containsAll(it.keySet())).isPresent()) {
-      // Members of Patroni wait for the ttl of the settings, whatever the leader has told.
+      // Patroni waits for the configured ttl, not for the one in the status key, so use the
+      // shortest.
       var lease =
           Stream.concat(
                   Stream.of(turn.failsafe.lease(), turn.timing().ttl()), ChangeRules.leases(turn))
@@ -146,7 +151,9 @@ final class FailsafeRules {
     }
   }
 
-  /** Before the first reading nobody stands here, whatever the mode. */
+  /**
+   * A member that has not read etcd yet accepts: it waits a full lease after its first read anyway.
+   */
   static FailsafeAnswer answer(StoreState state) {
     if (state.local().primaryOn().isPresent()) {
       return FailsafeAnswer.LEADS;
@@ -160,13 +167,13 @@ final class FailsafeRules {
     };
   }
 
-  /** A leader has said that it goes on, and this node has agreed. */
+  /** This member has accepted a leader's failsafe request, and waits for another lease. */
   static void heard(StoreTurn turn) {
     turn.failsafe = turn.failsafe.heard(turn.now);
     turn.memory = turn.memory.map(it -> it.heard(turn.now));
   }
 
-  /** Whether the cluster is led without the store, as far as this node knows. */
+  /** Whether the leader's current lease was granted by the members, as far as this member knows. */
   static boolean isActive(StoreState state, StoreTiming timing, Duration now) {
     return isActive(state.role(), state.failsafe(), timing, now);
   }

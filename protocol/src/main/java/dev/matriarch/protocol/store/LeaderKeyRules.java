@@ -25,11 +25,11 @@ import java.util.Optional;
 
 /** How a node acquires and releases the leader key. */
 final class LeaderKeyRules {
-  /** Others have so long to stand after this node gave the leadership up. */
-  private static final Duration REST = Duration.ofSeconds(3);
+  /** After stepping down, this member leaves the leader key to the others for this time. */
+  private static final Duration STEP_DOWN_BACKOFF = Duration.ofSeconds(3);
 
-  private static final Duration ASK_AGAIN = Duration.ofSeconds(1);
-  private static final String GIVEN_UP = "this member has stepped down";
+  private static final Duration RECHECK_INTERVAL = Duration.ofSeconds(1);
+  private static final String STEPPED_DOWN = "this member has stepped down";
 
   private LeaderKeyRules() {}
 
@@ -55,10 +55,13 @@ final class LeaderKeyRules {
     }
   }
 
-  /** Whether it rests, so that another one leads; it may have tried in vain to be promoted. */
+  /**
+   * Whether this member has just stepped down, perhaps after a failed promotion. The others must
+   * not defer to it then.
+   */
   static boolean rests(StoreState state, Duration now) {
     return state.role() instanceof StoreRole.Following
-        && state.because().equals(GIVEN_UP)
+        && state.because().equals(STEPPED_DOWN)
         && Optional.ofNullable(state.due().get(StoreCall.LEAD))
             .filter(it -> now.compareTo(it) < 0)
             .isPresent();
@@ -67,7 +70,7 @@ final class LeaderKeyRules {
   private static void judge(StoreTurn turn, Optional<Map<NodeId, PeerAnswer>> answers) {
     switch (CandidateCheck.judge(view(turn, answers))) {
       case RaceVerdict.KeepBack(var because, var leftLog) -> {
-        turn.follow(turn.now.plus(ASK_AGAIN), because);
+        turn.follow(turn.now.plus(RECHECK_INTERVAL), because);
         turn.role = new StoreRole.Following(leftLog);
       }
       case RaceVerdict.Wait(var until, var because) -> turn.follow(until, because);
@@ -78,7 +81,7 @@ final class LeaderKeyRules {
           turn.due(StoreCall.ASK, turn.now);
         }
       }
-      case RaceVerdict.Stand(var because) -> take(turn, because);
+      case RaceVerdict.Stand(var because) -> acquire(turn, because);
     }
   }
 
@@ -101,18 +104,18 @@ final class LeaderKeyRules {
     }
     turn.role = new StoreRole.Following(false);
     if (turn.keys().flatMap(StoreKeys::leader).isEmpty() && turn.lease.isPresent()) {
-      // What was said before the last leader's sign tells nothing of the commits that came with it.
-      var isOld = turn.memory.orElseThrow().signAt().compareTo(turn.dueAt(StoreCall.ASK)) > 0;
-      judge(turn, Optional.of(answers).filter(_ -> !isOld));
+      // If a leader was active after the query was sent, the answers miss its commits. Ask again.
+      var isStale = turn.memory.orElseThrow().signAt().compareTo(turn.dueAt(StoreCall.ASK)) > 0;
+      judge(turn, Optional.of(answers).filter(_ -> !isStale));
     }
   }
 
-  private static void take(StoreTurn turn, String because) {
+  private static void acquire(StoreTurn turn, String because) {
     var reign = Leaderships.next(turn, because);
     turn.role = new StoreRole.Taking(reign);
-    var write = taking(turn, reign);
+    var write = acquisition(turn, reign);
     var changes = new ArrayList<>(write.changes());
-    // Before PostgreSQL is promoted; a primary goes on as the set says already.
+    // A standby claims the sync key before it is promoted. A running primary keeps its set.
     turn.keys()
         .flatMap(it -> it.sync().value())
         .filter(_ -> turn.local.primaryOn().isEmpty() && !turn.local.hasNothing())
@@ -121,8 +124,12 @@ final class LeaderKeyRules {
     turn.write(StoreCall.LEAD, new StoreWrite(write.conditions(), changes));
   }
 
-  /** Whoever has led since the keys were read has written the status. */
-  private static StoreWrite taking(StoreTurn turn, StoreRole.Reign reign) {
+  /**
+   * The transaction that acquires a vacant leader key. Another member may have been the leader and
+   * lost the key again since the last read. It wrote the status key then, so this transaction
+   * fails.
+   */
+  private static StoreWrite acquisition(StoreTurn turn, StoreRole.Reign reign) {
     var keys = turn.keys().orElseThrow();
     var conditions = new ArrayList<StoreWrite.Condition>();
     conditions.add(new StoreWrite.Condition.Unmodified(StoreKey.LEADER, 0));
@@ -130,7 +137,7 @@ final class LeaderKeyRules {
     conditions.add(
         new StoreWrite.Condition.Unmodified(StoreKey.FAILSAFE, keys.failsafe().modified()));
     conditions.add(new StoreWrite.Condition.Unmodified(StoreKey.SYNC, keys.sync().modified()));
-    // An operator may have changed his mind about who is to lead, whatever is lost.
+    // An operator may have withdrawn the manual failover that this decision relies on.
     conditions.add(
         new StoreWrite.Condition.Unmodified(StoreKey.FAILOVER, keys.failover().modified()));
     if (keys.initialize().modified() == 0) {
@@ -144,13 +151,13 @@ final class LeaderKeyRules {
   }
 
   /**
-   * Whoever is to lead whatever is lost is to do so now. Left there, the order would count when
-   * nobody leads again, and much more may be lost by then.
+   * Whether the request is a manual failover to another member. It is deleted, because otherwise it
+   * would apply at the next loss of the leader, when far more commits may be lost by it.
    */
-  private static boolean isForAnother(FailoverKey order, NodeId self) {
-    return order.leader().isEmpty()
-        && order.scheduledAt().isEmpty()
-        && order.member().filter(it -> !it.equals(self)).isPresent();
+  private static boolean isForAnother(FailoverKey request, NodeId self) {
+    return request.leader().isEmpty()
+        && request.scheduledAt().isEmpty()
+        && request.member().filter(it -> !it.equals(self)).isPresent();
   }
 
   private static List<StoreChange> leading(StoreTurn turn, StoreRole.Reign reign) {
@@ -158,17 +165,20 @@ final class LeaderKeyRules {
     changes.add(new StoreChange.Lead(turn.self().value(), reign.lease()));
     changes.add(new StoreChange.Report(StoreRecord.reportOfHeir(turn, reign)));
     if (turn.local.hasNothing()) {
-      // Of a cluster that was given up.
+      // A new cluster must not inherit these keys from an abandoned one.
       changes.add(new StoreChange.Delete(StoreKey.HISTORY));
       changes.add(new StoreChange.Delete(StoreKey.SYNC));
     }
     if (turn.keys().orElseThrow().initialize().value().isEmpty()) {
-      changes.add(new StoreChange.Delete(StoreKey.FAILSAFE)); // of whoever began to make a cluster
+      changes.add(new StoreChange.Delete(StoreKey.FAILSAFE)); // left by a failed bootstrap
     }
     return changes;
   }
 
-  /** The key has this node's name: from before its agent began, or from a write that was lost. */
+  /**
+   * Handles a leader key with this member's name while it is not the leader. The key is from before
+   * an agent restart, or from a write that timed out.
+   */
   private static void resume(StoreTurn turn, LeaderKey key) {
     var unfit =
         CandidateCheck.unfitness(view(turn, Optional.empty()))
@@ -178,7 +188,7 @@ final class LeaderKeyRules {
                     : Optional.of("this member may be missing commits"));
     if (unfit.isPresent()) {
       turn.because = "the leader key has this member's name; " + unfit.get();
-      // The lease of an earlier life runs out; the present one would not.
+      // An earlier agent's lease expires by itself. The current one is renewed, so delete the key.
       if (turn.local.hasData().isPresent()
           && turn.local.primaryOn().isEmpty()
           && turn.lease.filter(it -> it.id() == key.lease()).isPresent()) {
@@ -187,12 +197,12 @@ final class LeaderKeyRules {
       return;
     }
     if (turn.lease.filter(it -> it.id() == key.lease()).isPresent()) {
-      // What this node has written earlier under this lease may come in yet.
+      // Delayed writes under this lease may still be applied. A new lease invalidates them.
       turn.lease = Optional.empty();
       turn.due(StoreCall.LEASE, turn.now);
       return;
     }
-    if (turn.local.primaryOn().isPresent() && mayOutlive(turn)) {
+    if (turn.local.primaryOn().isPresent() && hasLongerDeadline(turn)) {
       turn.because = "PostgreSQL is running under a longer lease, which must run down first";
       return;
     }
@@ -201,8 +211,11 @@ final class LeaderKeyRules {
     turn.write(StoreCall.LEAD, new StoreWrite(turn.leads(key), leading(turn, reign)));
   }
 
-  /** Whether the guardian may go by a longer lease, perhaps of an earlier life of this agent. */
-  private static boolean mayOutlive(StoreTurn turn) {
+  /**
+   * Whether the guardian may still have the deadline of a longer lease, perhaps from before an
+   * agent restart.
+   */
+  private static boolean hasLongerDeadline(StoreTurn turn) {
     var asked = turn.lease.orElseThrow().asked();
     var end = turn.memory.orElseThrow().free(asked);
     var isLonger =
@@ -215,15 +228,15 @@ final class LeaderKeyRules {
   }
 
   /**
-   * The store has lost the lease, or there is a new one: the primary goes on while it may. A
-   * shorter lease waits until the longer one has run down to it, for Patroni's members go by the
-   * key alone.
+   * Rewrites the leader key after etcd has lost the lease or this member has a new one. The primary
+   * keeps running until its deadline meanwhile. A shorter lease is attached only when the longer
+   * one has run down, because Patroni takes over as soon as the key expires.
    */
   private static void retake(StoreTurn turn, StoreRole.Leading leading) {
     var reign = leading.reign();
     var lease = turn.lease.orElseThrow().id();
     var isLost = turn.keys().flatMap(StoreKeys::leader).isEmpty();
-    if (!isLost && (reign.lease() == lease || mayOutlive(turn))) {
+    if (!isLost && (reign.lease() == lease || hasLongerDeadline(turn))) {
       return;
     }
     var next = isLost ? reign.under(lease).since(0) : reign.under(lease);
@@ -231,7 +244,7 @@ final class LeaderKeyRules {
     turn.write(
         StoreCall.LEAD,
         isLost
-            ? taking(turn, next)
+            ? acquisition(turn, next)
             : new StoreWrite(turn.leads(turn.ownKey().orElseThrow()), leading(turn, next)));
   }
 
@@ -241,15 +254,15 @@ final class LeaderKeyRules {
       turn.wrote(revision);
     }
     switch (turn.role) {
-      case StoreRole.Taking(var reign) -> taken(turn, reign, outcome);
+      case StoreRole.Taking(var reign) -> onAcquired(turn, reign, outcome);
       case StoreRole.Leading leading when leading.retake().isPresent() ->
-          retaken(turn, leading, leading.retake().get(), outcome);
+          onReacquired(turn, leading, leading.retake().get(), outcome);
       case StoreRole.Releasing(var successor, var upTo, var sent) -> {
         var isDecided =
             outcome instanceof StoreWrite.Outcome.Done
                 || outcome instanceof StoreWrite.Outcome.Refused;
         if (sent && isDecided) {
-          turn.follow(turn.now.plus(REST), GIVEN_UP);
+          turn.follow(turn.now.plus(STEP_DOWN_BACKOFF), STEPPED_DOWN);
         } else {
           turn.role = new StoreRole.Releasing(successor, upTo, false);
           turn.again(StoreCall.LEAD);
@@ -262,7 +275,8 @@ final class LeaderKeyRules {
     }
   }
 
-  private static void taken(StoreTurn turn, StoreRole.Reign reign, StoreWrite.Outcome outcome) {
+  private static void onAcquired(
+      StoreTurn turn, StoreRole.Reign reign, StoreWrite.Outcome outcome) {
     if (outcome instanceof StoreWrite.Outcome.Done(var revision, _)) {
       turn.because = "";
       lead(turn, begun(reign, revision), Duration.ZERO);
@@ -276,7 +290,7 @@ final class LeaderKeyRules {
     }
   }
 
-  private static void retaken(
+  private static void onReacquired(
       StoreTurn turn, StoreRole.Leading leading, StoreRole.Reign next, StoreWrite.Outcome outcome) {
     if (outcome instanceof StoreWrite.Outcome.Done(var revision, _)) {
       lead(turn, begun(next, revision), leading.until());
@@ -288,21 +302,24 @@ final class LeaderKeyRules {
     }
   }
 
-  /** A key that was there keeps the revision at which it was made. */
+  /** Overwriting an existing key does not change its create revision. */
   private static StoreRole.Reign begun(StoreRole.Reign reign, long revision) {
     return reign.created() == 0 ? reign.since(revision) : reign;
   }
 
-  /** The lease counts once it was renewed. */
+  /**
+   * Becomes the leader. Acquiring the key does not extend {@code until}; only a confirmed renewal
+   * does.
+   */
   private static void lead(StoreTurn turn, StoreRole.Reign reign, Duration until) {
     turn.role = new StoreRole.Leading(reign, until, Optional.empty(), Optional.empty());
     turn.due(StoreCall.LEASE, turn.now);
     if (turn.isUpToDate()) {
-      read(turn); // the answer was late, and what came of the key is known already
+      read(turn); // a read has overtaken the response, and the key may be gone again
     }
   }
 
-  /** The keys may name another leader, or none. */
+  /** Adjusts this member's role to the keys that were just read. */
   static void read(StoreTurn turn) {
     var leader = turn.keys().flatMap(StoreKeys::leader);
     var own = turn.ownKey();
@@ -311,11 +328,11 @@ final class LeaderKeyRules {
         if (leader.isPresent() && own.isEmpty()) {
           turn.follow(turn.now, "another member is the leader");
         } else if (own.filter(it -> it.created() != reign.created()).isPresent()) {
-          // A write that was lost has come in after all.
+          // A write of the leader key that timed out was applied after all.
           var key = own.get();
           var actual = reign.since(key.created()).under(key.lease());
           turn.role = new StoreRole.Leading(actual, until, Optional.empty(), retake);
-        } else if (own.isEmpty() && !mayGoOn(turn, reign, until)) {
+        } else if (own.isEmpty() && !mayReacquire(turn, reign, until)) {
           turn.follow(turn.now, "the lease no longer exists in etcd");
         } else {
           turn.role = new StoreRole.Leading(reign, until, renewal, retake);
@@ -323,7 +340,7 @@ final class LeaderKeyRules {
       }
       case StoreRole.Releasing(_, _, var sent) -> {
         if (!sent && own.isEmpty()) {
-          turn.follow(turn.now.plus(REST), GIVEN_UP);
+          turn.follow(turn.now.plus(STEP_DOWN_BACKOFF), STEPPED_DOWN);
         }
       }
       case StoreRole.Ordering _ when !turn.calls.contains(StoreCall.LEAD) ->
@@ -332,8 +349,11 @@ final class LeaderKeyRules {
     }
   }
 
-  /** Somebody may have led, and have lost the key as well, since this node last heard. */
-  private static boolean mayGoOn(StoreTurn turn, StoreRole.Reign reign, Duration until) {
+  /**
+   * Whether a leader whose key has disappeared may acquire it again. Another member may have been
+   * the leader between two reads, which the timeline or the sync key then shows.
+   */
+  private static boolean mayReacquire(StoreTurn turn, StoreRole.Reign reign, Duration until) {
     return turn.local.primaryOn().isPresent()
         && !turn.reached(until)
         && turn.memory.orElseThrow().timeline() <= reign.timeline()
@@ -350,13 +370,13 @@ final class LeaderKeyRules {
   private static void release(StoreTurn turn, StoreRole.Releasing releasing) {
     var key = turn.ownKey();
     if (key.isEmpty()) {
-      turn.follow(turn.now.plus(REST), GIVEN_UP);
+      turn.follow(turn.now.plus(STEP_DOWN_BACKOFF), STEPPED_DOWN);
       return;
     }
     var changes = new ArrayList<StoreChange>();
     changes.add(
         new StoreChange.Report(StoreRecord.lastReport(turn, releasing.upTo().map(Position::lsn))));
-    // What was asked of this leader is not to be asked of the next one.
+    // Name the successor, or remove the request so that it does not apply to the next leader.
     changes.add(
         releasing
             .successor()
@@ -368,7 +388,9 @@ final class LeaderKeyRules {
     turn.write(StoreCall.LEAD, new StoreWrite(turn.leads(key.get()), changes));
   }
 
-  /** The old lease runs out with the leader's key; the member goes on under a new one. */
+  /**
+   * Abandons the lease, so that the leader key expires with it. The member key gets a new lease.
+   */
   static void resign(StoreTurn turn) {
     if (turn.role instanceof StoreRole.Leading leading) {
       turn.lease = Optional.empty();

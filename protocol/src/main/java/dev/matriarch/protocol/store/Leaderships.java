@@ -14,12 +14,15 @@ import java.util.Optional;
 final class Leaderships {
   private Leaderships() {}
 
-  /** Whether a primary runs here on a timeline that another one has followed. */
+  /** Whether the local primary is on an older timeline than the newest known one. */
   static boolean isOutdated(LocalPostgres local, StoreMemory memory) {
     return local.primaryOn().filter(it -> it < memory.timeline()).isPresent();
   }
 
-  /** A primary goes on with its timeline; else a new one is begun, beyond all that is known. */
+  /**
+   * A running primary keeps its timeline. A standby that will be promoted gets one above all known
+   * timelines.
+   */
   static StoreRole.Reign next(StoreTurn turn, String because) {
     var lease = turn.lease.orElseThrow().id();
     var running = turn.local.primaryOn();

@@ -14,20 +14,20 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The lease of this agent, and with it the leadership.
+ * Obtains and renews this agent's etcd lease, on which its leadership depends.
  *
- * <p>A store's leader that has lost its place and has not noticed goes on to renew leases, and
- * nobody hears of it. So a leader counts on a renewal only once a write was done by the same one:
- * that took a majority of the store.
+ * <p>A deposed etcd leader that has not noticed it still answers renewals, which the rest of etcd
+ * never learns of. A renewal therefore counts only after a write has succeeded in the same Raft
+ * term, since a write needs a majority of etcd.
  *
- * <p>A full store renews leases and rejects writes. A read takes a majority too, so it confirms the
- * renewal then. The other members cannot see a read; see {@link StoreMemory#writable}.
+ * <p>A full etcd renews leases and rejects writes. A linearizable read needs a majority too, so it
+ * confirms the renewal then. The other members cannot see a read; see {@link StoreMemory#writable}.
  */
 final class LeaseRules {
   private LeaseRules() {}
 
   static void look(StoreTurn turn) {
-    if (!turn.isDue(StoreCall.LEASE) || hasToRead(turn)) {
+    if (!turn.isDue(StoreCall.LEASE) || mustReadSyncSet(turn)) {
       return;
     }
     var ttl = turn.timing().ttl();
@@ -39,10 +39,10 @@ final class LeaseRules {
   }
 
   /**
-   * A new leader goes by the synchronous set that it has written with its key, and not by the one
-   * before: that may let it acknowledge commits alone which the new one promises to others.
+   * A new leader first reads back the synchronous set that it wrote with the leader key. By the
+   * previous set, it might acknowledge commits alone that the new set promises to be on standbys.
    */
-  private static boolean hasToRead(StoreTurn turn) {
+  private static boolean mustReadSyncSet(StoreTurn turn) {
     return turn.role instanceof StoreRole.Leading leading
         && leading.until().isZero()
         && !turn.isUpToDate();
@@ -51,7 +51,8 @@ final class LeaseRules {
   static void granted(StoreTurn turn, Duration asked, StoreLease lease) {
     turn.calls.remove(StoreCall.LEASE);
     turn.lease = Optional.of(new HeldLease(lease.id(), asked));
-    // The store may have told of another length since: a primary waits for the right one.
+    // The ttl may have changed meanwhile. Then replace the lease at once, because a primary may
+    // wait.
     var isRight = asked.equals(turn.timing().ttl());
     turn.due(StoreCall.LEASE, isRight ? turn.now.plus(turn.timing().renewal()) : turn.now);
   }
@@ -64,8 +65,8 @@ final class LeaseRules {
       turn.readAnew();
       return;
     }
-    if (hasToRead(turn)) {
-      turn.due(StoreCall.LEASE, turn.now); // it was on its way when the key was taken
+    if (mustReadSyncSet(turn)) {
+      turn.due(StoreCall.LEASE, turn.now); // it was sent before the key was acquired
       return;
     }
     turn.due(StoreCall.LEASE, sentAt.plus(turn.timing().renewal()));
@@ -73,7 +74,7 @@ final class LeaseRules {
         && reign.lease() == lease.get().id()) {
       var next =
           new StoreRole.Renewal(
-              sentAt.plus(turn.timing().lease(told(turn, lease.get()))), lease.get().epoch());
+              sentAt.plus(turn.timing().lease(usableTtl(turn, lease.get()))), lease.get().epoch());
       turn.role = new StoreRole.Leading(reign, until, Optional.of(next), retake);
       turn.write(
           StoreCall.LEASE,
@@ -83,8 +84,11 @@ final class LeaseRules {
     }
   }
 
-  /** The store may grant more than it was asked for; others wait for what they were told. */
-  private static Duration told(StoreTurn turn, StoreLease lease) {
+  /**
+   * The usable length of a lease. etcd may grant more than requested, but the other members wait
+   * only for the requested length, which is in the status key.
+   */
+  private static Duration usableTtl(StoreTurn turn, StoreLease lease) {
     var asked = turn.lease.map(HeldLease::asked).orElse(lease.ttl());
     return asked.compareTo(lease.ttl()) < 0 ? asked : lease.ttl();
   }
@@ -102,7 +106,7 @@ final class LeaseRules {
             : new StoreWrite.Outcome.Refused());
   }
 
-  /** What became of the write that confirms a renewal. */
+  /** Handles the outcome of the write that confirms a renewal. */
   static void confirmed(StoreTurn turn, StoreWrite.Outcome outcome) {
     if (!(turn.role instanceof StoreRole.Leading(var reign, var until, var renewal, var retake))
         || renewal.isEmpty()) {
@@ -111,13 +115,13 @@ final class LeaseRules {
       }
       return;
     }
-    var counts = until;
+    var confirmedUntil = until;
     switch (outcome) {
       case StoreWrite.Outcome.Done(_, var epoch) -> {
         if (epoch != renewal.get().epoch()) {
           turn.again(StoreCall.LEASE);
         } else if (renewal.get().until().compareTo(until) > 0) {
-          counts = renewal.get().until();
+          confirmedUntil = renewal.get().until();
         }
       }
       case StoreWrite.Outcome.Refused _ -> turn.readAnew();
@@ -127,6 +131,6 @@ final class LeaseRules {
         return;
       }
     }
-    turn.role = new StoreRole.Leading(reign, counts, Optional.empty(), retake);
+    turn.role = new StoreRole.Leading(reign, confirmedUntil, Optional.empty(), retake);
   }
 }

@@ -15,9 +15,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What synchronous mode needs done to the local PostgreSQL. While nobody leads a standby receives
- * no WAL: what it confirmed to one that has lost its lease would be acknowledged, and missing in
- * the votes that were given before.
+ * What synchronous mode requires of the local PostgreSQL. While there is no leader, a standby is
+ * fenced: it receives no WAL. Otherwise a primary that has lost its lease could acknowledge commits
+ * beyond the positions that the standbys have reported to a candidate.
  */
 final class OrderRules {
   private OrderRules() {}
@@ -32,12 +32,12 @@ final class OrderRules {
         machine.timing().mode() != SyncMode.OFF || SyncKeys.set(memory.keys().sync()).isPresent();
     return isSynchronous
         ? new ElectionOrders(
-            fence(machine, state, lease, memory, now), Optional.empty(), number(state))
+            fence(machine, state, lease, memory, now), Optional.empty(), incarnation(state))
         : ElectionOrders.NONE;
   }
 
-  /** Data stand for their member, whose name is all that the store knows. */
-  private static Optional<Long> number(StoreState state) {
+  /** The sync key has only names, so every data directory of a member gets the same incarnation. */
+  private static Optional<Long> incarnation(StoreState state) {
     return state
         .local()
         .replication()
@@ -49,7 +49,7 @@ final class OrderRules {
   private static Optional<Ballot> fence(
       StoreMachine machine, StoreState state, LeaseView lease, StoreMemory memory, Duration now) {
     var keys = memory.keys();
-    var isCutOff =
+    var mustFence =
         lease instanceof LeaseView.Vacant
             && keys.leader().isEmpty()
             && SyncKeys.set(keys.sync()).isPresent()
@@ -57,7 +57,7 @@ final class OrderRules {
             && state.local().primaryOn().isEmpty()
             && !state.local().hasNothing()
             && !CandidateCheck.backsOff(memory, state.local(), machine.timing(), now);
-    return isCutOff
+    return mustFence
         ? Optional.of(
             StoreRecord.ballot(memory.led().map(LeaderKey::created).orElse(0L), machine.self()))
         : Optional.empty();

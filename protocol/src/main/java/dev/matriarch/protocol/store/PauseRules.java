@@ -19,15 +19,16 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A primary that runs on without a lease while the cluster is paused, so that the store can be
- * maintained.
+ * Lets the primary run without a lease ("unbound") while the cluster is paused, so that etcd can be
+ * taken down for maintenance.
  *
- * <p>Before its guardian lets it, the leader says so in the store; and it takes that back only once
- * the guardian has a deadline again. Whoever reads it in between does not stand, whether the pause
- * has ended or not. So it does not matter who ends the pause, nor whether the leader hears of it.
+ * <p>The leader sets {@code unbound} in the status key before its guardian drops the deadline, and
+ * clears it only after the guardian has a deadline again. No other member campaigns while it is
+ * set, paused or not, unless an operator forces a failover. It therefore does not matter who ends
+ * the pause, or whether the leader learns of it.
  *
- * <p>What it had told before may come in late. So it begins under a new lease: then nothing counts
- * that was sent under the old one.
+ * <p>A delayed status write could clear the field again. The leader therefore switches to a new
+ * lease first, which invalidates all writes sent under the old one.
  */
 final class PauseRules {
   private PauseRules() {}
@@ -36,7 +37,7 @@ final class PauseRules {
     return ClusterRecord.isPause(keys.config().value().orElse(Map.of()));
   }
 
-  /** Whose PostgreSQL may run as primary without a lease; empty: nobody's. */
+  /** The member whose PostgreSQL may be running as primary without a lease. */
   static Optional<NodeId> unbound(StoreKeys keys) {
     return keys.status().value().flatMap(StatusKey::unbound);
   }
@@ -45,13 +46,16 @@ final class PauseRules {
     return unbound(keys).equals(Optional.of(self));
   }
 
-  /** Members of Patroni take the key as soon as a pause ends, whatever the leader has said. */
+  /**
+   * All members must know of the pause, and none may run Patroni, which ignores {@code unbound} and
+   * takes the key as soon as the pause ends.
+   */
   private static boolean isAgreed(StoreKeys keys) {
     return isPaused(keys)
         && keys.members().values().stream().allMatch(it -> it.ours() && it.status().paused());
   }
 
-  /** Whether the store says so, and nothing that is on its way can take it back. */
+  /** Whether etcd names this member as unbound, and no delayed write can clear that. */
   static boolean isFree(NodeId self, Optional<StoreMemory> memory, PauseState pause) {
     return memory
         .map(StoreMemory::keys)
@@ -65,7 +69,7 @@ final class PauseRules {
     if (turn.role instanceof StoreRole.Leading(var reign, var until, _, var retake)
         && turn.now.compareTo(until) < 0
         && retake.isEmpty()
-        && wantsFreedom(turn)
+        && shouldUnbind(turn)
         && reign.lease() == turn.pause.boundUnder()
         && turn.lease.filter(it -> it.id() == reign.lease()).isPresent()
         && !turn.calls.contains(StoreCall.LEASE)) {
@@ -74,25 +78,28 @@ final class PauseRules {
     }
   }
 
-  private static boolean wantsFreedom(StoreTurn turn) {
+  private static boolean shouldUnbind(StoreTurn turn) {
     return turn.local.primaryOn().isPresent()
         && turn.keys().filter(PauseRules::isAgreed).isPresent();
   }
 
-  /** Whom a leader is to name next as the one that runs on without a lease. */
+  /** The value of {@code unbound} for the leader's next status write. */
   static Optional<NodeId> next(StoreTurn turn, StoreRole.Reign reign) {
     var isNew = reign.lease() != turn.pause.boundUnder();
-    var begins = turn.role instanceof StoreRole.Leading && isNew && wantsFreedom(turn);
+    var begins = turn.role instanceof StoreRole.Leading && isNew && shouldUnbind(turn);
     var isBound = turn.local.guardedFor().equals(Optional.of(turn.pause.times()));
-    var goesOn = turn.keys().filter(it -> isUnbound(turn.self(), it)).isPresent() && !isBound;
-    if (begins || goesOn) {
+    var continues = turn.keys().filter(it -> isUnbound(turn.self(), it)).isPresent() && !isBound;
+    if (begins || continues) {
       return Optional.of(turn.self());
     }
     turn.pause = new PauseState(turn.pause.times(), reign.lease());
     return Optional.empty();
   }
 
-  /** Each time has a number of its own, so that no old word counts for a new deadline. */
+  /**
+   * Numbers the unbound periods, so that the guardian's confirmation of an earlier deadline is not
+   * taken for the next one.
+   */
   static void count(StoreTurn turn, StoreState before) {
     if (isFree(turn.self(), turn.memory, turn.pause)
         && !isFree(turn.self(), before.memory(), before.pause())) {
@@ -101,7 +108,8 @@ final class PauseRules {
   }
 
   /**
-   * {@code orders}, and unless its PostgreSQL is free, the deadline that the guardian has to have.
+   * Adds the order that the guardian must have a deadline, during and after a pause, unless the
+   * primary may run unbound.
    */
   static ElectionOrders guarding(ElectionOrders orders, NodeId self, StoreState state) {
     var matters =
@@ -114,7 +122,10 @@ final class PauseRules {
         matters.filter(_ -> !isFree).map(_ -> state.pause().times()));
   }
 
-  /** A primary that has ended since, perhaps with its host, is in nobody's way. */
+  /**
+   * Whether this member is named as unbound although its primary has stopped, as after a reboot. It
+   * then clears the field, which blocks the others.
+   */
   static boolean hasEnded(StoreTurn turn) {
     return isUnbound(turn.self(), turn.keys().orElseThrow())
         && turn.local.hasData().isPresent()

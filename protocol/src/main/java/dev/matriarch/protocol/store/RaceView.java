@@ -10,9 +10,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * What a node knows when nobody leads.
+ * What a member knows during a leader race.
  *
- * @param answers of the members that it has asked; absent: it has not asked yet
+ * @param answers from the other members; absent until they have been queried
  */
 record RaceView(
     NodeId self,
@@ -35,8 +35,8 @@ record RaceView(
   }
 
   /**
-   * Whether a leader that goes on without the store asks {@code node}; who is not asked waits.
-   * Before the cluster is made nobody goes on so.
+   * Whether {@code node} may campaign under failsafe mode. A member that the failsafe key omits is
+   * not asked by the leader, and so may not. The key is ignored before the bootstrap.
    */
   static boolean isAsked(StoreMemory memory, NodeId node) {
     return memory.keys().initialize().value().isEmpty()

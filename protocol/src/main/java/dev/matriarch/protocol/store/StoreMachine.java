@@ -25,19 +25,22 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * One node's part in a cluster whose lease a store keeps: a function from state and input to state
- * and effects. It reads no clock and calls nobody.
+ * One member's leadership protocol with etcd: a pure function from state and input to state and
+ * effects.
  *
- * <p>The leader is who the leader's key names, as long as the lease lasts that the key goes with.
- * The claims and where each is kept: a leader counts its lease from the sending of a renewal that
- * the store has confirmed afterwards, {@link LeaseRules}; nobody takes the key before the longest
- * lease after the last sign of a leader is over, {@link CandidateCheck}, {@link LeaderKeyRules};
- * what a leader writes late changes nothing, {@link ChangeRules}.
+ * <p>The leader is the member named in the leader key, until the key's lease expires. Safety rests
+ * on three rules. The leader counts its lease from when it sent a renewal that etcd later confirmed
+ * ({@link LeaseRules}). Unless the key was released, no member acquires it until a full lease after
+ * it last saw a leader active ({@link CandidateCheck}, {@link LeaderKeyRules}). A former leader's
+ * delayed writes have no effect ({@link ChangeRules}).
  *
- * @param founding what a new cluster begins with
+ * @param founding the initial configuration of a new cluster
  */
 public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig founding) {
-  /** A virtual IP address goes when the guardian stops PostgreSQL. */
+  /**
+   * A virtual IP address is removed this long before the lease ends, when the guardian stops
+   * PostgreSQL.
+   */
   private static final Duration ADDRESS_MARGIN = Duration.ofMillis(500);
 
   public StoreStep step(StoreState state, StoreInput input) {
@@ -100,7 +103,9 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
     }
   }
 
-  /** Begins what is due. */
+  /**
+   * Starts the calls that are due. An expired leadership ends first, so that no rule acts on it.
+   */
   private static void look(StoreTurn turn) {
     if (turn.role instanceof StoreRole.Leading leading
         && !leading.isLive(turn.now)
@@ -121,8 +126,9 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
   }
 
   /**
-   * What was on its way while this node wrote is out of date. A second answer that is as old is
-   * true: the store was restored from a backup.
+   * Ignores a read that is older than this member's last write, because the two may have
+   * overlapped. If the next read is older too, etcd was restored from a backup, and the read is
+   * accepted.
    */
   private static void read(StoreTurn turn, StoreKeys keys) {
     var isOld = keys.revision() < turn.revision;
@@ -142,7 +148,7 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
     ChangeRules.read(turn);
   }
 
-  /** All that the node's other parts have to know of {@code state}. */
+  /** What the node machine needs to know of {@code state}. */
   public ElectionView outlook(StoreState state, Duration now) {
     var lease = view(state, now);
     var members = state.memory().map(it -> it.keys().members().keySet()).orElse(Set.of());
@@ -169,7 +175,7 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
         released, released ? Optional.empty() : Optional.of("its leader key in etcd has expired"));
   }
 
-  /** Whether others are to keep back for this node if it holds more WAL than they do. */
+  /** Whether other candidates should defer to this member if it has more WAL. */
   public boolean couldLead(StoreState state, Duration now) {
     return !state.deaf()
         && !LeaderKeyRules.rests(state, now)
@@ -181,9 +187,9 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
   }
 
   /**
-   * Whether members of Patroni are to heed this node when nobody leads. They keep back for
-   * whoever's WAL ends later, be it the end of a log that the cluster has left: then both kinds
-   * would wait for each other.
+   * Whether Patroni members should consider this member in a leader race. They defer to the highest
+   * LSN even if that WAL has diverged. This member defers to them in that case, so neither would be
+   * promoted.
    */
   public boolean isRival(StoreState state) {
     return state.local().primaryOn().isPresent()
@@ -191,12 +197,12 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
         || state.memory().flatMap(it -> it.keys().leader()).isPresent();
   }
 
-  /** What another leader is told that wants to go on while the store is silent. */
+  /** The response to another member's failsafe request. */
   public FailsafeAnswer failsafeAnswer(StoreState state) {
     return FailsafeRules.answer(state);
   }
 
-  /** What the REST API tells of all this; {@code now} is the host's monotonic clock. */
+  /** What the REST API reports; {@code now} is the host's monotonic clock. */
   public StoreFacts facts(StoreState state, Duration now) {
     var keys = state.memory().map(StoreMemory::keys);
     return new StoreFacts(
@@ -208,7 +214,10 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
         keys.flatMap(it -> it.failsafe().value()));
   }
 
-  /** What an operator asks of this node as the leader; it ends with a {@link StoreInput}. */
+  /**
+   * The switchover or failover request that this member has to carry out as the leader. Its end is
+   * reported with {@link StoreInput.WishEnded}.
+   */
   public Optional<Entry<FailoverKey>> wish(StoreState state, Duration now) {
     return state
         .memory()

@@ -25,7 +25,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** The store's keys as the cluster record that the rest of a node goes by; and back, the status. */
+/**
+ * Converts the etcd keys to the cluster record that the rest of the agent uses, and builds the
+ * status key.
+ */
 record StoreRecord(StoreMachine machine, StoreMemory memory) {
   private static final StoreId STORE = new StoreId("store");
 
@@ -33,7 +36,7 @@ record StoreRecord(StoreMachine machine, StoreMemory memory) {
     return new Ballot(created, leader, STORE);
   }
 
-  /** Under this node. */
+  /** The record while this member is the leader. */
   ClusterRecord ledBy(NodeId self, StoreRole.Reign reign) {
     var history = new ArrayList<>(history());
     reign
@@ -44,16 +47,20 @@ record StoreRecord(StoreMachine machine, StoreMemory memory) {
     return record(reign.created(), Optional.of(self), reign.timeline(), history);
   }
 
-  /** Under another. */
+  /**
+   * The record while another member is the leader. Patroni does not announce its timeline, so the
+   * next one is assumed until it runs as primary.
+   */
   ClusterRecord ledBy(NodeId leader) {
     var created = memory.led().map(LeaderKey::created).orElse(0L);
     var isOurs =
         Optional.ofNullable(memory.keys().members().get(leader))
             .filter(MemberKey::ours)
             .isPresent();
-    var told = memory.keys().status().value().filter(_ -> isOurs).flatMap(StatusKey::timeline);
+    var announced = memory.keys().status().value().filter(_ -> isOurs).flatMap(StatusKey::timeline);
     var timeline =
-        told.or(() ->
+        announced
+            .or(() ->
                 Optional.ofNullable(memory.company().get(leader))
                     .filter(it -> it.role() == PgRole.PRIMARY)
                     .flatMap(MemberStatus::timeline))
@@ -61,7 +68,7 @@ record StoreRecord(StoreMachine machine, StoreMemory memory) {
     return record(created, Optional.of(leader), timeline, history());
   }
 
-  /** Under nobody; empty: the store has never heard of the cluster. */
+  /** The record while there is no leader. Empty if the cluster does not exist in etcd. */
   Optional<ClusterRecord> vacant() {
     var keys = memory.keys();
     return keys.initialize().value().isEmpty() && keys.config().value().isEmpty()
@@ -98,12 +105,12 @@ record StoreRecord(StoreMachine machine, StoreMemory memory) {
     return HistoryRows.entries(memory.keys().history().value().orElse(List.of()), memory.courses());
   }
 
-  /** The last position that was heard of a leader. */
+  /** The last WAL position that a leader reported. */
   static Optional<Position> lost(StoreMemory memory) {
     return memory.keys().status().value().map(it -> new Position(memory.timeline(), it.end()));
   }
 
-  /** What a leader renews. */
+  /** The status that the leader writes with each renewal. */
   static StatusKey report(StoreTurn turn, StoreRole.Reign reign, Optional<Lsn> upTo) {
     var before = turn.keys().flatMap(it -> it.status().value()).orElse(StatusKey.NOTHING);
     var end =
@@ -117,13 +124,16 @@ record StoreRecord(StoreMachine machine, StoreMemory memory) {
         end,
         Map.of(),
         before.retained(),
-        Optional.of(mayLast(turn)),
+        Optional.of(remainingLease(turn)),
         Optional.of(reign.timeline()),
         PauseRules.next(turn, reign));
   }
 
-  /** Whole seconds, rounded up; the lease may have been longer, and run yet. */
-  private static Duration mayLast(StoreTurn turn) {
+  /**
+   * How long the primary may run from now, rounded up to seconds. An earlier, longer lease may
+   * still be running.
+   */
+  private static Duration remainingLease(StoreTurn turn) {
     var asked = turn.lease.map(HeldLease::asked).orElse(turn.timing().ttl());
     var left =
         turn.role instanceof StoreRole.Leading leading
@@ -134,22 +144,23 @@ record StoreRecord(StoreMachine machine, StoreMemory memory) {
   }
 
   /**
-   * It has not written anything yet, so the end of WAL is the old leader's; unless that one's is
-   * given up, by an operator's order or with the cluster.
+   * The first status of a new leader. It keeps the old leader's WAL position, so that the lag limit
+   * still holds if the promotion fails. A requested candidate or a bootstrap replaces that position
+   * with its own.
    */
   static StatusKey reportOfHeir(StoreTurn turn, StoreRole.Reign reign) {
     var before = turn.keys().flatMap(it -> it.status().value()).orElse(StatusKey.NOTHING);
-    var isOrdered =
+    var isRequested =
         turn.keys()
             .flatMap(it -> it.failover().value())
             .flatMap(FailoverKey::member)
             .equals(Optional.of(turn.self()));
     var own = turn.local.position().map(Position::lsn).orElse(Lsn.ZERO);
     return report(
-        turn, reign, Optional.of(isOrdered || turn.local.hasNothing() ? own : before.end()));
+        turn, reign, Optional.of(isRequested || turn.local.hasNothing() ? own : before.end()));
   }
 
-  /** What a leader leaves behind. */
+  /** The status of a leader that steps down. A lease of zero tells the others not to wait. */
   static StatusKey lastReport(StoreTurn turn, Optional<Lsn> upTo) {
     var before = turn.keys().flatMap(it -> it.status().value()).orElse(StatusKey.NOTHING);
     return new StatusKey(

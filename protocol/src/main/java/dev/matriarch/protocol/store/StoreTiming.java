@@ -4,10 +4,10 @@ import dev.matriarch.protocol.sync.SyncMode;
 import java.time.Duration;
 
 /**
- * What all members have to mean alike; from the dynamic configuration.
+ * The settings that all members must share, from the dynamic configuration.
  *
- * @param ttl the length of a lease, whole seconds
- * @param loopWait how often the keys are read although nobody rings
+ * @param ttl the length of a lease, in whole seconds
+ * @param loopWait how often the keys are read if the watch does not fire
  * @param drift how much the rates of two clocks may differ, as a fraction
  * @param raceBackoff how long a standby that still receives WAL waits after the lease has ended
  */
@@ -26,7 +26,9 @@ public record StoreTiming(
     return part.compareTo(loopWait) < 0 ? part : loopWait;
   }
 
-  /** How long the holder may count on a lease that the store counts as {@code granted}. */
+  /**
+   * How long the holder may rely on a lease of length {@code granted}, allowing for clock drift.
+   */
   public Duration lease(Duration granted) {
     return Duration.ofNanos((long) (granted.toNanos() * (1 - drift)));
   }

@@ -27,16 +27,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** One step while it is being made: the state so far, and what is to be done about it. */
+/** The mutable copy of a {@link StoreState} during one step, and the effects collected so far. */
 final class StoreTurn {
-  private static final Duration AGAIN = Duration.ofMillis(200);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(200);
 
   final StoreMachine machine;
   final Duration now;
   final Set<StoreCall> calls = EnumSet.noneOf(StoreCall.class);
   final List<StoreRequest> requests;
 
-  /** When the next call of a kind is to begin, or may at the earliest. */
+  /** The earliest time for the next call of each kind. */
   private final Map<StoreCall, Duration> due = new EnumMap<>(StoreCall.class);
 
   LocalPostgres local;
@@ -88,12 +88,12 @@ final class StoreTurn {
     return memory.map(StoreMemory::keys);
   }
 
-  /** Whether the keys were read after this node has written last. */
+  /** Whether the keys include this member's last successful write. */
   boolean isUpToDate() {
     return !outdated && keys().filter(it -> it.revision() >= revision).isPresent();
   }
 
-  /** What is older does not count any more. */
+  /** Records a write at revision {@code at}, which makes older reads stale. */
   void wrote(long at) {
     revision = Math.max(revision, at);
     outdated = false;
@@ -108,7 +108,7 @@ final class StoreTurn {
     return new LeaderKey(self().value(), reign.lease(), reign.created());
   }
 
-  /** True of the store only as long as this leadership lasts. */
+  /** Transaction conditions that hold only during this leadership. */
   List<StoreWrite.Condition> leads(StoreRole.Reign reign) {
     return leads(leaderKey(reign));
   }
@@ -120,7 +120,7 @@ final class StoreTurn {
         new StoreWrite.Condition.LedSince(key.created()));
   }
 
-  /** The lease of its leadership; 0: it does not lead. */
+  /** The lease ID of this member's leadership, or 0 if it is not the leader. */
   long leadsUnder() {
     return role instanceof StoreRole.Leading leading ? leading.reign().lease() : 0;
   }
@@ -142,17 +142,17 @@ final class StoreTurn {
     due.put(call, at);
   }
 
-  /** Nobody answered, or not as hoped: not at once again, for that may go on. */
+  /** Delays the retry of a failed call, so that a lasting failure causes no busy loop. */
   void again(StoreCall call) {
-    due(call, now.plus(AGAIN));
+    due(call, now.plus(RETRY_DELAY));
   }
 
-  /** What the keys say may be out of date. */
+  /** Schedules an immediate read. */
   void readAnew() {
     due(StoreCall.READ, now);
   }
 
-  /** Begins a call, of whose kind none is under way. */
+  /** Starts a call. No other call of this kind may be in progress. */
   void call(StoreCall call, StoreEffect effect) {
     if (!calls.add(call)) {
       throw new IllegalStateException(call + " is under way");
@@ -168,7 +168,7 @@ final class StoreTurn {
     effects.add(new StoreEffect.Decided(id, verdict));
   }
 
-  /** This node does not lead, and stands again in a while. */
+  /** Becomes a follower, which does not campaign before {@code notBefore}. */
   void follow(Duration notBefore, String why) {
     role = new StoreRole.Following(false);
     due(StoreCall.LEAD, notBefore);

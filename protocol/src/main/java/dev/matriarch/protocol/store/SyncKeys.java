@@ -11,19 +11,20 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** The synchronous set as the store has it: by the names of members, and how many may lack one. */
+/** Converts between a synchronous set and Patroni's sync key. */
 final class SyncKeys {
   private SyncKeys() {}
 
-  /** Empty: commits wait for nobody. */
+  /** Empty in asynchronous mode. */
   static Optional<SyncSet> set(Entry<SyncKey> entry) {
     return entry.value().flatMap(SyncKey::set);
   }
 
   /**
-   * What the leader writes.
+   * The key that the leader writes for {@code set}.
    *
-   * @throws IllegalArgumentException if the set tells data of one member apart
+   * @throws IllegalArgumentException if the set names a particular incarnation of a member's data,
+   *     which the key cannot express
    */
   static SyncKey key(NodeId leader, SyncSet set) {
     if (!set.members().stream().allMatch(Incarnation::isOfMember)) {
@@ -34,15 +35,17 @@ final class SyncKeys {
     return new SyncKey(Optional.of(leader), standbys, set.members().size() - set.copies());
   }
 
-  /** Whether nobody else was about to lead since this node did, as far as the set tells. */
+  /**
+   * Whether the sync key names no other leader, which could have commits that this member lacks.
+   */
   static boolean isLedBy(NodeId self, Entry<SyncKey> entry) {
     return entry.value().flatMap(SyncKey::leader).filter(it -> !it.equals(self)).isEmpty();
   }
 
   /**
-   * The set of a new leader, which is written together with the leader's key: before its PostgreSQL
-   * is promoted. It has every commit that was acknowledged so far. Where others lead without asking
-   * for votes none of them may count before it has confirmed something to this leader.
+   * The sync key that a new leader writes with the leader key, before its promotion. The leader has
+   * every acknowledged commit. Outside quorum mode a listed standby can be promoted without
+   * comparing positions, so none is listed until it has caught up with this leader.
    */
   static SyncKey ledBy(NodeId self, SyncKey before, SyncMode mode) {
     var standbys = new HashSet<>(before.members());

@@ -14,26 +14,27 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * An operator's wish for another leader. The leader that it is meant for sees to it, and takes it
- * out of the store once it is over; so does a new leader with whatever was meant for the last one.
+ * Switchover and failover requests in the key {@code failover}. The leader carries a request out,
+ * and deletes it when it has ended. A new leader deletes a request that was addressed to its
+ * predecessor.
  */
 final class WishRules {
   private WishRules() {}
 
-  /** What the leader {@code self} is asked; empty: nothing, or of another one. */
+  /** The open request to the leader {@code self}, if any. */
   static Optional<Entry<FailoverKey>> of(StoreKeys keys, NodeId self) {
     return Optional.of(keys.failover())
-        .filter(it -> it.value().filter(WishRules::isOne).isPresent())
-        .filter(it -> !isOver(it.value().orElseThrow(), self));
+        .filter(it -> it.value().filter(WishRules::isRequest).isPresent())
+        .filter(it -> !isObsolete(it.value().orElseThrow(), self));
   }
 
-  private static boolean isOne(FailoverKey order) {
-    return order.leader().isPresent() || order.member().isPresent();
+  private static boolean isRequest(FailoverKey request) {
+    return request.leader().isPresent() || request.member().isPresent();
   }
 
-  private static boolean isOver(FailoverKey order, NodeId self) {
-    return order.member().equals(Optional.of(self))
-        || order.leader().filter(it -> !it.equals(self)).isPresent();
+  private static boolean isObsolete(FailoverKey request, NodeId self) {
+    return request.member().equals(Optional.of(self))
+        || request.leader().filter(it -> !it.equals(self)).isPresent();
   }
 
   static void look(StoreTurn turn) {
@@ -43,15 +44,16 @@ final class WishRules {
         || !turn.isDue(StoreCall.WISH)) {
       return;
     }
-    var wish = turn.keys().orElseThrow().failover();
+    var entry = turn.keys().orElseThrow().failover();
     var ends =
-        wish.value()
-            .filter(WishRules::isOne)
-            .filter(it -> isOver(it, turn.self()) || wish.modified() == turn.wishEnded)
+        entry
+            .value()
+            .filter(WishRules::isRequest)
+            .filter(it -> isObsolete(it, turn.self()) || entry.modified() == turn.wishEnded)
             .isPresent();
     if (ends) {
       var conditions = new ArrayList<>(turn.leads(leading.reign()));
-      conditions.add(new StoreWrite.Condition.Unmodified(StoreKey.FAILOVER, wish.modified()));
+      conditions.add(new StoreWrite.Condition.Unmodified(StoreKey.FAILOVER, entry.modified()));
       turn.write(
           StoreCall.WISH,
           new StoreWrite(conditions, List.of(new StoreChange.Delete(StoreKey.FAILOVER))));

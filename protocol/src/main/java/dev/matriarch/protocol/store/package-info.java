@@ -1,4 +1,7 @@
-/** How a node leads, follows and stands while a store keeps its cluster's lease. */
+/**
+ * Leadership through etcd, compatible with Patroni. "Store" in a name means etcd. Start with {@link
+ * dev.matriarch.protocol.store.StoreMachine}.
+ */
 @NullMarked
 package dev.matriarch.protocol.store;
 

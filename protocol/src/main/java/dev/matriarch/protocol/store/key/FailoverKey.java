@@ -5,16 +5,16 @@ import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import java.util.Optional;
 
 /**
- * An operator's wish for another leader.
+ * An operator's switchover or failover request.
  *
- * @param leader who is to hand over; absent: whoever leads, or nobody does
- * @param member who is to lead next; absent: the best one
- * @param scheduledAt ISO 8601 with zone; absent: at once
+ * @param leader the member that should step down; absent for a failover
+ * @param member the candidate; absent for the best one
+ * @param scheduledAt ISO 8601 with zone; absent for an immediate request
  */
 public record FailoverKey(
     Optional<NodeId> leader, Optional<NodeId> member, Optional<String> scheduledAt) {
 
-  /** What stands in the key when nothing is wished: it is emptied, and not deleted. */
+  /** No request. Patroni empties the key instead of deleting it. */
   public static final FailoverKey NONE =
       new FailoverKey(Optional.empty(), Optional.empty(), Optional.empty());
 

@@ -5,13 +5,12 @@ import dev.matriarch.protocol.model.NodeId;
 import java.util.Optional;
 
 /**
- * A timeline that was left.
+ * A row of Patroni's history key: the end of a timeline.
  *
- * @param timeline that was left for the next one
- * @param fork where
- * @param reason in PostgreSQL's words
+ * @param timeline the timeline that ended
+ * @param fork where the next timeline branched off
  * @param at ISO 8601 with zone
- * @param leader who began the next one
+ * @param leader the member that started the next timeline
  */
 public record HistoryRow(
     int timeline, Lsn fork, String reason, Optional<String> at, Optional<NodeId> leader) {}

@@ -12,10 +12,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The history as the store has it: the way to the newest timeline, a row for each number before it.
+ * Converts the history key, which has a row for each timeline before the newest.
  *
- * <p>Others take the number after the last row for the newest one. So a number that is not on the
- * way gets a row as well, with the fork of the one before: the way passes it without a step.
+ * <p>Patroni takes the number after the last row for the current timeline. A skipped timeline
+ * therefore gets a row too, with the same fork as the row before it.
  */
 public final class HistoryRows {
   private static final String REASON = "no recovery target specified";
@@ -23,9 +23,9 @@ public final class HistoryRows {
   private HistoryRows() {}
 
   /**
-   * With the timeline that the leader has begun. Nobody else tells where that one began.
+   * Adds the timeline that the leader has started.
    *
-   * @param begun as it was elected for it; absent: in an earlier life of its agent
+   * @param begun the entry from its election; absent if the agent has restarted since
    */
   public static List<HistoryRow> with(
       List<HistoryRow> rows,
@@ -59,7 +59,9 @@ public final class HistoryRows {
     return all;
   }
 
-  /** Who began the next one may have died before it told when and why. */
+  /**
+   * The known row, or one without time and leader: that leader may have failed before writing it.
+   */
   private static HistoryRow row(int left, Lsn fork, List<HistoryRow> known) {
     return known.stream()
         .filter(it -> it.timeline() == left && it.fork().equals(fork))
@@ -67,7 +69,10 @@ public final class HistoryRows {
         .orElseGet(() -> new HistoryRow(left, fork, REASON, Optional.empty(), Optional.empty()));
   }
 
-  /** The timelines on the way, each with the one that it really came from. */
+  /**
+   * The current timeline and its ancestors, each with its real parent. Skipped timelines are
+   * omitted.
+   */
   public static List<HistoryEntry> entries(
       List<HistoryRow> rows, Map<Integer, FailoverSummary> courses) {
     var entries = new ArrayList<HistoryEntry>();

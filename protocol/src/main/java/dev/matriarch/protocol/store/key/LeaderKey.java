@@ -1,17 +1,17 @@
 package dev.matriarch.protocol.store.key;
 
 /**
- * Who leads, by the store.
+ * The leader key in etcd.
  *
- * @param name a member's, or {@link #LEFT}
- * @param lease that the key goes with; 0: it stays for ever
+ * @param name a member's name, or {@link #LEFT}
+ * @param lease the ID of the key's lease, or 0 if the key never expires
  * @param created the revision at which this leadership began
  */
 public record LeaderKey(String name, long lease, long created) {
-  /** The mark of a cluster that elects by itself. No member may have this name. */
+  /** The marker of a cluster that has left etcd. No member may have this name. */
   public static final String LEFT = "matriarch:own-election";
 
-  /** Whether the members elect their leader, and nobody has the store's word for it. */
+  /** Whether the cluster has left etcd for the built-in election. */
   public boolean isMark() {
     return name.equals(LEFT);
   }

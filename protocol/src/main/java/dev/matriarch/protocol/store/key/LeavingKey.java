@@ -6,9 +6,9 @@ import dev.matriarch.protocol.model.OrderedCopy;
 import java.util.Map;
 
 /**
- * The cluster is about to elect by itself.
+ * The leader's invitation to leave etcd for the built-in election.
  *
- * @param members and where their agents hear each other
+ * @param members the future voters, with the addresses of their agents
  */
 public record LeavingKey(Map<NodeId, Endpoint> members) {
   public LeavingKey {

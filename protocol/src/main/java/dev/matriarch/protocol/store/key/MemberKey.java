@@ -3,11 +3,10 @@ package dev.matriarch.protocol.store.key;
 import dev.matriarch.protocol.status.MemberStatus;
 
 /**
- * What a member says of itself in the store. One whose key cannot be read is a member all the same,
- * of which nothing is known.
+ * A member's key. A key that cannot be parsed still counts as a member, with an unknown status.
  *
- * @param status of an agent of ours as it told it; of a Patroni member what its key has of that
- * @param ours whether it is an agent of ours
- * @param lease that the key goes with
+ * @param status complete for a Matriarch agent; for Patroni, as far as the key has the fields
+ * @param ours whether the member runs Matriarch
+ * @param lease the ID of the key's lease
  */
 public record MemberKey(MemberStatus status, boolean ours, long lease) {}

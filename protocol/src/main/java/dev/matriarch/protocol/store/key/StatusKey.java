@@ -10,17 +10,16 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * What the leader renews with its lease.
+ * The status key, which the leader writes with each renewal of its lease.
  *
- * @param end of its WAL
- * @param slots the position from which each slot keeps WAL, by the slot's name
- * @param retained slots of members that are away and come back
- * @param lease for how long at most the leader may go on from this writing, whole seconds; zero: it
- *     has given up, and its PostgreSQL had stopped before. Absent: a Patroni leader does not tell
- * @param timeline the highest that an agent of ours was elected for: it may have begun it and died
- *     before anybody heard. Absent: as above
- * @param unbound whose PostgreSQL may run as primary without any lease, since a pause; absent:
- *     nobody's
+ * @param end the end of the leader's WAL
+ * @param slots the position from which each slot retains WAL, by name
+ * @param retained the slots that are kept for absent members
+ * @param lease how long the primary may run after this write, in whole seconds. Zero if the leader
+ *     has stopped PostgreSQL and stepped down; absent if Patroni wrote the key
+ * @param timeline the highest timeline that a Matriarch leader was elected for, which it may have
+ *     started just before a crash; absent if Patroni wrote the key
+ * @param unbound the member whose primary may be running without a lease because of a pause
  */
 public record StatusKey(
     Lsn end,
@@ -29,7 +28,7 @@ public record StatusKey(
     Optional<Duration> lease,
     Optional<Integer> timeline,
     Optional<NodeId> unbound) {
-  /** What a leader says that knows of nothing yet. */
+  /** The status before any leader has written one. */
   public static final StatusKey NOTHING =
       new StatusKey(Lsn.ZERO, Map.of(), Set.of(), Optional.empty(), Optional.empty());
 
@@ -43,7 +42,7 @@ public record StatusKey(
     return new StatusKey(end, slots, kept, lease, timeline, unbound);
   }
 
-  /** Of a leader whose PostgreSQL ends with its lease. */
+  /** The status of a leader whose primary stops when its lease expires. */
   public StatusKey(
       Lsn end,
       Map<String, Lsn> slots,
@@ -53,7 +52,7 @@ public record StatusKey(
     this(end, slots, retained, lease, timeline, Optional.empty());
   }
 
-  /** As a Patroni leader says it. */
+  /** The status as Patroni writes it. */
   public StatusKey(Lsn end, Map<String, Lsn> slots, Set<String> retained) {
     this(end, slots, retained, Optional.empty(), Optional.empty());
   }

@@ -9,35 +9,27 @@ import java.util.Map;
 /** A key that is written or deleted. */
 public sealed interface StoreChange {
   /**
-   * Somebody leads.
+   * Writes the leader key.
    *
-   * @param name a member's, or {@link LeaderKey#LEFT}
-   * @param lease the key goes with it; 0: it stays for ever
+   * @param name a member's name, or {@link LeaderKey#LEFT}
+   * @param lease the ID of the key's lease, or 0 if the key never expires
    */
   record Lead(String name, long lease) implements StoreChange {}
 
-  /**
-   * What a member says of itself.
-   *
-   * @param lease the key goes with it
-   */
+  /** Writes a member's key, which expires with {@code lease}. */
   record Announce(MemberStatus member, long lease) implements StoreChange {}
 
-  /** The member's key goes. */
+  /** Deletes a member's key. */
   record Withdraw(NodeId member) implements StoreChange {}
 
   /**
-   * The cluster is made, or about to be.
+   * Writes the initialize key.
    *
-   * @param systemIdentifier empty: this node makes the cluster
+   * @param systemIdentifier empty while the bootstrap is in progress
    */
   record Initialize(String systemIdentifier) implements StoreChange {}
 
-  /**
-   * The dynamic configuration.
-   *
-   * @param config in JSON's types
-   */
+  /** Writes the dynamic configuration, whose values have JSON's types. */
   record Configure(Map<String, Object> config) implements StoreChange {
     public Configure {
       config = OrderedCopy.map(config);
@@ -48,11 +40,7 @@ public sealed interface StoreChange {
 
   record Synchronise(SyncKey sync) implements StoreChange {}
 
-  /**
-   * All timelines that were left.
-   *
-   * @param history the oldest one first
-   */
+  /** Writes the history key, with the oldest timeline first. */
   record Chronicle(List<HistoryRow> history) implements StoreChange {
     public Chronicle {
       history = List.copyOf(history);
@@ -62,9 +50,9 @@ public sealed interface StoreChange {
   record Order(FailoverKey failover) implements StoreChange {}
 
   /**
-   * Whom the leader may ask when the store is silent.
+   * Writes the failsafe key.
    *
-   * @param members with the addresses of their REST APIs
+   * @param members the REST API URL of each member
    */
   record Protect(Map<NodeId, String> members) implements StoreChange {
     public Protect {

@@ -2,9 +2,9 @@ package dev.matriarch.protocol.store.key;
 
 import java.util.Locale;
 
-/** A key of a cluster in the store, beside those of its members. */
+/** The keys of a cluster in etcd, other than the member keys. */
 public enum StoreKey {
-  /** PostgreSQL's system identifier; empty while somebody makes the cluster. */
+  /** PostgreSQL's system identifier; an empty string during the bootstrap. */
   INITIALIZE,
   LEADER,
   STATUS,
@@ -13,10 +13,10 @@ public enum StoreKey {
   FAILOVER,
   FAILSAFE,
   CONFIG,
-  /** What only agents of ours go by: that the cluster is leaving the store. */
+  /** The invitation to leave etcd. Patroni ignores this key. */
   MATRIARCH;
 
-  /** As it stands below the cluster's prefix. */
+  /** The key's name below the cluster's prefix. */
   public String text() {
     return name().toLowerCase(Locale.ROOT);
   }

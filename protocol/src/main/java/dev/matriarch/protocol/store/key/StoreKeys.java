@@ -7,14 +7,13 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * All keys of a cluster as they were at one revision of the store.
+ * All keys of a cluster at one etcd revision.
  *
- * @param epoch of the store's leader that answered; grows with each of them
- * @param initialize PostgreSQL's system identifier; an empty text while somebody makes the cluster
- * @param members by the names of their keys
+ * @param epoch etcd's Raft term in the response
+ * @param initialize PostgreSQL's system identifier; an empty string during the bootstrap
  * @param config the dynamic configuration, in JSON's types
- * @param failsafe the members that a leader asks when the store is silent, and the addresses of
- *     their REST APIs
+ * @param failsafe the members that a leader asks while etcd is unreachable, with their REST API
+ *     URLs
  */
 public record StoreKeys(
     long revision,
@@ -33,7 +32,7 @@ public record StoreKeys(
     members = OrderedCopy.map(members);
   }
 
-  /** What a store says that never heard of the cluster. */
+  /** The keys of a cluster that does not exist in etcd. */
   public static StoreKeys none(long revision, long epoch) {
     return new StoreKeys(
         revision,

@@ -3,11 +3,10 @@ package dev.matriarch.protocol.store.key;
 import java.time.Duration;
 
 /**
- * A lease as the store has granted or renewed it.
+ * A lease as etcd has granted or renewed it.
  *
- * @param ttl what the store answered, whatever was asked for; it counts from when the question was
- *     sent
- * @param epoch of the store's leader that answered. One that has lost its place, and has not
- *     noticed, goes on to say yes
+ * @param ttl the granted length, which may differ from the requested one; it counts from when the
+ *     request was sent
+ * @param epoch etcd's Raft term in the response, which exposes a renewal by a deposed etcd leader
  */
 public record StoreLease(long id, Duration ttl, long epoch) {}

@@ -2,56 +2,51 @@ package dev.matriarch.protocol.store.key;
 
 import java.util.List;
 
-/** Changes that the store makes together, if all conditions are true, or not at all. */
+/** An etcd transaction: all changes are applied if all conditions hold, and none otherwise. */
 public record StoreWrite(List<Condition> conditions, List<StoreChange> changes) {
   public StoreWrite {
     conditions = List.copyOf(conditions);
     changes = List.copyOf(changes);
   }
 
-  /** Something that has to be true of a key. */
+  /** A comparison that guards the transaction. */
   public sealed interface Condition {
     /**
-     * Nobody has written the key since.
+     * The key has not been written since it was read.
      *
-     * @param modified as it was read; 0: there is no such key
+     * @param modified its revision then, or 0 if it did not exist
      */
     record Unmodified(StoreKey key, long modified) implements Condition {}
 
-    /** The leader's key names this one. */
+    /** The leader key has this value. */
     record LedBy(String name) implements Condition {}
 
-    /** The leader's key goes with this lease. */
+    /** The leader key is attached to this lease. */
     record LedUnder(long lease) implements Condition {}
 
-    /**
-     * The leadership is the one that was read.
-     *
-     * @param created the revision at which it began
-     */
+    /** The leader key was created at this revision, and has not been deleted since. */
     record LedSince(long created) implements Condition {}
   }
 
-  /** What became of it. */
+  /** The result of a transaction. */
   public sealed interface Outcome {
     /**
-     * It is done.
+     * The changes were applied.
      *
-     * @param revision that it made
-     * @param epoch of the store's leader that answered
+     * @param revision the revision that contains them
+     * @param epoch etcd's Raft term in the response
      */
     record Done(long revision, long epoch) implements Outcome {}
 
-    /**
-     * A condition was not true, or the lease is over that a key should go with; nothing has
-     * changed.
-     */
+    /** Nothing was changed, because a condition failed or a key's lease has expired. */
     record Refused() implements Outcome {}
 
-    /** Nobody answered: it may be done, or be done yet. */
+    /** There was no usable response. The changes may have been applied, or may still be. */
     record Unknown(String reason) implements Outcome {}
 
-    /** The store has no space. The write that fills it is reported so, too, although it is done. */
+    /**
+     * The database is full. The write that fills it gets this result too, although it was applied.
+     */
     record Full(String reason) implements Outcome {}
   }
 }

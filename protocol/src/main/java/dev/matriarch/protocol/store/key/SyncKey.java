@@ -10,11 +10,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The synchronous set, by the names of members.
+ * Patroni's sync key: the synchronous set, by member name.
  *
- * @param quorum how many of the standbys may lack a commit without any harm: of the leader and the
- *     standbys more than these have to be asked to know every acknowledged commit; 0: each standby
- *     holds all of them
+ * @param quorum how many standbys may lack an acknowledged commit. Any {@code quorum + 1} members
+ *     of the set, which includes the leader, have all commits between them
  */
 public record SyncKey(Optional<NodeId> leader, Set<NodeId> standbys, int quorum) {
   public SyncKey {
@@ -28,8 +27,8 @@ public record SyncKey(Optional<NodeId> leader, Set<NodeId> standbys, int quorum)
   }
 
   /**
-   * As the members' own election has it; empty: commits wait for nobody. A set of which one member
-   * alone has to have a commit promises nothing but the leader's.
+   * The set in the form of the built-in election; empty in asynchronous mode. If a commit needs
+   * only one copy, only the leader is certain to have it.
    */
   public Optional<SyncSet> set() {
     var copies = members().size() - quorum;

@@ -1,4 +1,4 @@
-/** What a shared store such as etcd knows of a cluster, in the keys that Patroni uses as well. */
+/** The keys of a cluster in etcd, in Patroni's layout, and the transactions on them. */
 @NullMarked
 package dev.matriarch.protocol.store.key;
 

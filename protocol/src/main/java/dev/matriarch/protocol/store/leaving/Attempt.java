@@ -6,23 +6,26 @@ import dev.matriarch.protocol.record.StoreId;
 import dev.matriarch.protocol.record.Version;
 
 /**
- * One invitation to elect beside the store, and the election that belongs to it.
+ * One attempt to leave etcd, and the election that belongs to it.
  *
- * <p>The way out may be called off and begun again while an agent is away. That agent votes from
- * another voter's store then, and has forgotten what it has promised from the first. Were such a
- * vote counted in the second election, a majority could be lost for good. So the name of each
- * voter's store begins with its attempt, and whatever binds a voter tells the name of a store.
+ * <p>An attempt can be canceled and a new one started while an agent is partitioned. When that
+ * agent catches up, it replaces its voter state and forgets its promises. If its earlier votes had
+ * counted in the new election, the majority could be lost permanently. Each voter ID therefore
+ * starts with the number of its attempt, and every binding message carries a voter ID.
  *
- * @param number the store's revision that has the invitation
+ * @param number the etcd revision of the invitation
  */
 public record Attempt(long number) {
 
-  /** With which the names of its voters' stores begin. */
+  /** The prefix of this attempt's voter IDs. */
   public String prefix() {
     return number + ".";
   }
 
-  /** Whether {@code message} is of this election, or binds nobody. */
+  /**
+   * Whether {@code message} belongs to this attempt, or is part of a pre-vote, which binds no
+   * voter.
+   */
   public boolean hears(ElectionMessage message) {
     return switch (message) {
       case ElectionMessage.Beat it -> has(it.version());

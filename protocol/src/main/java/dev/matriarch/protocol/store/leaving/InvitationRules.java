@@ -17,18 +17,18 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Who is invited to elect by itself, and when. An invitation is its leader's: under the next one it
- * is void.
+ * When the leader may invite the members to leave etcd, and whom. An invitation is void once the
+ * leader changes.
  */
 final class InvitationRules {
   private InvitationRules() {}
 
-  /** Whether the members elect their leader, whatever else the keys say. */
+  /** Whether the cluster has left etcd. The marker overrides all other keys. */
   static boolean isMarked(StoreKeys keys) {
     return keys.leader().filter(LeaderKey::isMark).isPresent();
   }
 
-  /** The invitation of the present leader, or that by which the store was left. */
+  /** The current leader's invitation, or the one with which the cluster left etcd. */
   static Optional<LeavingNote> invitation(StoreKeys keys) {
     var key = keys.leaving();
     return key.value()
@@ -41,7 +41,7 @@ final class InvitationRules {
     return leader.created() < modified;
   }
 
-  /** What keeps the cluster from leaving the store, whoever is heard; for people. */
+  /** Why the keys do not allow the cluster to leave etcd, as a message for the operator. */
   static Optional<String> obstacle(StoreKeys keys) {
     var foreign = names(keys, it -> !it.ours());
     if (!foreign.isEmpty()) {
@@ -53,7 +53,7 @@ final class InvitationRules {
           "the agent of the synchronous standby %s is not running. Start it."
               .formatted(stranger.get()));
     }
-    // The members would take its data for others than those that commits wait for.
+    // Rebuilt data gets a new incarnation, which would not match the one in the synchronous set.
     var copied = names(keys, it -> it.status().rebuilding().isPresent());
     if (!copied.isEmpty()) {
       return Optional.of(
@@ -75,7 +75,7 @@ final class InvitationRules {
         : Optional.empty();
   }
 
-  /** For whom commits wait although it is none of {@code members}. */
+  /** A member of the synchronous set that is not among {@code members}. */
   static Optional<NodeId> stranger(StoreKeys keys, Set<NodeId> members) {
     return keys.sync().value().map(SyncKey::members).orElse(Set.of()).stream()
         .filter(it -> !members.contains(it))
@@ -91,7 +91,7 @@ final class InvitationRules {
   }
 
   /**
-   * All members with the addresses of their agents; empty: two have the same, or one tells none.
+   * All members with the addresses of their agents. Empty if an address is missing or not unique.
    */
   static Optional<LeavingKey> everybody(StoreKeys keys) {
     var members = new TreeMap<NodeId, Endpoint>();
@@ -105,7 +105,7 @@ final class InvitationRules {
     return isWhole ? Optional.of(new LeavingKey(members)) : Optional.empty();
   }
 
-  /** Of {@code pekko://matriarch@10.0.0.1:7400#123}. */
+  /** Extracts host and port from an address such as {@code pekko://matriarch@10.0.0.1:7400#123}. */
   private static Optional<Endpoint> address(String transport) {
     var from = transport.indexOf('@') + 1;
     var to = transport.indexOf('#');

@@ -24,20 +24,19 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * What the leader does next to lead its cluster out of the store.
+ * The leader's next step in leaving etcd.
  *
- * <p>It holds the store's lease and that of the members before it writes the mark, and its guardian
- * goes by none that ends later than that of the members: so there is one holder all the time,
- * whichever of the two counts. Until the mark is written the invitation can be deleted, which a
- * mark that is late does not survive.
+ * <p>The leader holds both the etcd lease and the built-in election's lease before it writes the
+ * marker, and its guardian's deadline is within both. There is thus one leader throughout, whether
+ * or not the write is applied. Until then the attempt can be canceled by deleting the invitation,
+ * which makes a delayed write of the marker fail.
  */
 final class LeaderRules {
-  /** The agents begin new lives, and the members have to hear each other. */
-  private static final Duration PATIENCE = Duration.ofSeconds(45);
+  /** The time for all agents to restart their actor systems and connect to each other. */
+  private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(45);
 
   private LeaderRules() {}
 
-  /** What the leader does. */
   sealed interface Move {
     record Wait(String because) implements Move {}
 
@@ -60,7 +59,7 @@ final class LeaderRules {
     if (awaited.isEmpty()) {
       return new Move.Mark();
     }
-    return now.compareTo(state.since().plus(PATIENCE)) < 0
+    return now.compareTo(state.since().plus(ATTEMPT_TIMEOUT)) < 0
         ? new Move.Wait(awaited.get())
         : new Move.CallOff("timed out: " + awaited.get());
   }
@@ -77,11 +76,11 @@ final class LeaderRules {
     }
     var until = members.until();
     var record = members.record();
-    var silent = new TreeSet<>(note.members().keySet());
-    silent.removeAll(state.byMembers().orElseThrow().present());
-    if (!silent.isEmpty()) {
+    var unreachable = new TreeSet<>(note.members().keySet());
+    unreachable.removeAll(state.byMembers().orElseThrow().present());
+    if (!unreachable.isEmpty()) {
       return Optional.of(
-          silent.stream()
+          unreachable.stream()
               .map(it -> "%s is unreachable at %s".formatted(it, address(note, it)))
               .collect(Collectors.joining(", ")));
     }
@@ -90,7 +89,7 @@ final class LeaderRules {
         || record.voters().stores().containsValue(StoreId.UNKNOWN)) {
       return Optional.of("some members have no vote yet");
     }
-    // The keys may be newer than what the store was last understood to say.
+    // The keys may be newer than the view derived from them, so compare with both.
     var isNewest = keys.config().value().equals(Optional.of(record.config()));
     if (!isNewest
         || state
@@ -101,7 +100,7 @@ final class LeaderRules {
       return Optional.of(
           "the members do not have the latest configuration and timeline history yet");
     }
-    // Without it nobody could tell later how much WAL a member lacks.
+    // Without the fork, the lag of a member on an older timeline could not be computed later.
     if (record.timeline() > 1 && !forks(record).containsKey(record.timeline())) {
       return Optional.of(
           "the history does not show yet where timeline %d begins".formatted(record.timeline()));
@@ -112,7 +111,7 @@ final class LeaderRules {
           "the synchronous standby %s was absent when the migration began"
               .formatted(stranger.get()));
     }
-    // It goes over as it is: whom the members elect then has every acknowledged commit.
+    // The set is carried over unchanged, so that the next leader has every acknowledged commit.
     if (!record.sync().equals(keys.sync().value().flatMap(SyncKey::set))) {
       return Optional.of(
           "the synchronous standbys in etcd differ from those in the cluster record");
@@ -130,7 +129,7 @@ final class LeaderRules {
     return Optional.ofNullable(note.members().get(member)).map(Object::toString).orElse("?");
   }
 
-  /** Whether the members' record says what the store says. */
+  /** Whether the election's record agrees with etcd. */
   private static boolean isSame(ClusterRecord store, ClusterRecord members) {
     return store.timeline() == members.timeline()
         && store.systemIdentifier().equals(members.systemIdentifier())
@@ -151,7 +150,10 @@ final class LeaderRules {
     return write(self, reign, invitation, new StoreChange.Delete(StoreKey.MATRIARCH));
   }
 
-  /** It never ends: who comes back after any time must find it, and must not take the key. */
+  /**
+   * The marker has no lease: a member that returns after any time must not find the leader key
+   * vacant.
+   */
   static StoreWrite mark(NodeId self, StoreRole.Reign reign, StoreKeys keys) {
     var mark =
         write(self, reign, keys.leaving().modified(), new StoreChange.Lead(LeaderKey.LEFT, 0));
@@ -159,7 +161,7 @@ final class LeaderRules {
     conditions.add(new Condition.Unmodified(StoreKey.CONFIG, keys.config().modified()));
     conditions.add(new Condition.Unmodified(StoreKey.FAILOVER, keys.failover().modified()));
     conditions.add(new Condition.Unmodified(StoreKey.SYNC, keys.sync().modified()));
-    // Written anew, so that a change of the settings that comes late is refused, and not lost.
+    // Rewrite the configuration, so that a delayed change of it is refused instead of lost.
     var changes = new ArrayList<>(mark.changes());
     keys.config().value().map(StoreChange.Configure::new).ifPresent(changes::add);
     return new StoreWrite(conditions, changes);

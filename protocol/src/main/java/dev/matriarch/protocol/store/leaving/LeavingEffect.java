@@ -6,30 +6,30 @@ import dev.matriarch.protocol.record.BootstrapConfig;
 import dev.matriarch.protocol.store.key.StoreWrite;
 import java.util.Optional;
 
-/** What is to be done. */
+/** The effects of the {@link LeavingMachine}. */
 public sealed interface LeavingEffect {
-  /** What the rest of the node goes by. */
+  /** Reports the leadership that is in force to the node machine. */
   record Show(ElectionView view) implements LeavingEffect {}
 
-  /** For the store; the keys tell what has become of it. */
+  /** Writes to etcd. The next read shows the outcome. */
   record Write(StoreWrite write) implements LeavingEffect {}
 
-  /** What the agents' own election begins with, should it be the first. */
+  /** Gives the built-in election the content of its first cluster record. */
   record Found(BootstrapConfig founding) implements LeavingEffect {}
 
-  /** For the agents' own election. */
+  /** Reports the local PostgreSQL to the built-in election. */
   record Tell(LocalPostgres local) implements LeavingEffect {}
 
   /**
-   * Note it, and begin a new life of the agent with it. PostgreSQL goes on.
+   * Saves {@code note} and restarts the actor system. PostgreSQL keeps running.
    *
-   * @param note absent: as if nobody had wanted to leave
+   * @param note absent if the attempt was canceled
    */
   record BeginAnew(Optional<LeavingNote> note, String because) implements LeavingEffect {}
 
-  /** The store has no say any more: note that, and ask it for nothing. */
+  /** The cluster has left etcd: saves {@code note} and stops using etcd. */
   record Leave(LeavingNote note) implements LeavingEffect {}
 
-  /** For people. */
+  /** Logs a message. */
   record Say(String text) implements LeavingEffect {}
 }

@@ -5,21 +5,21 @@ import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.store.state.StoreState;
 import java.time.Duration;
 
-/** What happens to a node. {@code now} is the host's monotonic clock. */
+/** The inputs of the {@link LeavingMachine}. {@code now} is the host's monotonic clock. */
 public sealed interface LeavingInput {
   Duration now();
 
-  /** What is known of the store; it comes before the view that follows from it. */
+  /** The state of the etcd protocol. It precedes the view that follows from it. */
   record Knew(Duration now, StoreState state) implements LeavingInput {}
 
-  /** Leadership by the store. */
+  /** The leadership according to etcd. */
   record StoreSays(Duration now, ElectionView view) implements LeavingInput {}
 
-  /** Leadership by the agents' own election. */
+  /** The leadership according to the built-in election. */
   record MembersSay(Duration now, ElectionView view) implements LeavingInput {}
 
   record LocalChanged(Duration now, LocalPostgres local) implements LeavingInput {}
 
-  /** An operator wants the cluster to leave the store. */
+  /** An operator has asked the cluster to leave etcd. */
   record Asked(Duration now) implements LeavingInput {}
 }

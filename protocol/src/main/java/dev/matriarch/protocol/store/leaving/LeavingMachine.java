@@ -15,20 +15,24 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One node's part in its cluster's way out of the store: a function from state and input to state
- * and effects. It stands between the node and both who can say who leads it.
+ * One member's part in migrating a running cluster from etcd to the built-in election: a pure
+ * function from state and input to state and effects. It chooses which of the two the node machine
+ * obeys.
  *
- * <p>The leader invites the members; each agent begins a new life, in which the own election runs
- * beside the store. Nobody but the store's leader can win it, and nobody serves by it. Once the
- * leader has both leases it writes a mark in place of its name, for ever. Who knows of the mark
- * goes by the own election; who does not know serves nobody, whomever the members elect.
+ * <p>The leader writes an invitation. Each agent then restarts its actor system, and runs the
+ * election beside etcd. Only the etcd leader can win that election, and its result has no effect
+ * yet. Once the leader holds both leases, it replaces its name in the leader key with a permanent
+ * marker. A member that has read the marker obeys the election. One that has not cannot acquire the
+ * leader key, and so cannot become a second primary.
  */
 public record LeavingMachine(NodeId self) {
-  /** Longer than a store is silent now and then. */
-  private static final Duration SILENT_AT_START = Duration.ofSeconds(10);
+  /** Longer than a brief etcd outage, which needs no advice to the operator. */
+  private static final Duration UNREACHABLE_ADVICE_AFTER = Duration.ofSeconds(10);
 
-  /** An agent whose disk takes notes has begun its new life by then. */
-  private static final Duration BEGINS_WITHIN = Duration.ofSeconds(10);
+  /**
+   * By this time an agent with a working disk has saved its note and restarted the actor system.
+   */
+  private static final Duration RESTART_TIMEOUT = Duration.ofSeconds(10);
 
   public LeavingStep step(LeavingState state, LeavingInput input) {
     var turn = new LeavingTurn(state, input.now());
@@ -45,16 +49,16 @@ public record LeavingMachine(NodeId self) {
       case LeavingInput.Asked _ -> invite(turn);
     }
     if (turn.over) {
-      whenOver(turn);
+      whileRestarting(turn);
     } else if (!turn.hasLeft()) {
-      goByKeys(turn);
+      followKeys(turn);
     }
-    tellMembers(turn);
+    updateElection(turn);
     show(turn);
     return turn.end();
   }
 
-  /** Why the cluster cannot leave the store now; empty: it can, as far as this node knows. */
+  /** Why the cluster cannot leave etcd now, as far as this member knows. */
   public Optional<String> obstacle(LeavingState state, Duration now) {
     var turn = new LeavingTurn(state, now);
     if (state.hasLeft()) {
@@ -75,7 +79,7 @@ public record LeavingMachine(NodeId self) {
                 : Optional.empty());
   }
 
-  /** How far it is, for the operator; empty: nobody wants to leave. */
+  /** The progress, for the operator. Empty if no attempt is in progress. */
   public Optional<String> progress(LeavingState state) {
     if (state.hasLeft()) {
       return Optional.of("the members elect their leader");
@@ -100,9 +104,9 @@ public record LeavingMachine(NodeId self) {
             it -> turn.write(LeaderRules.invite(self, turn.leading().orElseThrow().reign(), it)));
   }
 
-  private void goByKeys(LeavingTurn turn) {
+  private void followKeys(LeavingTurn turn) {
     if (turn.keys().isEmpty()) {
-      tellOfSilence(turn);
+      adviseIfEtcdIsGone(turn);
       return;
     }
     var keys = turn.keys().get();
@@ -145,9 +149,12 @@ public record LeavingMachine(NodeId self) {
     }
   }
 
-  /** The note is not on disk, or this life would have ended. */
-  private void whenOver(LeavingTurn turn) {
-    if (turn.now.compareTo(turn.triedAt.plus(BEGINS_WITHIN)) < 0) {
+  /**
+   * Handles a restart that does not happen because the note is not saved. The leader cancels the
+   * attempt, and any other member tries again.
+   */
+  private void whileRestarting(LeavingTurn turn) {
+    if (turn.now.compareTo(turn.triedAt.plus(RESTART_TIMEOUT)) < 0) {
       return;
     }
     var invitation =
@@ -173,10 +180,13 @@ public record LeavingMachine(NodeId self) {
     }
   }
 
-  /** It was away when the others got to know that the store is left, and that may be off by now. */
-  private static void tellOfSilence(LeavingTurn turn) {
+  /**
+   * This member may have been down when the cluster left etcd, and etcd may have been shut down
+   * since.
+   */
+  private static void adviseIfEtcdIsGone(LeavingTurn turn) {
     turn.note
-        .filter(_ -> turn.now.compareTo(turn.since.plus(SILENT_AT_START)) >= 0)
+        .filter(_ -> turn.now.compareTo(turn.since.plus(UNREACHABLE_ADVICE_AFTER)) >= 0)
         .ifPresent(it ->
             turn.say(
                 "etcd is unavailable, and the cluster was about to leave it. If it has left, add"
@@ -185,8 +195,11 @@ public record LeavingMachine(NodeId self) {
                     + " and restart the agent."));
   }
 
-  /** Only who leads by the store can be elected, and only with what runs here. */
-  private void tellMembers(LeavingTurn turn) {
+  /**
+   * Until the cluster has left etcd, only the etcd leader with its running primary is eligible in
+   * the election.
+   */
+  private void updateElection(LeavingTurn turn) {
     if (turn.note.isEmpty()) {
       return;
     }
@@ -202,14 +215,14 @@ public record LeavingMachine(NodeId self) {
         turn.effects.add(new LeavingEffect.Found(founding));
       }
     }
-    var local = turn.hasLeft() || origin.isPresent() ? turn.local : unable(turn.local);
+    var local = turn.hasLeft() || origin.isPresent() ? turn.local : ineligible(turn.local);
     if (!turn.toldMembers.equals(Optional.of(local))) {
       turn.toldMembers = Optional.of(local);
       turn.effects.add(new LeavingEffect.Tell(local));
     }
   }
 
-  private static LocalPostgres unable(LocalPostgres it) {
+  private static LocalPostgres ineligible(LocalPostgres it) {
     return new LocalPostgres(
         false,
         it.hasData(),
@@ -231,15 +244,15 @@ public record LeavingMachine(NodeId self) {
       turn.effects.add(new LeavingEffect.Show(view.get()));
     }
     if (!turn.hasLeft()) {
-      turn.told = later(turn.told, longest(turn));
+      turn.told = later(turn.told, latestDeadline(turn));
     }
   }
 
   /**
-   * The latest end of a lease that the guardian can have been told, also by an earlier life of this
-   * agent, when leases may have been longer.
+   * The latest deadline that the guardian may have. That includes one from before the restart of
+   * the actor system, when the lease may have been longer.
    */
-  private static Duration longest(LeavingTurn turn) {
+  private static Duration latestDeadline(LeavingTurn turn) {
     var now =
         turn.shown.map(ElectionView::lease).stream()
             .filter(LeaseView.Mine.class::isInstance)
@@ -252,7 +265,10 @@ public record LeavingMachine(NodeId self) {
     return later(now, turn.since.plus(earlier));
   }
 
-  /** From the mark on the members may elect another once their lease has ended. */
+  /**
+   * Limits the lease to that of the election once the marker was sent. If the write was applied,
+   * the members can elect another leader when that lease expires.
+   */
   private static ElectionView withinBoth(LeavingTurn turn, ElectionView view) {
     return turn.marked
             && view.lease() instanceof LeaseView.Mine(var ballot, var until, var record)

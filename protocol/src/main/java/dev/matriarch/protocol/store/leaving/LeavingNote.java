@@ -9,19 +9,18 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * What an agent notes on its disk of the way out of the store.
+ * An agent's progress in leaving etcd, which it keeps on disk.
  *
- * @param attempt the store's revision that has the invitation, see {@link Attempt}
- * @param members and where their agents hear each other
- * @param left the members elect their leader; else the store says who it is, and the election only
- *     runs beside it
+ * @param attempt the etcd revision of the invitation; see {@link Attempt}
+ * @param members the voters, with the addresses of their agents
+ * @param left whether the election decides on leadership; otherwise it only runs beside etcd
  */
 public record LeavingNote(long attempt, Map<NodeId, Endpoint> members, boolean left) {
   public LeavingNote {
     members = OrderedCopy.map(members);
   }
 
-  /** As an agent's file has them below {@code cluster}. */
+  /** The members as YAML for the {@code cluster} section of the configuration file. */
   public String section() {
     return new TreeMap<>(members)
         .entrySet().stream()
@@ -29,7 +28,7 @@ public record LeavingNote(long attempt, Map<NodeId, Endpoint> members, boolean l
             .collect(Collectors.joining(", ", "members: {", "}"));
   }
 
-  /** Whose election runs beside the store; empty: the members have left, and no vote is void. */
+  /** The attempt whose election runs beside etcd. Empty after leaving, when all votes count. */
   public Optional<Attempt> beside() {
     return left ? Optional.empty() : Optional.of(new Attempt(attempt));
   }

@@ -8,20 +8,20 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * All that a node knows between two inputs.
+ * The state of the {@link LeavingMachine} between two inputs.
  *
- * @param note with which this life of the agent began, or the store was left
- * @param since when this life began
- * @param over a new life is about to begin
- * @param store what is known of the store; absent: nothing yet
- * @param byStore leadership by the store
- * @param byMembers leadership by the own election
- * @param told the latest end of a lease that the guardian may have heard of
- * @param ownUntil the latest end of a lease that the members have given this node
- * @param marked this node has sent the mark, which may be in the store or come in yet
- * @param founding what the own election was told to begin with
- * @param triedAt when this node last wrote to the store, or was to begin a new life
- * @param because what the leader waits for, for people
+ * @param note the saved progress; absent if this member takes part in no attempt
+ * @param since when the actor system started
+ * @param over whether the actor system is about to restart
+ * @param store the last reported state of the etcd protocol
+ * @param byStore the leadership according to etcd
+ * @param byMembers the leadership according to the built-in election
+ * @param told the latest deadline that the guardian may have
+ * @param ownUntil the latest end of a lease that the election has granted this member
+ * @param marked whether this member has sent the marker, which may be applied at any time
+ * @param founding the first cluster record that the election was given
+ * @param triedAt when this member last wrote to etcd or requested a restart
+ * @param because the last progress message
  */
 public record LeavingState(
     Optional<LeavingNote> note,
@@ -40,7 +40,7 @@ public record LeavingState(
     Duration triedAt,
     String because) {
 
-  /** Of an agent that has just started. */
+  /** The state after the start of an actor system. */
   public static LeavingState started(Optional<LeavingNote> note, Duration now) {
     return new LeavingState(
         note,

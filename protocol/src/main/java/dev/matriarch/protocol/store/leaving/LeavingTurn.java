@@ -14,9 +14,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** One step while it is being made: the state so far, and what is to be done about it. */
+/** The mutable copy of a {@link LeavingState} during one step, and the effects collected so far. */
 final class LeavingTurn {
-  private static final Duration AGAIN = Duration.ofMillis(500);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(500);
 
   final Duration now;
   final Duration since;
@@ -63,7 +63,7 @@ final class LeavingTurn {
     return store.flatMap(StoreState::memory).map(StoreMemory::keys);
   }
 
-  /** The leadership by the store, as long as its lease lasts. */
+  /** This member's role, if it holds the etcd lease and is not rewriting the leader key. */
   Optional<StoreRole.Leading> leading() {
     return store
         .map(StoreState::role)
@@ -71,16 +71,16 @@ final class LeavingTurn {
         .filter(it -> it.isLive(now) && it.retake().isEmpty());
   }
 
-  /** What the store has of leadership: this node's record, while it leads by it. */
+  /** This member's lease and record, if it is the leader according to etcd. */
   Optional<LeaseView.Mine> mine() {
     return byStore
         .map(ElectionView::lease)
         .flatMap(it -> it instanceof LeaseView.Mine own ? Optional.of(own) : Optional.empty());
   }
 
-  /** Whether a write of a moment ago may be on its way; what was read may not have it either. */
+  /** False shortly after a write, which may still be in flight or missing from the last read. */
   boolean mayWrite() {
-    return now.compareTo(triedAt.plus(AGAIN)) >= 0;
+    return now.compareTo(triedAt.plus(RETRY_DELAY)) >= 0;
   }
 
   void write(StoreWrite write) {

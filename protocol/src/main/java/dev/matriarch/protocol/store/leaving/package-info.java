@@ -1,4 +1,4 @@
-/** How a running cluster leaves the store that keeps its lease, for the agents' own election. */
+/** Migrates a running cluster from etcd to the built-in election. */
 @NullMarked
 package dev.matriarch.protocol.store.leaving;
 

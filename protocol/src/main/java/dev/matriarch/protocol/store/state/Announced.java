@@ -3,5 +3,5 @@ package dev.matriarch.protocol.store.state;
 import dev.matriarch.protocol.status.MemberStatus;
 import java.time.Duration;
 
-/** What the own member key says, under which lease, and since when. */
+/** The last write of this member's key: its content, lease ID and time. */
 public record Announced(MemberStatus status, long lease, Duration at) {}

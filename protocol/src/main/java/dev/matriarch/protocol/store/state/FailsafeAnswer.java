@@ -1,11 +1,11 @@
 package dev.matriarch.protocol.store.state;
 
-/** What a leader gets that wants to go on while the store is silent. */
+/** The response to the failsafe request of a leader that cannot reach etcd. */
 public enum FailsafeAnswer {
-  /** Nobody stands here before its lease has ended anew. */
+  /** This member will not campaign for the length of another lease. */
   ACCEPTED,
-  /** This node leads itself, or is about to. */
+  /** This member is the leader itself, or is about to be. */
   LEADS,
-  /** The cluster does not have that mode. */
+  /** Failsafe mode is off. */
   OFF
 }

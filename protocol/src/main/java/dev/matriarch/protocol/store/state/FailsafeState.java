@@ -10,14 +10,14 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What a node knows of going on without the store.
+ * A member's state for failsafe mode.
  *
- * @param written the members that this node, as the leader, has written into the store as those to
- *     be asked, with the addresses of their REST APIs; more than one: it is not known which counts
- * @param lease for how long at least others wait after the last sign of this leader, as the store
- *     has it
- * @param until the end of the lease that the members have granted last; zero: none yet
- * @param heardAt when a leader that goes on so was heard last; absent: never
+ * @param written the member lists that this leader has sent to the failsafe key; several if it is
+ *     unknown which write was applied
+ * @param lease how long the others wait after they last saw this leader, according to the status
+ *     key
+ * @param until the end of the last lease that the members granted, or zero
+ * @param heardAt when this member last accepted a failsafe request
  */
 public record FailsafeState(
     List<Map<NodeId, String>> written, Duration lease, Duration until, Optional<Duration> heardAt) {
@@ -28,7 +28,7 @@ public record FailsafeState(
     written = written.stream().map(OrderedCopy::map).toList();
   }
 
-  /** Somebody else leads, or nobody. */
+  /** The state of a member that is not the leader. */
   public FailsafeState following() {
     return written.isEmpty() ? this : new FailsafeState(List.of(), lease, until, heardAt);
   }
@@ -39,13 +39,13 @@ public record FailsafeState(
     return new FailsafeState(all, lease, until, heardAt);
   }
 
-  /** The last one is done, and none before it can be done any more. */
+  /** The last write has succeeded, so no earlier one can be applied anymore. */
   public FailsafeState wrote() {
     return new FailsafeState(
         written.subList(Math.max(0, written.size() - 1), written.size()), lease, until, heardAt);
   }
 
-  /** All that may be written. */
+  /** Every member that one of these writes may have listed. */
   public Map<NodeId, String> members() {
     var all = new HashMap<NodeId, String>();
     written.forEach(all::putAll);

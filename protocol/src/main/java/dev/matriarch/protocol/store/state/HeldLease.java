@@ -3,8 +3,8 @@ package dev.matriarch.protocol.store.state;
 import java.time.Duration;
 
 /**
- * The lease of this agent, with which its keys go.
+ * This agent's etcd lease, to which its keys are attached.
  *
- * @param asked the length that was asked for
+ * @param asked the requested length
  */
 public record HeldLease(long id, Duration asked) {}

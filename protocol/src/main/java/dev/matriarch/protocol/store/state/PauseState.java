@@ -1,11 +1,11 @@
 package dev.matriarch.protocol.store.state;
 
 /**
- * What a leader knows of running on without a lease in a pause.
+ * A leader's state for running without a lease during a pause.
  *
- * @param times how often its PostgreSQL was free to
- * @param boundUnder the lease under which it has last told the store that it is not, or may yet; 0:
- *     none
+ * @param times how many such periods have begun
+ * @param boundUnder the ID of the last lease under which it sent a status without {@code unbound},
+ *     or 0
  */
 public record PauseState(long times, long boundUnder) {
   public static final PauseState NONE = new PauseState(0, 0);

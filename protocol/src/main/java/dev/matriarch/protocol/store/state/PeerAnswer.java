@@ -5,13 +5,13 @@ import dev.matriarch.protocol.model.Tags;
 import java.util.Optional;
 
 /**
- * What a member said when it was asked, before somebody stands.
+ * A member's response to a candidate's {@code GET /patroni}.
  *
- * @param primary whether its PostgreSQL takes writes
- * @param running whether it could lead, by its own word
- * @param position the end of its WAL; absent: not known
- * @param fenced it receives no WAL until another leads; only an agent of ours says so
- * @param systemIdentifier of its data; absent: it does not tell
+ * @param primary whether its PostgreSQL accepts writes
+ * @param running whether it considers itself able to become the leader
+ * @param position the end of its WAL, if known
+ * @param fenced whether it receives no WAL until there is a new leader; never true for Patroni
+ * @param systemIdentifier of its data, if reported
  */
 public record PeerAnswer(
     boolean primary,
@@ -20,17 +20,16 @@ public record PeerAnswer(
     Tags tags,
     boolean fenced,
     Optional<String> systemIdentifier) {
-  /** Of a member that does not tell whose data it has. */
+  /** A response without a system identifier. */
   public PeerAnswer(
       boolean primary, boolean running, Optional<Position> position, Tags tags, boolean fenced) {
     this(primary, running, position, tags, fenced, Optional.empty());
   }
 
   /**
-   * What is left of it for members of {@code cluster}: data of another cluster hold nothing that
-   * anybody could miss here.
+   * Disregards the WAL of a member whose data belongs to another cluster.
    *
-   * @param cluster absent: there is none yet
+   * @param cluster this cluster's system identifier; absent before the bootstrap
    */
   public PeerAnswer within(Optional<String> cluster) {
     var isForeign =
@@ -40,7 +39,7 @@ public record PeerAnswer(
         : this;
   }
 
-  /** Whatever it says, it does not lead next. */
+  /** The same response from a member that cannot become the leader. */
   public PeerAnswer unable() {
     return new PeerAnswer(primary, false, position, tags, fenced, systemIdentifier);
   }

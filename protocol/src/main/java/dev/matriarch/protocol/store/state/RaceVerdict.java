@@ -2,15 +2,16 @@ package dev.matriarch.protocol.store.state;
 
 import java.time.Duration;
 
-/** What a node does when nobody leads; {@code because} is for people. */
+/** What a member does while the leader key is vacant. {@code because} is shown to operators. */
 public sealed interface RaceVerdict {
-  /** Take the leader's key. */
+  /** Acquire the leader key. */
   record Stand(String because) implements RaceVerdict {}
 
   /**
-   * Another is to lead, or nobody yet; it is judged anew soon.
+   * Do not campaign now, and check again soon.
    *
-   * @param leftLog because what this node holds is, at its end, a log that the cluster has left
+   * @param leftLog whether the cause is that this member's WAL has diverged from the cluster's
+   *     history
    */
   record KeepBack(String because, boolean leftLog) implements RaceVerdict {
     public KeepBack(String because) {
@@ -20,6 +21,6 @@ public sealed interface RaceVerdict {
 
   record Wait(Duration until, String because) implements RaceVerdict {}
 
-  /** Ask the others how far they are. */
+  /** Query the other members' WAL positions. */
   record Ask() implements RaceVerdict {}
 }

@@ -1,22 +1,22 @@
 package dev.matriarch.protocol.store.state;
 
-/** What is asked of the store or of other members; one of each kind is under way at a time. */
+/** The kinds of calls to etcd and to other members. At most one of each kind is in progress. */
 public enum StoreCall {
   READ,
-  /** The lease of this agent, and with it the leadership. */
+  /** Obtains, renews or confirms this agent's lease. */
   LEASE,
-  /** What this member says of itself. */
+  /** Writes this member's key. */
   ANNOUNCE,
-  /** To become the leader, or to cease to be it. */
+  /** Acquires or releases the leader key. */
   LEAD,
-  /** A change of the cluster's settings or history. */
+  /** Applies a proposed change of the cluster record. */
   CHANGE,
-  /** To take an operator's wish for another leader out of the store. */
+  /** Deletes a finished switchover or failover request. */
   WISH,
-  /** The other members, before one stands. */
+  /** Queries the other members in a leader race. */
   ASK,
-  /** To write down whom a leader asks when the store is silent. */
+  /** Writes the failsafe key. */
   PROTECT,
-  /** The other members, when the store is silent. */
+  /** Asks the other members to extend the lease while etcd is unreachable. */
   FAILSAFE
 }

@@ -7,7 +7,10 @@ import dev.matriarch.protocol.store.key.StoreWrite;
 import java.time.Duration;
 import java.util.Map;
 
-/** What is to be done. Each call ends with one {@link StoreInput}, however it went. */
+/**
+ * The effects of the etcd protocol. Each call ends with exactly one {@link StoreInput}, even if it
+ * fails.
+ */
 public sealed interface StoreEffect {
   /** Read all keys. */
   record Read() implements StoreEffect {}
@@ -17,15 +20,15 @@ public sealed interface StoreEffect {
 
   record Renew(long lease) implements StoreEffect {}
 
-  /** Read all keys to confirm a renewal, because the store is full. */
+  /** Read all keys to confirm a renewal, because etcd is full. */
   record Confirm() implements StoreEffect {}
 
   record Write(StoreCall call, StoreWrite write) implements StoreEffect {}
 
   /**
-   * Ask members how far they are.
+   * Query the members' roles and WAL positions.
    *
-   * @param apis the addresses of their REST APIs
+   * @param apis their REST API URLs
    */
   record Ask(Map<NodeId, String> apis) implements StoreEffect {
     public Ask {
@@ -34,9 +37,9 @@ public sealed interface StoreEffect {
   }
 
   /**
-   * Ask members to wait for another lease of this leader.
+   * Send a failsafe request, which asks the members to wait for another lease.
    *
-   * @param apis the addresses of their REST APIs
+   * @param apis their REST API URLs
    */
   record AskToGoOn(Map<NodeId, String> apis) implements StoreEffect {
     public AskToGoOn {
@@ -44,6 +47,6 @@ public sealed interface StoreEffect {
     }
   }
 
-  /** What became of a change. */
+  /** Answer the proposal with this ID. */
   record Decided(long id, ElectionEffect.Verdict verdict) implements StoreEffect {}
 }

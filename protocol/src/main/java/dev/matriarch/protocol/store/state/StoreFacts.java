@@ -5,15 +5,14 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What others may ask a node whose lease a store keeps.
+ * What the REST API reports about a member that uses etcd.
  *
- * @param couldLead whether they are to keep back for it if it has more WAL than they have
- * @param rival whether members of Patroni are to heed it: they keep back for whoever's WAL ends
- *     later
- * @param unbound whether its primary may run on without a lease, as the cluster is paused
- * @param failsafe whether a leader may go on without the store if all members agree
- * @param failsafeActive whether one does
- * @param failsafeMembers who is to agree, and the addresses of their REST APIs; absent: not known
+ * @param couldLead whether other candidates should defer to it if it has more WAL
+ * @param rival whether Patroni members, which compare bare LSNs, should consider it
+ * @param unbound whether its primary may run without a lease, because the cluster is paused
+ * @param failsafe whether failsafe mode is on
+ * @param failsafeActive whether the leader currently depends on failsafe mode
+ * @param failsafeMembers the content of the failsafe key, if known
  */
 public record StoreFacts(
     boolean couldLead,

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** What happens to a node. {@code now} is the host's monotonic clock. */
+/** The inputs of the etcd protocol. {@code now} is the host's monotonic clock. */
 public sealed interface StoreInput {
   Duration now();
 
@@ -26,31 +26,27 @@ public sealed interface StoreInput {
   record HasRead(Duration now, StoreKeys keys) implements StoreInput {}
 
   /**
-   * There is a new lease.
+   * A new lease was granted.
    *
-   * @param asked the length that was asked for
+   * @param asked the requested length
    */
   record Granted(Duration now, Duration asked, StoreLease lease) implements StoreInput {}
 
   /**
-   * The store has answered a renewal.
+   * The response to a renewal.
    *
-   * @param sentAt when it was asked: the lease counts from then
-   * @param lease empty: it is gone
+   * @param sentAt when the request was sent; the lease counts from then
+   * @param lease empty if it has expired
    */
   record Renewed(Duration now, Duration sentAt, Optional<StoreLease> lease) implements StoreInput {}
 
   /** The answer to a {@link StoreEffect.Confirm}. */
   record Confirmed(Duration now, StoreKeys keys) implements StoreInput {}
 
-  /** The outcome of a write, or of a request for a lease that a full store has rejected. */
+  /** The outcome of a write, or of a request for a lease that a full etcd has rejected. */
   record Written(Duration now, StoreCall call, StoreWrite.Outcome outcome) implements StoreInput {}
 
-  /**
-   * Other members have said how far they are.
-   *
-   * @param answers of those that answered in time
-   */
+  /** The responses to a {@link StoreEffect.Ask}, from the members that answered in time. */
   record Answered(Duration now, Map<NodeId, PeerAnswer> answers) implements StoreInput {
     public Answered {
       answers = OrderedCopy.map(answers);
@@ -58,10 +54,10 @@ public sealed interface StoreInput {
   }
 
   /**
-   * Members have agreed to wait for another lease of this leader.
+   * The result of a failsafe request.
    *
-   * @param sentAt when the first was asked
-   * @param members all that have agreed
+   * @param sentAt when the first request was sent
+   * @param members those that have agreed to wait for another lease
    */
   record Agreed(Duration now, Duration sentAt, Set<NodeId> members) implements StoreInput {
     public Agreed {
@@ -69,35 +65,39 @@ public sealed interface StoreInput {
     }
   }
 
-  /** A leader goes on without the store, and this node has agreed to that. */
+  /** This member has accepted a leader's failsafe request. */
   record HeardLeader(Duration now) implements StoreInput {}
 
-  /** Nobody answered a call that reads or leases. */
+  /** A call has failed without a result. */
   record Silent(Duration now, StoreCall call, String reason) implements StoreInput {}
 
-  /** What this member says of itself. */
+  /** This member's status has changed. */
   record Announce(Duration now, MemberStatus status) implements StoreInput {}
 
   record LocalChanged(Duration now, LocalPostgres local) implements StoreInput {}
 
-  /** Somebody wants the record changed; the outcome is a {@link StoreEffect.Decided}. */
+  /**
+   * A proposed change of the cluster record, which is answered with {@link StoreEffect.Decided}.
+   */
   record Propose(Duration now, long id, RecordChange change) implements StoreInput {}
 
   /**
-   * The own PostgreSQL has stopped, and the lease shall go.
+   * The local PostgreSQL has stopped, and the leader key should be released.
    *
-   * @param upTo the end of its WAL, after an orderly shutdown; absent: not known
+   * @param upTo the end of its WAL, after a clean shutdown
    */
   record GiveUp(Duration now, Optional<NodeId> successor, Optional<Position> upTo)
       implements StoreInput {}
 
-  /** The own PostgreSQL can neither serve nor be ended: the lease runs out. */
+  /**
+   * The local PostgreSQL neither serves clients nor can be stopped, so the lease is left to expire.
+   */
   record Resign(Duration now) implements StoreInput {}
 
   /**
-   * An operator's wish for another leader was refused, or is over.
+   * A request in the failover key was refused or has finished.
    *
-   * @param modified the revision of the store that has the wish
+   * @param modified the revision of that request
    */
   record WishEnded(Duration now, long modified) implements StoreInput {}
 

@@ -14,15 +14,17 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The keys, and what this life of the agent has learnt of them.
+ * The last keys that were read, and what this agent has concluded from all reads since it started.
  *
- * @param signAt when a leader gave its last sign, or the keys were read first
- * @param released the last leader has given its key up, after its PostgreSQL had stopped
- * @param led the last leader's key
- * @param timeline the highest that anybody was on, or was elected for
- * @param company members that are there, and those that were while somebody led
- * @param courses of the own fail-overs, by their timelines: the store has no place for them
- * @param full whether the store has rejected a request for lack of space, and this member has not
+ * @param signAt when a leader was last seen active, or else the time of the first read
+ * @param released whether the last leader stopped PostgreSQL and released its key
+ * @param led the last leader key that was seen
+ * @param timeline the highest timeline that any member was on or was elected for
+ * @param company the current members and, while there is no leader, those whose keys have expired
+ *     since the last one
+ * @param courses the timings of the failovers that this member won, by timeline; etcd has no key
+ *     for them
+ * @param full whether etcd has rejected a request for lack of space, and this member has not
  *     written since
  */
 public record StoreMemory(
@@ -39,12 +41,15 @@ public record StoreMemory(
     courses = OrderedCopy.map(courses);
   }
 
-  /** The first reading. A leader may have been there a moment ago, so it counts as a sign. */
+  /**
+   * The memory after the first read. A leader may have lost its key a moment ago, so it counts as
+   * seen now.
+   */
   public static StoreMemory first(StoreKeys keys, Duration now) {
     return new StoreMemory(
         keys,
         now,
-        isGivenUp(keys, Optional.empty()),
+        isReleasedByMatriarch(keys, Optional.empty()),
         keys.leader(),
         timeline(keys),
         statuses(keys),
@@ -52,22 +57,22 @@ public record StoreMemory(
         false);
   }
 
-  /** After another reading. */
+  /** The memory after another read. */
   public StoreMemory then(StoreKeys newer, Duration now) {
-    var signs =
+    var leaderSeen =
         newer.status().modified() != keys.status().modified()
             || newer.leader().map(LeaderKey::created).stream()
                 .anyMatch(it -> led.filter(old -> old.created() == it).isEmpty())
-            || (isPaused(keys) && !isPaused(newer)); // a primary is about to take the key again
-    var everybody = new HashMap<>(newer.leader().isPresent() ? Map.of() : company);
-    everybody.putAll(statuses(newer));
+            || (isPaused(keys) && !isPaused(newer)); // let a running primary reacquire the key
+    var known = new HashMap<>(newer.leader().isPresent() ? Map.of() : company);
+    known.putAll(statuses(newer));
     return new StoreMemory(
         newer,
-        signs ? now : signAt,
-        isGivenUp(newer, led) || isReleasedByPatroni(newer, signs),
+        leaderSeen ? now : signAt,
+        isReleasedByMatriarch(newer, led) || isReleasedByPatroni(newer, leaderSeen),
         newer.leader().or(() -> led),
         Math.max(timeline, timeline(newer)),
-        everybody,
+        known,
         courses,
         full);
   }
@@ -78,7 +83,7 @@ public record StoreMemory(
     return new StoreMemory(keys, signAt, released, led, timeline, company, all, full);
   }
 
-  /** A leader has given a sign, though not in the store. */
+  /** A leader was seen through its failsafe request. */
   public StoreMemory heard(Duration now) {
     return new StoreMemory(keys, now, false, led, timeline, company, courses, full);
   }
@@ -88,8 +93,8 @@ public record StoreMemory(
   }
 
   /**
-   * The store has accepted a write. If it was full, a leader may have renewed its lease until now
-   * without a visible sign.
+   * Records that etcd has accepted a write. If it was full, a leader may have renewed its lease
+   * until now without changing any key.
    */
   public StoreMemory writable(Duration now) {
     return full
@@ -98,33 +103,36 @@ public record StoreMemory(
   }
 
   /**
-   * When no leader that has given a sign so far can go on any more.
+   * When the lease of every leader seen so far has certainly expired.
    *
-   * @param ttl of one that does not tell
+   * @param ttl assumed for a leader that does not report its lease, as Patroni does not
    */
   public Duration free(Duration ttl) {
     return signAt.plus(keys.status().value().flatMap(StatusKey::lease).orElse(ttl));
   }
 
-  /** A leader of ours says so. A Patroni member may have taken the key since, and say nothing. */
-  private static boolean isGivenUp(StoreKeys keys, Optional<LeaderKey> led) {
+  /**
+   * A Matriarch leader reports a lease of zero when it steps down. That is stale if a newer leader
+   * key was seen: Patroni acquires the key without writing the status.
+   */
+  private static boolean isReleasedByMatriarch(StoreKeys keys, Optional<LeaderKey> led) {
     return keys.leader().isEmpty()
         && keys.status().value().flatMap(StatusKey::lease).filter(Duration::isZero).isPresent()
         && led.filter(it -> it.created() > keys.status().modified()).isEmpty();
   }
 
-  private boolean isReleasedByPatroni(StoreKeys newer, boolean signs) {
+  private boolean isReleasedByPatroni(StoreKeys newer, boolean leaderSeen) {
     return newer.leader().isEmpty()
         && newer.status().value().flatMap(StatusKey::lease).isEmpty()
-        && (keys.leader().isEmpty() ? released && !signs : hasKeptItsMember(newer));
+        && (keys.leader().isEmpty() ? released && !leaderSeen : leaderKeptMemberKey(newer));
   }
 
   /**
-   * An expired lease takes the keys of its member along at the same revision; who gives only the
-   * leadership up keeps them. If any other member has another lease than before, it may have led
-   * and lost it meanwhile.
+   * Tells a release by Patroni from an expiry. An expired lease deletes the leader key and the
+   * member key at the same revision, while a release keeps the member key. If any member's lease
+   * has changed, that member may have acquired and lost the key between the two reads.
    */
-  private boolean hasKeptItsMember(StoreKeys newer) {
+  private boolean leaderKeptMemberKey(StoreKeys newer) {
     var leader = keys.leader().filter(it -> it.lease() != 0);
     return leader.filter(it -> leases(newer).containsValue(it.lease())).isPresent()
         && leases(newer).entrySet().containsAll(leases(keys).entrySet());

@@ -4,12 +4,12 @@ import dev.matriarch.protocol.record.RecordChange;
 import java.time.Duration;
 
 /**
- * A change that somebody has asked for.
+ * A pending proposal.
  *
- * @param at when
- * @param lease that the node led under then; 0: it did not lead
- * @param unsure whether a write of it was lost, which may come in yet
- * @param done the revision that has it; 0: none yet. It is answered once that was read
+ * @param at when its timeout began
+ * @param lease the ID of this member's leader lease when it was proposed, or 0
+ * @param unsure whether a write of it had an unknown outcome, and may still be applied
+ * @param done the revision that contains it, or 0. It is answered once that revision has been read
  */
 public record StoreRequest(
     long id, RecordChange change, Duration at, long lease, boolean unsure, long done) {

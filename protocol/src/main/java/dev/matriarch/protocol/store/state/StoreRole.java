@@ -6,27 +6,28 @@ import dev.matriarch.protocol.record.HistoryEntry;
 import java.time.Duration;
 import java.util.Optional;
 
-/** What a node is by itself; who leads, the keys say. */
+/** This member's role in the etcd protocol. */
 public sealed interface StoreRole {
   /**
-   * It does not lead, and does not try to.
+   * Neither the leader nor a candidate.
    *
-   * @param leftLog as {@link RaceVerdict.KeepBack} says
+   * @param leftLog see {@link RaceVerdict.KeepBack}
    */
   record Following(boolean leftLog) implements StoreRole {}
 
-  /** It asks the others whether it may stand. */
+  /** Querying the other members before campaigning. */
   record Asking() implements StoreRole {}
 
-  /** It has asked the store for the leader's key. */
+  /** Waiting for the transaction that acquires the leader key. */
   record Taking(Reign reign) implements StoreRole {}
 
   /**
-   * It leads, until its lease ends.
+   * The leader, until its lease expires.
    *
-   * @param until the end of the lease, on the host's clock; zero: it was not renewed yet
-   * @param renewal a renewal that is half done
-   * @param retake the key was lost or has another lease, and is being written anew
+   * @param until the end of the lease on the host's clock; zero before the first confirmed renewal
+   * @param renewal a renewal that awaits confirmation
+   * @param retake present while the leader key is rewritten, because it was lost or the lease has
+   *     changed
    */
   record Leading(Reign reign, Duration until, Optional<Renewal> renewal, Optional<Reign> retake)
       implements StoreRole {
@@ -36,25 +37,27 @@ public sealed interface StoreRole {
   }
 
   /**
-   * Its PostgreSQL has stopped, and the leader's key is to go.
+   * Deleting the leader key, after PostgreSQL has stopped.
    *
-   * @param successor who is to lead next; absent: whoever is best
-   * @param upTo the end of its WAL; absent: not known
-   * @param sent whether the store was told
+   * @param successor the next leader; absent for the best candidate
+   * @param upTo the end of the WAL, if known
+   * @param sent whether the transaction is in flight
    */
   record Releasing(Optional<NodeId> successor, Optional<Position> upTo, boolean sent)
       implements StoreRole {}
 
-  /** An operator wants it to lead, and the others are told to keep back. */
+  /**
+   * Writing a manual failover to this member into the failover key, so that the others defer to it.
+   */
   record Ordering() implements StoreRole {}
 
   /**
-   * One leadership.
+   * One period of leadership.
    *
-   * @param created the store's revision at which it began; 0: not known yet
-   * @param lease that the leader's key goes with
-   * @param timeline on which PostgreSQL is primary, or shall be
-   * @param begun the timeline that it begins, for the history; absent: it goes on with one
+   * @param created the create revision of the leader key, or 0 if not known yet
+   * @param lease the ID of the leader key's lease
+   * @param timeline the timeline on which PostgreSQL is or will be the primary
+   * @param begun the history entry, if this leader starts a timeline by a promotion
    */
   record Reign(long created, long lease, int timeline, Optional<HistoryEntry> begun) {
     public Reign since(long revision) {
@@ -67,10 +70,10 @@ public sealed interface StoreRole {
   }
 
   /**
-   * The store has renewed the lease, and has to say by a write that it still is one.
+   * A renewal that etcd has answered, and that a write in the same Raft term has yet to confirm.
    *
-   * @param until the end of the lease if it does
-   * @param epoch of the answer
+   * @param until the end of the lease once confirmed
+   * @param epoch etcd's Raft term in the response
    */
   record Renewal(Duration until, long epoch) {}
 }

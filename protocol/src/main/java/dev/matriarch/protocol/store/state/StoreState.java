@@ -10,23 +10,19 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * All that a node knows between two inputs.
+ * The state of the etcd protocol between two inputs.
  *
- * @param own what this member says of itself
- * @param announced what its key says; absent: it has none, as far as is known
- * @param memory absent: the keys were not read yet
- * @param lease absent: this agent has none
- * @param calls that are under way
- * @param due when the next call of a kind is to begin, or may at the earliest; absent: at once
- * @param revision nothing older counts: this node has written since
- * @param outdated the store answered with an older revision; wait for a second answer before
- *     believing it
- * @param because why it does not lead, for people
- * @param requests the oldest first
- * @param deaf the store did not answer last, so this node could not lead
- * @param failsafe of going on without the store
- * @param pause of running on without a lease
- * @param wishEnded the revision of an operator's wish for another leader that is over; 0: none
+ * @param own this member's status
+ * @param announced the last write of its member key; absent if there was none, or it failed
+ * @param memory absent before the first read
+ * @param calls the calls in progress
+ * @param due the earliest time for the next call of each kind; at once if absent
+ * @param revision of this member's last write; an older read is stale
+ * @param outdated whether the last read was stale; a second such read is accepted
+ * @param because why this member is not the leader, for operators
+ * @param requests the pending proposals, oldest first
+ * @param deaf whether the last call to etcd failed, so that this member could not become the leader
+ * @param wishEnded the revision of the last finished request in the failover key, or 0
  */
 public record StoreState(
     LocalPostgres local,
@@ -51,7 +47,7 @@ public record StoreState(
     requests = List.copyOf(requests);
   }
 
-  /** Of an agent that has just started. */
+  /** The state of an agent that has just started. */
   public static StoreState started() {
     return new StoreState(
         LocalPostgres.NOTHING,

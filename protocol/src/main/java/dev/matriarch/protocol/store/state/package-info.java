@@ -1,4 +1,4 @@
-/** What a node knows, hears and does while a store keeps its cluster's lease. */
+/** The state, inputs and effects of the etcd protocol. */
 @NullMarked
 package dev.matriarch.protocol.store.state;
 

@@ -22,16 +22,18 @@ import org.apache.pekko.persistence.typed.state.javadsl.CommandHandler;
 import org.apache.pekko.persistence.typed.state.javadsl.DurableStateBehavior;
 
 /**
- * Keeps what a voter must not forget, in a file. {@link Loaded} and {@link Saved} tell a state that
- * is durable. A disk error only delays the answer. If the file is damaged or a state would take a
- * promise back, every command from then on is answered with {@link Broken}: a voter that could
- * forget must not vote.
+ * The actor that stores the voter state in a file. The state in {@link Loaded} and {@link Saved} is
+ * durable. A disk error only delays the answer. If the file is damaged or a write would retract a
+ * promise, every further command is answered with {@link Broken}, because a voter that can forget
+ * its promises must not vote.
  *
- * <p>The actor system's configuration has to include {@link VoterStoreConfig#of}; one per actor
- * system. Commands are answered in their order.
+ * <p>There is one per actor system, whose configuration must include {@link VoterStoreConfig#of}.
+ * Commands are answered in order.
  */
 public final class VoterStore {
-  /** Above it the disk hangs, or the caller does not wait for answers. */
+  /**
+   * More pending requests mean that the disk hangs, or that the caller does not wait for answers.
+   */
   private static final int WAITING_MAX = 256;
 
   private final ActorContext<Command> context;
@@ -39,10 +41,10 @@ public final class VoterStore {
   private final ActorRef<Reply> answers;
   private final Queue<ActorRef<Reply>> waiting = new ArrayDeque<>();
 
-  /** What the actor takes. */
+  /** The messages of this actor. */
   public sealed interface Command {}
 
-  /** What others may ask. */
+  /** The messages that other actors may send. */
   public sealed interface Request extends Command {
     ActorRef<Reply> replyTo();
   }
@@ -55,7 +57,7 @@ public final class VoterStore {
 
   private record Answered(Reply reply) implements Command {}
 
-  /** What the actor answers. */
+  /** The answer to a {@link Request}. */
   public sealed interface Reply {}
 
   /** The state that is on disk. */
@@ -84,10 +86,10 @@ public final class VoterStore {
   }
 
   public static Behavior<Command> create() {
-    return Behaviors.setup(context -> new VoterStore(context).sound());
+    return Behaviors.setup(context -> new VoterStore(context).working());
   }
 
-  private Behavior<Command> sound() {
+  private Behavior<Command> working() {
     return Behaviors.receive((_, command) -> onCommand(command), (_, signal) -> onSignal(signal));
   }
 
@@ -95,7 +97,7 @@ public final class VoterStore {
     return switch (command) {
       case Request request when waiting.size() == WAITING_MAX -> {
         waiting.add(request.replyTo());
-        yield breaks(
+        yield broken(
             "%d writes of the voter state file are waiting for the disk".formatted(WAITING_MAX));
       }
       case Load(var replyTo) -> {
@@ -117,13 +119,13 @@ public final class VoterStore {
 
   private Behavior<Command> onSignal(Signal signal) {
     return switch (signal) {
-      case ChildFailed failed -> breaks(rootOf(failed.cause()));
-      case Terminated _ -> breaks("the writer of the voter state file has stopped");
+      case ChildFailed failed -> broken(rootOf(failed.cause()));
+      case Terminated _ -> broken("the writer of the voter state file has stopped");
       case Signal _ -> Behaviors.unhandled();
     };
   }
 
-  private Behavior<Command> breaks(String reason) {
+  private Behavior<Command> broken(String reason) {
     context.getLog().error("this member cannot vote until its agent is restarted: {}", reason);
     var broken = new Broken(reason);
     waiting.forEach(it -> it.tell(broken));
@@ -140,17 +142,16 @@ public final class VoterStore {
 
   private static String rootOf(Throwable failure) {
     var cause = failure;
-    // The outermost exception of the store says which file; below it is the operating system's
-    // word.
+    // The outermost IOException names the file; its cause has only the operating system's message.
     while (cause.getCause() != null && !(cause instanceof IOException)) {
       cause = cause.getCause();
     }
     return String.valueOf(cause.getMessage());
   }
 
-  /** Recovers and persists; it fails with the first failure of the store. */
+  /** Loads and saves the state, and stops at the plugin's first failure. */
   private static final class Keeper extends DurableStateBehavior<Request, VoterState> {
-    /** Not a single restart; the reason is logged by the parent, in words for operators. */
+    /** Never restarts. The parent logs the reason, in a message for operators. */
     private static final BackoffSupervisorStrategy FAIL_SILENTLY =
         SupervisorStrategy.restartWithBackoff(Duration.ofSeconds(1), Duration.ofSeconds(1), 0)
             .withMaxRestarts(0)
@@ -163,7 +164,7 @@ public final class VoterStore {
       this.node = node;
     }
 
-    /** Never told: the store begins with a state of its own. */
+    /** Never returned to a caller, because the plugin creates an initial state itself. */
     @Override
     public VoterState emptyState() {
       return VoterState.fresh(node, StoreId.UNKNOWN, 0);

@@ -13,11 +13,11 @@ public final class VoterStoreConfig {
   private VoterStoreConfig() {}
 
   /**
-   * To be used with the rest as fallback: {@code VoterStoreConfig.of(…).withFallback(rest)}.
+   * Use it as {@code VoterStoreConfig.of(…).withFallback(rest)}.
    *
-   * @param file where the state is; its directory is made if it is missing, and must be this
-   *     agent's alone
-   * @param scope name of the cluster
+   * @param file the voter state file; its directory is created if missing, and must not be shared
+   *     with another agent
+   * @param scope the cluster name
    */
   public static Config of(Path file, String scope, NodeId node) {
     return ConfigFactory.parseMap(
@@ -33,7 +33,7 @@ public final class VoterStoreConfig {
         "voter store of " + node);
   }
 
-  /** As {@link #of}, with what the name of a store begins with, should one have to be made. */
+  /** Like {@link #of}, with a prefix for the voter ID of a newly created file. */
   public static Config named(String prefix, Path file, String scope, NodeId node) {
     return ConfigFactory.parseMap(Map.of(PATH + ".name-prefix", prefix))
         .withFallback(of(file, scope, node));

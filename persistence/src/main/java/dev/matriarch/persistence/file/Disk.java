@@ -6,20 +6,21 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * The few things done to a file system, each one step, so that what a crash leaves between any two
- * steps can be replayed.
+ * File system operations as single steps, so that tests can replay a crash between any two.
  *
- * <p>Nothing but {@link Output#fsync} makes content durable, and nothing but {@link
- * #fsyncDirectory} makes names durable.
+ * <p>Only {@link Output#fsync} makes content durable, and only {@link #fsyncDirectory} makes names
+ * durable.
  */
 public interface Disk {
-  /** Makes the directory and the missing ones above it, for this user only; durable on return. */
+  /**
+   * Creates the directory and its missing parents, accessible to this user only; durable on return.
+   */
   void createDirectories(Path directory) throws IOException;
 
   /**
-   * Takes the directory of {@code file} for this process until closed, or the process ends.
+   * Locks {@code file} until the result is closed or the process exits.
    *
-   * @throws FileInUseException if it is taken
+   * @throws FileInUseException if it is already locked
    */
   Closeable lock(Path file) throws IOException;
 
@@ -29,14 +30,14 @@ public interface Disk {
   /** A new file, readable for this user only; fails if it exists. */
   Output create(Path file) throws IOException;
 
-  /** Gives the file another name at once, in place of any file of that name. */
+  /** Renames atomically, replacing an existing file. */
   void rename(Path from, Path to) throws IOException;
 
   void deleteIfExists(Path file) throws IOException;
 
   void fsyncDirectory(Path directory) throws IOException;
 
-  /** A file while it is written. */
+  /** A file that is open for writing. */
   interface Output extends Closeable {
     void write(byte[] content) throws IOException;
 

@@ -18,11 +18,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The real file system, by file channels; POSIX. */
+/** The real POSIX file system. */
 public final class FileDisk implements Disk {
   /**
-   * The locks of this process. The operating system's locks belong to the whole process, and are
-   * lost when the process closes the file anywhere: so a second one here must not even open it.
+   * The locks of this process. A POSIX lock is lost when the process closes any descriptor of the
+   * file, so a second attempt in this process must not even open it.
    */
   private static final Set<Path> HELD = ConcurrentHashMap.newKeySet();
 
@@ -69,7 +69,7 @@ public final class FileDisk implements Disk {
       if (channel.tryLock() == null) {
         throw new FileInUseException(file, path, "process " + holder(channel));
       }
-      // For people who ask who holds it; the lock is what counts.
+      // The process ID is only for error messages.
       channel.truncate(0);
       var pid = Long.toString(ProcessHandle.current().pid());
       channel.write(ByteBuffer.wrap(pid.getBytes(StandardCharsets.US_ASCII)), 0);

@@ -3,7 +3,7 @@ package dev.matriarch.persistence.file;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** Another agent works with the same file. */
+/** Another agent has locked the file. */
 public final class FileInUseException extends IOException {
   private static final long serialVersionUID = 1;
 

@@ -27,12 +27,11 @@ import java.util.Set;
 import java.util.zip.CRC32C;
 
 /**
- * A voter's state as JSON text, with a checksum of everything else in it and the name of the node
- * that it belongs to.
+ * The voter state as JSON, with a checksum and the name of the member that it belongs to.
  *
- * <p>The checksum is taken of the canonical form (no white space, keys sorted), so that the layout
- * may change. A key that is not known is refused, not dropped: it could be a promise. A component
- * that is added to the state must be optional, or come with a new format version.
+ * <p>The checksum covers the canonical form (no white space, sorted keys), so the layout may
+ * change. An unknown key is rejected, not ignored, because it could be a promise. A new component
+ * of the state must be optional, or come with a new format version.
  */
 record StateDocument(Path path, String scope, NodeId node) {
   private static final int FORMAT_VERSION = 1;
@@ -53,15 +52,15 @@ record StateDocument(Path path, String scope, NodeId node) {
   private static final JsonMapper CANONICAL =
       JsonMapper.builder().enable(JsonNodeFeature.WRITE_PROPERTIES_SORTED).build();
 
-  /** The document without its checksum; written from here, read by hand. */
+  /** The document without its checksum. Used only for writing. */
   private record Body(
       int formatVersion, String scope, String node, long revision, VoterState state) {}
 
   /**
-   * Clients wait for it while a leader is elected, so it is read again once, and not after each
-   * step: the checksum, the check and the text are all of the numbers as they will be read.
+   * Encodes the state. The checksum, the validation and the text all use one parsed copy, which has
+   * the values as a reader will see them. It is parsed only once, because this delays an election.
    *
-   * @throws IOException if the state cannot be written so that it could be read again
+   * @throws IOException if the result could not be read back
    */
   byte[] encode(Stored stored) throws IOException {
     var body = new Body(FORMAT_VERSION, scope, node.value(), stored.revision(), stored.state());
@@ -160,7 +159,7 @@ record StateDocument(Path path, String scope, NodeId node) {
             .formatted(at.getLineNr(), at.getColumnNr(), e.getOriginalMessage());
   }
 
-  /** A set has another order in every process; the text must not. */
+  /** Sorts the set, whose iteration order differs between processes. */
   private interface SortedMembers {
     @JsonProperty
     @JsonSerialize(converter = ByNode.class)

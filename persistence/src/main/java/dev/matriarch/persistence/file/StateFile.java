@@ -12,11 +12,11 @@ import java.security.SecureRandom;
 import java.util.UUID;
 
 /**
- * The file that holds what a voter must not forget; held by one process at a time.
+ * The voter state file, locked by one process at a time.
  *
- * <p>What it tells is durable, and it never forgets: it refuses a write that would take a promise
- * back. After a failed write the disk has the old or the new state, until that write is repeated.
- * Blocks; for one thread.
+ * <p>The state that it returns is durable, and it refuses a write that would retract a promise.
+ * After a failed write the disk has the old or the new state, until the write is repeated. Its
+ * methods block, and are not thread-safe.
  */
 public final class StateFile implements Closeable {
   private static final SecureRandom RANDOM = new SecureRandom();
@@ -37,10 +37,11 @@ public final class StateFile implements Closeable {
   }
 
   /**
-   * Opens the file, or begins a new store where there is none.
+   * Opens the file, or creates it with a new voter ID.
    *
    * @throws FileInUseException if another agent has it open
-   * @throws UnusableFileException if it is damaged or not this node's; it stays as it is
+   * @throws UnusableFileException if it is damaged or belongs to another member; it is left
+   *     unchanged
    * @throws IOException if it cannot be read or written
    */
   public static StateFile open(Disk disk, Path path, String scope, NodeId node) throws IOException {
@@ -48,11 +49,10 @@ public final class StateFile implements Closeable {
   }
 
   /**
-   * As above.
+   * Opens or creates the file.
    *
-   * @param prefix with which the name of a new store begins that votes while another store keeps
-   *     the lease: there all data of a member are one incarnation, and go over as that; empty:
-   *     there is no other store
+   * @param prefix of a new voter ID while the cluster is leaving etcd, and otherwise empty. With a
+   *     prefix, the data keeps the fixed incarnation that it has with etcd
    */
   public static StateFile open(Disk disk, Path path, String scope, NodeId node, String prefix)
       throws IOException {
@@ -77,8 +77,8 @@ public final class StateFile implements Closeable {
   }
 
   /**
-   * Whether the store of a node knows its cluster; one that cannot be read may. Changes nothing,
-   * also while an agent has it open.
+   * Whether the file contains a cluster record; true if it cannot be read. Safe to call while an
+   * agent has it open.
    */
   public static boolean knowsCluster(Path path, String scope, NodeId node) {
     try {
@@ -95,8 +95,8 @@ public final class StateFile implements Closeable {
     var found = file.read();
     var stored = found.isPresent() ? document.decode(found.get()) : fresh(node, prefix);
 
-    // Also what was found: it may have been read from memory after a crash, or a failed fsync,
-    // between the rename and its becoming durable.
+    // Rewrite an existing file too. After a crash or a failed fsync that followed the rename, it
+    // may exist only in the page cache.
     file.replace(found.isPresent() ? found.get() : document.encode(stored));
     return stored;
   }
@@ -117,7 +117,7 @@ public final class StateFile implements Closeable {
    *
    * @throws IOException if it may not have been written
    * @throws IllegalArgumentException if {@code revision} is not the stored one plus 1
-   * @throws IllegalStateException if the state is another store's or takes a promise back
+   * @throws IllegalStateException if the state has another voter ID or retracts a promise
    */
   public void save(long revision, VoterState state) throws IOException {
 
@@ -135,7 +135,7 @@ public final class StateFile implements Closeable {
     stored = next;
   }
 
-  /** What the operating system said; some exceptions have only a path for a message. */
+  /** The message of some exceptions is only a path, so their type is added. */
   private static String describe(IOException e) {
     return e instanceof FileSystemException
         ? e.getClass().getSimpleName() + " " + e.getMessage()

@@ -3,8 +3,8 @@ package dev.matriarch.persistence.file;
 import dev.matriarch.protocol.record.VoterState;
 
 /**
- * A voter's state as it is on disk.
+ * The voter state as it is on disk.
  *
- * @param revision 1 for the first state of a store, one more with each write
+ * @param revision starts at 1, and increases with each write
  */
 public record Stored(long revision, VoterState state) {}

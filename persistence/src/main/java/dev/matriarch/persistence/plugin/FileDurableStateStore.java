@@ -149,7 +149,7 @@ final class FileDurableStateStore implements DurableStateUpdateStore<Object> {
     return result;
   }
 
-  /** Lets the write under way end, then gives the file free. */
+  /** Waits for the write in progress, then unlocks the file. */
   void close() {
     closed.countDown();
     writer.execute(this::closeFile);

@@ -12,8 +12,8 @@ import org.apache.pekko.persistence.state.DurableStateStoreProvider;
 import org.apache.pekko.persistence.state.scaladsl.DurableStateStore;
 
 /**
- * Pekko's way to the voter's file; Pekko makes one for an actor system, from the configuration. The
- * file is opened with the first question, and closed with the actor system.
+ * The Pekko Persistence plugin for the voter state file. Pekko creates one per actor system. The
+ * file is opened at the first request, and closed with the actor system.
  */
 public class FileDurableStateStoreProvider implements DurableStateStoreProvider {
   private final FileDurableStateStore store;

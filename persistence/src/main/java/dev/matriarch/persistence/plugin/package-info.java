@@ -1,4 +1,4 @@
-/** The voter's file as a store of Pekko's durable state. */
+/** The voter state file as a durable state plugin for Pekko Persistence. */
 @NullMarked
 package dev.matriarch.persistence.plugin;
 

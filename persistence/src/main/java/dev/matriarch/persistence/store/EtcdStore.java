@@ -20,8 +20,9 @@ import java.util.ArrayList;
 import java.util.Optional;
 
 /**
- * Etcd 3.4 and later. Each member of it has a second to answer, then the next one is asked; a
- * change that one may have made is {@link Outcome.Unknown} instead.
+ * A cluster's keys in etcd 3.4 or later. If an etcd member does not respond in time, the next one
+ * is tried. A write that may have been applied is not repeated, and returns {@link
+ * Outcome.Unknown}.
  */
 public final class EtcdStore implements Store {
   private static final JsonMapper JSON = new JsonMapper();
@@ -29,7 +30,7 @@ public final class EtcdStore implements Store {
   private final String prefix;
   private final EtcdClient etcd;
 
-  /** Connects with the first question. */
+  /** Connects at the first request. */
   public EtcdStore(EtcdSettings settings) {
     prefix = settings.prefix();
     etcd = new EtcdClient(settings);
@@ -58,8 +59,8 @@ public final class EtcdStore implements Store {
   @Override
   public Optional<StoreLease> renew(long lease) throws StoreException {
     try {
-      var question = JSON.createObjectNode().put("ID", String.valueOf(lease));
-      return lease(etcd.ask("/v3/lease/keepalive", question));
+      var request = JSON.createObjectNode().put("ID", String.valueOf(lease));
+      return lease(etcd.ask("/v3/lease/keepalive", request));
     } catch (EtcdException e) {
       if (e.kind() == EtcdException.Kind.LEASE_GONE) {
         return Optional.empty();
@@ -72,8 +73,8 @@ public final class EtcdStore implements Store {
   public StoreLease grant(Duration ttl) throws StoreException {
     var seconds = ttl.plusSeconds(1).minusNanos(1).toSeconds();
     try {
-      var question = JSON.createObjectNode().put("TTL", String.valueOf(seconds));
-      return lease(etcd.ask("/v3/lease/grant", question))
+      var request = JSON.createObjectNode().put("TTL", String.valueOf(seconds));
+      return lease(etcd.ask("/v3/lease/grant", request))
           .orElseThrow(() ->
               new StoreException(
                   "etcd granted a lease that has already expired", EtcdException.Kind.LEASE_GONE));
@@ -82,7 +83,7 @@ public final class EtcdStore implements Store {
     }
   }
 
-  /** Etcd leaves out what is zero: the time of a lease that is gone. */
+  /** The TTL of an expired lease is zero, which etcd omits from the response. */
   private static Optional<StoreLease> lease(JsonNode answer) {
     var ttl = Duration.ofSeconds(answer.path("TTL").asLong());
     return ttl.isPositive()
@@ -130,8 +131,8 @@ public final class EtcdStore implements Store {
   }
 
   @Override
-  public void watch(Runnable bell) {
-    etcd.watch(prefix, bell);
+  public void watch(Runnable onChange) {
+    etcd.watch(prefix, onChange);
   }
 
   /** Deletes all keys of the cluster. */

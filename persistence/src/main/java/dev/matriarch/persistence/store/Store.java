@@ -6,39 +6,39 @@ import dev.matriarch.protocol.store.key.StoreWrite;
 import java.time.Duration;
 import java.util.Optional;
 
-/** The keys of one cluster in a shared store. Calls block, and may be made on many threads. */
+/** The keys of one cluster in the DCS. The methods block, and are thread-safe. */
 public interface Store extends AutoCloseable {
   /**
-   * All keys at one revision, and nothing older than what any member of the store had acknowledged.
+   * Reads all keys at one revision, linearizably.
    *
-   * @throws StoreException if no member of the store answers in time
+   * @throws StoreException if no etcd member responds in time
    */
   StoreKeys read() throws StoreException;
 
   /**
    * Renews a lease.
    *
-   * @return empty: it is gone
-   * @throws StoreException if no member of the store answers in time
+   * @return empty if it has expired
+   * @throws StoreException if no etcd member responds in time
    */
   Optional<StoreLease> renew(long lease) throws StoreException;
 
   /**
-   * A new lease.
+   * Creates a lease.
    *
-   * @param ttl whole seconds
-   * @throws StoreException if no member of the store answers in time
+   * @param ttl rounded up to whole seconds
+   * @throws StoreException if no etcd member responds in time
    */
   StoreLease grant(Duration ttl) throws StoreException;
 
-  /** Makes changes together, or none of them; never tries a second time what may be done. */
+  /** Runs a transaction. It is never retried if it may have been applied. */
   StoreWrite.Outcome write(StoreWrite write);
 
   /**
-   * From now on rings whenever a key may have changed, also when that cannot be known. What has
-   * changed has to be read.
+   * Calls back whenever a key may have changed, and regularly while the watch is broken. The caller
+   * has to read the keys.
    */
-  void watch(Runnable bell);
+  void watch(Runnable onChange);
 
   @Override
   void close();

@@ -2,7 +2,7 @@ package dev.matriarch.persistence.store;
 
 import dev.matriarch.persistence.store.etcd.EtcdException.Kind;
 
-/** The store does not answer, or not to us. The message is for people, and names the cause. */
+/** A request to etcd was refused or not answered. The message gives operators the cause. */
 public final class StoreException extends Exception {
   private static final long serialVersionUID = 1;
 
@@ -14,14 +14,14 @@ public final class StoreException extends Exception {
   }
 
   /**
-   * The store answers, and refuses until somebody changes something, such as a password: an agent
-   * that has just been started need not wait for that.
+   * Whether etcd will keep refusing until an operator corrects something, such as a password. A
+   * starting agent need not wait then.
    */
   public boolean isRefusal() {
     return kind == Kind.REFUSED || isFull();
   }
 
-  /** Whether the store has rejected the request for lack of space. */
+  /** Whether etcd has rejected the request for lack of space. */
   public boolean isFull() {
     return kind == Kind.FULL;
   }

@@ -1,4 +1,4 @@
-/** The shared store that keeps a cluster's lease and keys. */
+/** Access to the DCS, etcd, which holds a cluster's leader lease and keys. */
 @NullMarked
 package dev.matriarch.persistence.store;
 

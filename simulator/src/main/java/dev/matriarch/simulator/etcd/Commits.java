@@ -7,19 +7,19 @@ import dev.matriarch.simulator.basis.Wal;
 import dev.matriarch.simulator.world.Postgres;
 import java.util.Optional;
 
-/** What clients were told to be done. Where commits wait for standbys it must never be lost. */
+/** Tracks the commits that were acknowledged to clients. In synchronous mode none may be lost. */
 final class Commits {
   private final StoreWorld world;
   private Optional<Wal> acknowledged = Optional.empty();
 
-  /** The leader, if an operator has made it one whatever is lost. */
+  /** The leader, if an operator has forced the failover to it. */
   private Optional<StoreHost> forced = Optional.empty();
 
   Commits(StoreWorld world) {
     this.world = world;
   }
 
-  /** Something was written on {@code primary}, or confirmed to it. */
+  /** Called when {@code primary} has written WAL or received a confirmation. */
   void look(StoreHost primary) {
     if (world.setup.timing().mode() == SyncMode.OFF
         || primary.postgres.phase != Postgres.Phase.PRIMARY
@@ -35,7 +35,7 @@ final class Commits {
         .initialize()
         .value()
         .equals(Optional.of(wal.systemIdentifier()))) {
-      return; // the cluster is being made, and may be made anew by another member
+      return; // the bootstrap is unfinished, and another member may repeat it
     }
     long end = primary.postgres.replication.acknowledgeable().orElse(-1L);
     if (end >= 0 && acknowledged.filter(it -> !isLess(it, wal, end)).isEmpty()) {
@@ -43,7 +43,7 @@ final class Commits {
     }
   }
 
-  /** Whether a synchronous set says on whom its commits are. */
+  /** Whether a synchronous set has been recorded. */
   private boolean isPromised(StoreHost primary) {
     return (primary.agent instanceof StoreAgent agent && agent.own().hasLeft())
         ? agent.view().known().flatMap(ClusterRecord::sync).isPresent()
@@ -61,10 +61,10 @@ final class Commits {
   }
 
   /**
-   * Somebody has the leader's key, whether it hears of that or not.
+   * A member has acquired the leader key, even if it never receives the response.
    *
-   * @param isForced an operator has made it lead, and accepted that commits are lost; what a
-   *     primary of old adds is given up as well
+   * @param isForced whether an operator has accepted the loss of commits, including later ones of
+   *     an old primary
    */
   void taken(StoreHost leader, boolean isForced) {
     forced = Optional.of(leader).filter(_ -> isForced);

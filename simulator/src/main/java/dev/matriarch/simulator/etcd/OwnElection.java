@@ -30,7 +30,7 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 
-/** One agent's way out of the store: the machine for it, and the own election beside the store. */
+/** One agent's machine for leaving etcd, and the built-in election that it runs for that. */
 final class OwnElection {
   private final StoreHost host;
   private final StoreWorld world;
@@ -47,7 +47,7 @@ final class OwnElection {
 
   private LeavingState state;
   private Optional<ElectionMachine> election = Optional.empty();
-  private Optional<ElectionState> standing = Optional.empty();
+  private Optional<ElectionState> electionState = Optional.empty();
   private Optional<ElectionView> shown = Optional.empty();
 
   OwnElection(StoreHost host, StoreAgent agent, Mutant rules) {
@@ -70,7 +70,7 @@ final class OwnElection {
     state = LeavingState.started(note, Duration.ZERO);
   }
 
-  /** A new life of the agent. */
+  /** Called at each start of the agent. */
   void begins() {
     var now = host.now();
     state = LeavingState.started(note, now);
@@ -87,19 +87,19 @@ final class OwnElection {
       var store = new StoreId(prefix + world.nextId());
       voter = Optional.of(VoterState.fresh(self, store, Incarnation.OF_MEMBER));
     }
-    standing = election.map(it -> it.booted(voter.orElseThrow(), now));
+    electionState = election.map(it -> it.booted(voter.orElseThrow(), now));
   }
 
   boolean hasLeft() {
     return state.hasLeft();
   }
 
-  /** Whether an invitation is known here. */
+  /** Whether this agent takes part in an attempt to leave etcd, or has left. */
   boolean isBeside() {
     return note.isPresent();
   }
 
-  /** What the rest of the agent goes by. */
+  /** The leadership as the node machine sees it. */
   LeaseView view() {
     return shown.map(ElectionView::lease).orElseGet(LeaseView.Loading::new);
   }
@@ -139,14 +139,14 @@ final class OwnElection {
     elect(new ElectionInput.Received(host.now(), message, jitter()));
   }
 
-  /** For the members' own election, if there is one here. */
+  /** Passes an input to the built-in election, if that is running. */
   void elect(ElectionInput input) {
-    if (standing.isEmpty()) {
+    if (electionState.isEmpty()) {
       return;
     }
-    var step = election.orElseThrow().step(standing.get(), input);
+    var step = election.orElseThrow().step(electionState.get(), input);
     step.save().ifPresent(it -> voter = Optional.of(it));
-    standing = Optional.of(step.state());
+    electionState = Optional.of(step.state());
     for (var effect : step.effects()) {
       switch (effect) {
         case ElectionEffect.Send(var to, var message) ->

@@ -31,16 +31,18 @@ import java.util.Set;
 final class PatroniAgent extends StoreMember {
   private static final long LOOP_US = 500_000;
 
-  /** A leader that cannot renew gives up after so long, well within its lease. */
+  /**
+   * A leader that cannot renew its lease stops PostgreSQL after this time, well before it expires.
+   */
   private static final long RETRY_US = 1_200_000;
 
   private Optional<Long> lease = Optional.empty();
   private long renewedUs;
 
-  /** When a leader without the store has asked last. */
+  /** When this member last accepted a failsafe request. */
   private long heardUs = Long.MIN_VALUE / 2;
 
-  private boolean remakes;
+  private boolean cloning;
   private boolean paused;
 
   PatroniAgent(StoreHost host) {
@@ -51,7 +53,7 @@ final class PatroniAgent extends StoreMember {
   public void start() {
     begins();
     lease = Optional.empty();
-    remakes = false;
+    cloning = false;
     loop();
   }
 
@@ -102,12 +104,12 @@ final class PatroniAgent extends StoreMember {
         host,
         this,
         keys -> {
-          keys.ifPresentOrElse(it -> act(it, sentUs), this::unheard);
+          keys.ifPresentOrElse(it -> act(it, sentUs), this::onEtcdFailure);
           later(LOOP_US, this::loop);
         });
   }
 
-  private void unheard() {
+  private void onEtcdFailure() {
     if (host.postgres.primaryOn().isPresent() && world.time.nowUs() - renewedUs > RETRY_US) {
       host.postgres.stop(false);
     }
@@ -151,7 +153,7 @@ final class PatroniAgent extends StoreMember {
     var end = host.postgres.wal.map(Wal::position).map(Position::lsn).orElse(Lsn.ZERO);
     var status = new StatusKey(end, Map.of(), Set.of(), Optional.empty(), Optional.empty());
     if (!lease.equals(Optional.of(key.lease()))) {
-      return; // of an earlier life; it runs out
+      return; // the key is from before a restart, and will expire
     }
     world.service.call(
         host,
@@ -164,7 +166,7 @@ final class PatroniAgent extends StoreMember {
               host.postgres.promote(host.postgres.timeline() + 1, StandbyNames.NONE);
             }
           } else {
-            unheard();
+            onEtcdFailure();
           }
         });
     if (keys.initialize().modified() == 0 && host.postgres.phase == Postgres.Phase.PRIMARY) {
@@ -207,7 +209,7 @@ final class PatroniAgent extends StoreMember {
       return;
     }
     var from = world.host(leader);
-    if (remakes || from.postgres.phase != Postgres.Phase.PRIMARY || !host.hears(from)) {
+    if (cloning || from.postgres.phase != Postgres.Phase.PRIMARY || !host.hears(from)) {
       return;
     }
     var theirs = from.postgres.wal.orElseThrow();
@@ -217,12 +219,12 @@ final class PatroniAgent extends StoreMember {
       }
       return;
     }
-    remakes = true;
+    cloning = true;
     postgres.wiped();
     later(
         world.dice.between(50_000, 600_000),
         () -> {
-          remakes = false;
+          cloning = false;
           if (from.postgres.phase == Postgres.Phase.PRIMARY && host.hears(from)) {
             postgres.has(from.postgres.wal.orElseThrow());
           }
@@ -265,7 +267,7 @@ final class PatroniAgent extends StoreMember {
     return ours.isPresent() && !ours.equals(host.postgres.wal.map(Wal::systemIdentifier));
   }
 
-  /** Whether a leader that goes on without the store would ask it; without names it asks all. */
+  /** Whether the failsafe key lists {@code node}, or is empty. */
   private static boolean isNamed(StoreKeys keys, StoreHost node) {
     return keys.failsafe()
         .value()
@@ -273,7 +275,10 @@ final class PatroniAgent extends StoreMember {
         .isEmpty();
   }
 
-  /** Whoever an operator wants goes first, if it could. */
+  /**
+   * Whether no reachable member takes precedence, as a primary, a requested candidate or by its
+   * LSN.
+   */
   private boolean isFirst(StoreKeys keys) {
     var wanted = keys.failover().value().flatMap(FailoverKey::member);
     var mine = position().map(Position::lsn).orElse(Lsn.ZERO);

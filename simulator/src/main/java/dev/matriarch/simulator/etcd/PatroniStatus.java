@@ -12,7 +12,7 @@ import dev.matriarch.simulator.world.Postgres;
 import java.util.Optional;
 import java.util.Set;
 
-/** What a member of Patroni says about itself in etcd. */
+/** The status that a Patroni member writes to etcd. */
 final class PatroniStatus {
   private static final Rebuilding COPY =
       new Rebuilding(false, new NodeId("another"), "no data", Rebuilding.Amount.UNKNOWN);

@@ -46,12 +46,12 @@ final class StoreAgent extends StoreMember implements Leadership {
   private StoreMachine machine;
   StoreState state = StoreState.started();
 
-  /** What each start of the agent creates anew. */
+  /** The parts that are recreated at each start of the agent. */
   private record Parts(Supervisor supervisor, Gossip gossip) {}
 
   private Optional<Parts> parts = Optional.empty();
   private Map<NodeId, MemberKey> heard = Map.of();
-  private long wishInHand;
+  private long handledRevision;
 
   StoreAgent(StoreHost host) {
     super(host);
@@ -71,7 +71,7 @@ final class StoreAgent extends StoreMember implements Leadership {
     begins();
     state = StoreState.started();
     heard = Map.of();
-    wishInHand = 0;
+    handledRevision = 0;
     var members =
         world.hosts().stream().map(it -> it.id).collect(Collectors.toCollection(TreeSet::new));
     var gossip =
@@ -178,7 +178,7 @@ final class StoreAgent extends StoreMember implements Leadership {
     return id;
   }
 
-  /** An operator's change of the settings, which the referee can find again; returns its ID. */
+  /** Proposes a configuration change with a marker for the final check, and returns its ID. */
   long change(Map<String, Object> config, Map<String, Object> over) {
     var id = world.nextId();
     var all = new HashMap<>(config);
@@ -266,7 +266,7 @@ final class StoreAgent extends StoreMember implements Leadership {
     }
     machine
         .wish(state, input.now())
-        .filter(it -> it.modified() != wishInHand)
+        .filter(it -> it.modified() != handledRevision)
         .ifPresent(this::switchOver);
   }
 
@@ -287,7 +287,7 @@ final class StoreAgent extends StoreMember implements Leadership {
   }
 
   private void switchOver(Entry<FailoverKey> wish) {
-    wishInHand = wish.modified();
+    handledRevision = wish.modified();
     supervisor()
         .switchOver(
             wish.value().orElseThrow().request(),

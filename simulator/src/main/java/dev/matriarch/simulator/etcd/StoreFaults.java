@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** What the adversary and the operators do. */
+/** Injects faults and operator actions. */
 final class StoreFaults {
   private static final long SECOND_US = 1_000_000;
 
@@ -46,8 +46,8 @@ final class StoreFaults {
   }
 
   /**
-   * The rules assume that every running agent has been told that the store is full before an
-   * operator frees it. Defragmentation stalls the store, which may then revoke a renewed lease.
+   * The rules assume that every running agent has noticed that etcd is full before an operator
+   * frees space. Defragmentation stalls etcd, which may then revoke a renewed lease.
    */
   private void freeStore() {
     if (world.hosts().stream().anyMatch(it -> it.agent.isUp() && !knowsFullStore(it))) {
@@ -69,7 +69,7 @@ final class StoreFaults {
                 || agent.state.memory().filter(StoreMemory::full).isPresent()));
   }
 
-  /** Until a leader hears of it; now and then they ask again. */
+  /** Asks every agent to leave etcd, repeatedly while faults are injected. */
   private void leaveStore() {
     if (!world.hostile) {
       return;
@@ -90,13 +90,13 @@ final class StoreFaults {
         dice.exponential(world.setup.faultEveryUs()),
         () -> {
           if (world.hostile) {
-            strike(dice.of(world.hosts()));
+            inject(dice.of(world.hosts()));
             next();
           }
         });
   }
 
-  private void strike(StoreHost host) {
+  private void inject(StoreHost host) {
     switch ((int) dice.between(0, 19)) {
       case 0, 1, 2 -> hangs(host);
       case 3, 4, 5 -> {
@@ -121,7 +121,7 @@ final class StoreFaults {
       case 13 -> host.postgres.died();
       case 14 -> {
         if (world.service.model.keys().leader().isPresent() || !hasPrimaryBeside(host)) {
-          wish(host.id);
+          requestFailover(host.id);
         }
       }
       case 15 -> isolateLeader();
@@ -129,7 +129,7 @@ final class StoreFaults {
     }
   }
 
-  /** Patroni's primary would run on without a lease; nothing but the operator prevents that. */
+  /** Only Matriarch agents hang. A hung Patroni has no guardian to stop its primary. */
   private void hangs(StoreHost host) {
     if (host.agent instanceof StoreAgent && host.agent.isUp()) {
       var lasting = dice.between(300_000, 9 * SECOND_US);
@@ -138,7 +138,7 @@ final class StoreFaults {
     }
   }
 
-  /** From etcd and from the other members. */
+  /** Cuts the leader off from etcd and from the other members. */
   private void isolateLeader() {
     var lasting = dice.between(SECOND_US, 15 * SECOND_US);
     world.hosts().stream()
@@ -157,8 +157,8 @@ final class StoreFaults {
     world.time.after(lasting, () -> host.cutOff = false);
   }
 
-  /** They write it into the store, as patronictl does. */
-  private void wish(NodeId member) {
+  /** Writes a switchover or failover request directly to etcd, as patronictl does. */
+  private void requestFailover(NodeId member) {
     var leader = world.service.model.keys().leader().map(it -> new NodeId(it.name()));
     var order =
         new FailoverKey(
@@ -186,11 +186,11 @@ final class StoreFaults {
       case 1 -> agent.resign();
       case 2 -> {
         if (world.leaves || world.setup.patroni() > 0) {
-          return; // one that comes back during the pause would not know who may run without a lease
+          return; // a member that returns during the pause would not know of an unbound primary
         }
         world.marks.reached(StoreMark.PAUSED);
         var _ = configure(agent, Map.of("pause", true));
-        if (dice.hits(0.5)) { // the store is maintained
+        if (dice.hits(0.5)) { // maintenance of etcd
           world.time.after(
               dice.between(SECOND_US, 4 * SECOND_US),
               () -> {
@@ -212,8 +212,8 @@ final class StoreFaults {
   }
 
   /**
-   * Whether another PostgreSQL may run as primary without a lease: an operator looks, before he
-   * makes {@code host} lead.
+   * Whether another primary may be running without a lease. An operator checks this before forcing
+   * a failover to {@code host}.
    */
   private boolean hasPrimaryBeside(StoreHost host) {
     var unbound = world.service.model.keys().status().value().flatMap(StatusKey::unbound);
@@ -222,7 +222,7 @@ final class StoreFaults {
         .anyMatch(it -> it.agent.knowsPause() || unbound.equals(Optional.of(it.id)));
   }
 
-  /** What is there stays, and the change itself can be found again. */
+  /** Merges {@code settings} into the dynamic configuration, and returns the ID of the proposal. */
   static Optional<Long> configure(StoreAgent agent, Map<String, Object> settings) {
     return agent
         .view()
@@ -243,7 +243,7 @@ final class StoreFaults {
     }
   }
 
-  /** Nothing fails any more, and whatever was broken is mended. */
+  /** Ends all outages, partitions and hangs. */
   void end() {
     world.service.heals();
     for (var host : world.hosts()) {

@@ -3,7 +3,7 @@ package dev.matriarch.simulator.etcd;
 import dev.matriarch.protocol.store.state.PeerAnswer;
 import dev.matriarch.simulator.basis.Program;
 
-/** The program that sees to one PostgreSQL. */
+/** The agent of one PostgreSQL server: Matriarch or Patroni. */
 abstract class StoreMember extends Program {
   protected final StoreHost host;
   protected final StoreWorld world;
@@ -14,21 +14,21 @@ abstract class StoreMember extends Program {
     world = host.cluster;
   }
 
-  /** Something in the store may have changed. */
+  /** Its etcd watch has fired. */
   abstract void rang();
 
   /** What it answers to {@code GET /patroni}. */
   abstract PeerAnswer answer();
 
-  /** Whether members of Patroni heed it before they stand. */
+  /** Whether Patroni members consider it in a leader race. */
   abstract boolean isRival();
 
-  /** Whether it lets a leader go on that the store does not hear; it is asked by that one. */
+  /** Handles a leader's failsafe request, and returns whether it accepts. */
   abstract boolean agrees();
 
   /** Whether it knows that the cluster is paused. */
   abstract boolean knowsPause();
 
-  /** Whether it leads, and may have clients write. */
+  /** Whether it is the leader, and may accept writes. */
   abstract boolean leads();
 }

@@ -25,8 +25,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * A store such as etcd, as it is behind all networks: one cluster's keys, their revisions, and the
- * leases that they go with. {@code now} is the store's own clock.
+ * The committed state of etcd, without a network: one cluster's keys, their revisions and their
+ * leases. {@code now} is etcd's own clock.
  */
 public final class StoreModel {
   private record Lease(Duration ttl, Duration end) {}
@@ -48,7 +48,6 @@ public final class StoreModel {
   private long lastLease;
   private StoreKeys newest = StoreKeys.none(0, 0);
 
-  /** All keys as they are. */
   public StoreKeys keys() {
     if (newest.revision() != revision || newest.epoch() != epoch) {
       newest = read();
@@ -89,21 +88,21 @@ public final class StoreModel {
     return new StoreLease(lastLease, ttl, epoch);
   }
 
-  /** Renews a lease; empty: there is none of that number. */
+  /** Renews a lease. Empty if it does not exist. */
   public Optional<StoreLease> keepAlive(long lease, Duration now) {
     return Optional.ofNullable(
             leases.computeIfPresent(lease, (_, it) -> new Lease(it.ttl(), now.plus(it.ttl()))))
         .map(it -> new StoreLease(lease, it.ttl(), epoch));
   }
 
-  /** The end of each lease, as the store's leader counts it. */
+  /** When each lease expires, according to etcd's leader. */
   public Map<Long, Duration> ends() {
     var ends = new TreeMap<Long, Duration>();
     leases.forEach((id, lease) -> ends.put(id, lease.end()));
     return ends;
   }
 
-  /** The lease goes, and all its keys with it, at one revision. */
+  /** Deletes a lease and all its keys at one revision. */
   public void revoke(long lease) {
     leases.remove(lease);
     var leads = leader.filter(it -> it.lease() == lease).isPresent();
@@ -115,7 +114,7 @@ public final class StoreModel {
     }
   }
 
-  /** What has ended by {@code now} goes. */
+  /** Revokes the leases that have expired by {@code now}. */
   public void expire(Duration now) {
     ends()
         .forEach((lease, end) -> {
@@ -125,7 +124,7 @@ public final class StoreModel {
         });
   }
 
-  /** The store has another leader, which counts all leases from the beginning. */
+  /** A new etcd leader restarts the TTL of every lease. */
   public void elected(Duration now) {
     epoch++;
     leases.replaceAll((_, it) -> new Lease(it.ttl(), now.plus(it.ttl())));
@@ -141,7 +140,7 @@ public final class StoreModel {
     return new Outcome.Done(revision, epoch);
   }
 
-  /** A member that is no agent of ours says something of itself. */
+  /** Writes a Patroni member's key. Returns false if its lease has expired. */
   public boolean announce(MemberKey key) {
     if (!leases.containsKey(key.lease())) {
       return false;

@@ -14,10 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** What must be within a bounded time once nothing fails any more. */
+/** Checks that the cluster recovers within a bounded time after the faults have ended. */
 final class StoreRecovery {
   private static final long LOOK_EVERY_US = 200_000;
-  private static final long WELL_WITHIN_US = 45_000_000;
+  private static final long HEALTHY_WITHIN_US = 45_000_000;
   private static final long CHANGE_WITHIN_US = 5_000_000;
 
   private final StoreWorld world;
@@ -28,16 +28,16 @@ final class StoreRecovery {
 
   void awaited() {
     passes(CHANGE_WITHIN_US); // hosts that are off come back, and a pause ends
-    var bound = world.time.nowUs() + WELL_WITHIN_US;
-    var hasChosenAnew = false;
+    var bound = world.time.nowUs() + HEALTHY_WITHIN_US;
+    var hasRepeated = false;
     var missing = missing();
     while (missing.isPresent()) {
       if (world.time.nowUs() > bound) {
-        if (hasChosenAnew || !choosesAnew()) {
+        if (hasRepeated || !repeatsForcedFailover()) {
           throw new NotWell("not healthy after the faults ended: " + missing.get());
         }
-        hasChosenAnew = true;
-        bound = world.time.nowUs() + WELL_WITHIN_US;
+        hasRepeated = true;
+        bound = world.time.nowUs() + HEALTHY_WITHIN_US;
       }
       passes(LOOK_EVERY_US);
       missing = missing();
@@ -55,10 +55,10 @@ final class StoreRecovery {
   }
 
   /**
-   * An operator made a member lead, whatever was lost, and it died before it was promoted. Its WAL
-   * counts since, and the others may lack too much of it: the operator has to choose again.
+   * Repeats a forced failover whose candidate failed before its promotion. That candidate's WAL
+   * position is now the reference, and all others may exceed the lag limit.
    */
-  private boolean choosesAnew() {
+  private boolean repeatsForcedFailover() {
     var keys = world.service.model.keys();
     var begun =
         keys.history().value().orElse(List.of()).stream()
@@ -92,7 +92,10 @@ final class StoreRecovery {
     world.time.runUntil(world.time.nowUs() + us, world.referee::check);
   }
 
-  /** The cluster may leave the store meanwhile, and a member behind. */
+  /**
+   * Whether a configuration change commits. The cluster may leave etcd meanwhile, without one of
+   * its members.
+   */
   private boolean isChanged() {
     for (var spent = 0L; spent < CHANGE_WITHIN_US; spent += LOOK_EVERY_US) {
       var asked =
@@ -138,7 +141,7 @@ final class StoreRecovery {
             || record.systemIdentifier().isEmpty())) {
       return Optional.of("the leader's PostgreSQL does not match the cluster record yet");
     }
-    if (leader.get().agent instanceof StoreAgent && !hasLeft() && !isToldFrom(postgres)) {
+    if (leader.get().agent instanceof StoreAgent && !hasLeft() && !historyMatches(postgres)) {
       return Optional.of("the history does not match the leader's WAL");
     }
     return world.hosts().stream()
@@ -158,8 +161,11 @@ final class StoreRecovery {
     return Optional.of("the cluster is paused");
   }
 
-  /** Whoever rewinds or judges goes by it; also where a leader has died before it could tell. */
-  private boolean isToldFrom(Postgres postgres) {
+  /**
+   * Whether the history key has all forks of the leader's WAL, even those of a leader that failed
+   * before writing them. Divergence is detected by that key.
+   */
+  private boolean historyMatches(Postgres postgres) {
     var rows = world.service.model.keys().history().value().orElse(List.of());
     return postgres.wal.orElseThrow().history().ancestors().stream()
         .allMatch(it ->
@@ -172,14 +178,14 @@ final class StoreRecovery {
     return world.service.model.keys().leader().filter(LeaderKey::isMark).isPresent();
   }
 
-  /** It was not there when the others left the store, and waits for its operator. */
+  /** Whether the cluster left etcd while this member was absent. It then needs an operator. */
   private boolean isLeftBehind(StoreHost host) {
     var keys = world.service.model.keys();
     return hasLeft()
         && keys.leaving().value().filter(it -> it.members().containsKey(host.id)).isEmpty();
   }
 
-  /** Data of another cluster are left alone. */
+  /** A member with another cluster's data need not follow. */
   private static boolean follows(StoreHost host, StoreHost leader) {
     var its = host.postgres.wal.map(it -> it.systemIdentifier());
     var isForeign =

@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** What must hold at every instant. */
+/** Checks the safety invariants. */
 final class StoreReferee {
   private record Timeline(String systemIdentifier, int number) {}
 
@@ -26,7 +26,7 @@ final class StoreReferee {
   private final Map<Long, RecordChange> asked = new HashMap<>();
   private final Map<Long, Verdict> verdicts = new HashMap<>();
 
-  /** How often the members have elected somebody whatever was lost. */
+  /** The number of forced failovers in the built-in election. */
   private long forced;
 
   StoreReferee(StoreWorld world) {
@@ -35,8 +35,8 @@ final class StoreReferee {
   }
 
   /**
-   * Where commits wait for standbys the members' own election replaces a primary that runs: what
-   * counts then is what is acknowledged.
+   * Checks that there is at most one primary. In synchronous mode the built-in election may replace
+   * a running primary, so only the acknowledged commits are checked then.
    */
   void check() {
     if (world.setup.timing().mode() != SyncMode.OFF
@@ -54,7 +54,9 @@ final class StoreReferee {
     }
   }
 
-  /** Patroni takes the number that is the next one in its own data. */
+  /**
+   * Checks a promotion. Patroni may reuse a timeline number, because it only increments its own.
+   */
   void begun(StoreHost host, Wal wal) {
     host.note(() -> "begins timeline " + wal.timeline());
     if (host.agent instanceof StoreAgent agent && agent.own().hasLeft()) {
@@ -68,7 +70,7 @@ final class StoreReferee {
     }
   }
 
-  /** Since the last election that the referee has heard of. */
+  /** Whether a failover was forced since the last call. */
   private boolean isForced(StoreAgent agent) {
     var before = forced;
     var known =
@@ -102,7 +104,7 @@ final class StoreReferee {
     return verdicts.get(id) instanceof Verdict.Chosen;
   }
 
-  /** In the end what was acknowledged is there, and what was refused is not. */
+  /** Checks at the end that every acknowledged change was applied, and no refused one. */
   void compare() {
     var config =
         world.hosts().stream()

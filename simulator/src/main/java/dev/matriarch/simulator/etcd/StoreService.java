@@ -18,8 +18,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * The store as its clients have it: three servers, each of which may be asked, and a network. One
- * of the three may be a leader that was deposed and has not noticed.
+ * Simulates etcd as clients see it: three servers behind an unreliable network. One may be a
+ * deposed leader that has not noticed.
  */
 final class StoreService {
   static final int SERVERS = 3;
@@ -32,12 +32,12 @@ final class StoreService {
   boolean full;
 
   private final StoreWorld world;
-  private final Set<StoreHost> rung = new HashSet<>();
+  private final Set<StoreHost> notified = new HashSet<>();
   private Optional<Integer> deposed = Optional.empty();
   private Map<Long, Duration> endsByDeposed = Map.of();
   private int leader;
   private long silentUntilUs;
-  private long toldRevision;
+  private long notifiedRevision;
 
   StoreService(StoreWorld world) {
     this.world = world;
@@ -49,7 +49,7 @@ final class StoreService {
 
   void begin() {
     model.expire(now());
-    ring();
+    fireWatches();
     world.time.after((long) world.dice.of(20_000, 50_000, 300_000), this::begin);
   }
 
@@ -61,7 +61,7 @@ final class StoreService {
         answer);
   }
 
-  /** An answer without a lease means that the store is full. */
+  /** An answer without a lease means that etcd is full. */
   void grant(
       StoreHost from,
       Program program,
@@ -77,7 +77,7 @@ final class StoreService {
         answer);
   }
 
-  /** What a deposed leader says is worth nothing, and nobody hears of it. */
+  /** A deposed leader confirms the renewal without any effect on the lease. */
   void keepAlive(
       StoreHost from,
       Program program,
@@ -126,8 +126,11 @@ final class StoreService {
   }
 
   /**
-   * @param there what the server does, which may be the deposed leader; empty: it cannot answer
-   * @param told empty: nobody has answered in time. The request may come in yet
+   * Sends a request over the simulated network.
+   *
+   * @param there runs on the server, and is told whether that is the deposed leader; empty for no
+   *     response
+   * @param told receives the response; empty after a timeout, when the request may still arrive
    */
   <T> void call(
       StoreHost from,
@@ -156,7 +159,7 @@ final class StoreService {
         () -> {
           var result =
               isSilent() ? Optional.<T>empty() : there.apply(deposed.equals(Optional.of(server)));
-          ring();
+          fireWatches();
           if (needs >= TIMEOUT_US) {
             world.marks.reached(StoreMark.REQUEST_CAME_LATE);
             return;
@@ -191,19 +194,19 @@ final class StoreService {
         : dice.between(10_000, 950_000);
   }
 
-  /** Whoever watches hears of changes, seconds later at times. */
-  private void ring() {
-    if (model.revision() == toldRevision) {
+  /** Fires the watches, sometimes seconds late. */
+  private void fireWatches() {
+    if (model.revision() == notifiedRevision) {
       return;
     }
-    toldRevision = model.revision();
+    notifiedRevision = model.revision();
     for (var host : world.hosts()) {
-      if (rung.add(host)) {
+      if (notified.add(host)) {
         var late = world.hostile && world.dice.hits(0.05);
         world.time.after(
             late ? world.dice.between(200_000, 4_000_000) : world.dice.between(1_000, 20_000),
             () -> {
-              rung.remove(host);
+              notified.remove(host);
               if (!host.cutOff && !isSilent()) {
                 host.agent.rang();
               }
@@ -238,7 +241,9 @@ final class StoreService {
     world.time.after(forUs, this::notices);
   }
 
-  /** It may take away what had ended by its own count. */
+  /**
+   * The deposed leader steps down. It may first revoke leases that have expired by its own timers.
+   */
   private void notices() {
     if (deposed.isEmpty()) {
       return;
@@ -254,6 +259,6 @@ final class StoreService {
         model.revoke(lease);
       }
     });
-    ring();
+    fireWatches();
   }
 }

@@ -137,7 +137,7 @@ public final class StoreWorld extends World<StoreHost> {
     return leaves;
   }
 
-  /** The setting by which a change is found again. */
+  /** The configuration key that marks a change for the final check. */
   static String nameOf(long change) {
     return "c" + change;
   }

@@ -2,34 +2,34 @@ package dev.matriarch.persistence.store.etcd;
 
 import com.fasterxml.jackson.databind.JsonNode;
 
-/** What a member of etcd answered to one request. */
+/** An etcd member's response to one request. */
 sealed interface Answer {
-  /** It is done. */
+  /** The request succeeded. */
   record Done(JsonNode content) implements Answer {}
 
-  /** Who asks has to log in, or to do so again; nothing is done. */
+  /** The client has to authenticate, perhaps again. Nothing was changed. */
   record LoginNeeded(String text) implements Answer {}
 
-  /** Etcd has no users, so nobody can log in. */
+  /** Authentication is not enabled in etcd. */
   record NoUsers() implements Answer {}
 
-  /** There is no such lease; nothing is done. */
+  /** The lease does not exist. Nothing was changed. */
   record LeaseGone() implements Answer {}
 
   /** The database has reached its quota. */
   record Full() implements Answer {}
 
   /**
-   * This member does not help; another one may.
+   * This etcd member failed, but another one may succeed.
    *
-   * @param untouched nothing is done, for sure
+   * @param untouched whether the request has certainly not been applied
    */
   record Unable(String text, boolean untouched) implements Answer {}
 
   /**
-   * Nothing is done, and asking again leads to the same.
+   * The request was rejected, and a retry would be too.
    *
-   * @param sentence why, and what to do about it
+   * @param sentence the cause and the remedy
    */
   record Refused(String sentence) implements Answer {}
 }

@@ -9,8 +9,8 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Versions of etcd write their errors in different forms, and a balancer before them in any. The
- * codes are those of gRPC.
+ * Parses responses. The format of errors differs between etcd versions, and a load balancer may
+ * return anything. The codes are those of gRPC.
  */
 final class AnswerReader {
   static final JsonMapper JSON = JsonMapper.builder().addModule(new Jdk8Module()).build();
@@ -25,7 +25,7 @@ final class AnswerReader {
 
   private AnswerReader() {}
 
-  /** Reads the answer to a request that is over. */
+  /** Parses a complete response. */
   static Answer read(int status, byte[] body) {
     try {
       var content = JSON.readTree(body);
@@ -36,12 +36,12 @@ final class AnswerReader {
         return error(content);
       }
     } catch (IOException e) {
-      // It is the text of whoever stands before etcd, or of etcd's own web server.
+      // Plain text from a proxy, or from etcd's own HTTP server.
     }
     return new Answer.Unable(foreign(status, new String(body, StandardCharsets.UTF_8)), false);
   }
 
-  /** An error that came in the middle of a stream has an object of its own. */
+  /** Parses an error. Within a stream, it is nested in an object. */
   static Answer error(JsonNode answer) {
     var error = answer.path("error").isObject() ? answer.path("error") : answer;
     var code = error.path("code").asInt(error.path("grpc_code").asInt(UNKNOWN));
@@ -65,7 +65,7 @@ final class AnswerReader {
             switch (code) {
               case NOT_AUTHENTICATED, NO_PERMISSION -> new Answer.LoginNeeded(text);
               case EXHAUSTED -> new Answer.Unable("it returned '%s'".formatted(text), true);
-              // Without a leader, too slow, being stopped.
+              // For example, the member has no leader, has timed out or is shutting down.
               default -> new Answer.Unable("it returned '%s'".formatted(text), false);
             });
   }

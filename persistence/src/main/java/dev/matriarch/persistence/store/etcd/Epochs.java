@@ -4,9 +4,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.util.Optional;
 
 /**
- * Who may answer: the one etcd that was met first, and nobody who has missed the election of its
- * newest leader. A member that is cut off from the others goes on to answer as if nothing had
- * happened.
+ * Rejects responses from another etcd cluster than the first one seen, and from an outdated Raft
+ * term. A partitioned etcd member keeps answering some requests as if nothing had happened.
  */
 final class Epochs {
   private Optional<String> cluster = Optional.empty();
@@ -29,10 +28,10 @@ final class Epochs {
   }
 
   /**
-   * Takes note of what an answer says of its sender.
+   * Checks and records the cluster ID and the term of a response.
    *
-   * @param header of the answer; absent: the answer has none, and says nothing of keys either
-   * @return why it does not count; empty: it does
+   * @param header missing in a response that contains no keys
+   * @return why the response must be ignored, if so
    */
   synchronized Optional<String> objection(JsonNode header) {
     var from = header.path("cluster_id").asText("");

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks one member of etcd after the other until one answers. Each has a second; more before the
- * first answer of all, since a first handshake on a busy host takes long.
+ * Tries the etcd members in turn until one responds. The timeout is longer until the first
+ * response, because the first TLS handshake is slow on a busy host.
  */
 public final class EtcdClient implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(EtcdClient.class);
@@ -24,10 +24,10 @@ public final class EtcdClient implements AutoCloseable {
   private static final String READ = "/v3/kv/range";
   private static final String FULL =
       "its database is full. Compact and defragment it, then run `etcdctl alarm disarm`.";
-  private static final Duration PATIENCE = Duration.ofSeconds(1);
-  private static final Duration PATIENCE_AT_FIRST = Duration.ofSeconds(5);
-  private static final Duration LOOK_EVERY = Duration.ofMinutes(5);
-  private static final Duration LOOK_AGAIN = Duration.ofSeconds(5);
+  private static final Duration TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration FIRST_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration REFRESH_INTERVAL = Duration.ofMinutes(5);
+  private static final Duration REFRESH_AFTER_FAILURE = Duration.ofSeconds(5);
 
   private final EtcdSettings settings;
   private final Gateway gateway;
@@ -35,9 +35,9 @@ public final class EtcdClient implements AutoCloseable {
   private final Members members;
   private final Epochs epochs = new Epochs();
   private final List<Watch> watches = new CopyOnWriteArrayList<>();
-  private final AtomicBoolean looking = new AtomicBoolean();
-  private volatile boolean met;
-  private volatile long looked = System.nanoTime() - LOOK_EVERY.toNanos();
+  private final AtomicBoolean refreshing = new AtomicBoolean();
+  private volatile boolean hasResponded;
+  private volatile long refreshedAt = System.nanoTime() - REFRESH_INTERVAL.toNanos();
 
   public EtcdClient(EtcdSettings settings) {
     this(settings, new ServiceRecords("dns:"));
@@ -50,17 +50,17 @@ public final class EtcdClient implements AutoCloseable {
     members = new Members(settings, gateway, records);
   }
 
-  /** Asks for something that may be done twice. */
+  /** Sends a request that is safe to repeat. */
   public JsonNode ask(String path, JsonNode question) throws EtcdException {
     return call(path, question, true);
   }
 
-  /** Asks for something that one member only is asked for, unless it surely has not done it. */
+  /** Sends a transaction. Another member is tried only if it has certainly not been applied. */
   public JsonNode change(Transaction transaction) throws EtcdException {
     return call("/v3/kv/txn", transaction.body(), false);
   }
 
-  /** All keys that begin with a text, at one revision; a slash is its end. */
+  /** Reads all keys below {@code prefix}, which ends with a slash, at one revision. */
   public JsonNode read(String prefix) throws EtcdException {
     var answer = ask(READ, new Range(prefix).question());
     var newest = 0L;
@@ -73,30 +73,30 @@ public final class EtcdClient implements AutoCloseable {
     return answer;
   }
 
-  /** Deletes all keys that begin with a text; a slash is its end. */
+  /** Deletes all keys below {@code prefix}, which ends with a slash. */
   public void deleteAll(String prefix) throws EtcdException {
     call("/v3/kv/deleterange", new Range(prefix).question(), false);
   }
 
   private JsonNode call(String path, JsonNode question, boolean repeatable) throws EtcdException {
-    var silent = new LinkedHashMap<URI, String>();
+    var failures = new LinkedHashMap<URI, String>();
     var term = epochs.newest();
     for (var member : members.inOrder()) {
       var untouched = false;
-      switch (session.ask(member, path, question, met ? PATIENCE : PATIENCE_AT_FIRST)) {
+      switch (session.ask(member, path, question, hasResponded ? TIMEOUT : FIRST_TIMEOUT)) {
         case Answer.Done(var content) -> {
           if (path.equals(READ)) {
             epochs.read(content.path("header"), term);
           }
           var objection = epochs.objection(content.path("header"));
           if (objection.isEmpty()) {
-            answered(member, silent);
+            answered(member, failures);
             return content;
           }
-          silent.put(member, objection.get());
+          failures.put(member, objection.get());
         }
         case Answer.Unable(var text, var nothingDone) -> {
-          silent.put(member, text);
+          failures.put(member, text);
           untouched = nothingDone;
         }
         case Answer.LeaseGone _ ->
@@ -111,8 +111,8 @@ public final class EtcdClient implements AutoCloseable {
         break;
       }
     }
-    lookAround(LOOK_AGAIN);
-    throw new EtcdException(Kind.SILENT, sentence(silent));
+    refresh(REFRESH_AFTER_FAILURE);
+    throw new EtcdException(Kind.SILENT, sentence(failures));
   }
 
   private static EtcdException refused(URI member, String sentence) {
@@ -124,35 +124,36 @@ public final class EtcdClient implements AutoCloseable {
         kind, "etcd at %s refused the request: %s".formatted(member, sentence));
   }
 
-  private String sentence(Map<URI, String> silent) {
-    if (silent.isEmpty()) {
+  private String sentence(Map<URI, String> failures) {
+    if (failures.isEmpty()) {
       return "could not find an etcd member: DNS has no SRV records for %s. Check etcd3.srv."
           .formatted(settings.domain().map(EtcdSettings.Domain::name).orElse("any domain"));
     }
-    return silent.entrySet().stream()
+    return failures.entrySet().stream()
         .map(it -> "%s: %s".formatted(it.getKey(), it.getValue()))
         .collect(Collectors.joining("; ", "etcd is unavailable: ", ""));
   }
 
-  private void answered(URI member, Map<URI, String> silent) {
-    met = true;
-    if (!silent.isEmpty()) {
-      LOG.info("switched to the etcd member {}; {}", member, sentence(silent));
+  private void answered(URI member, Map<URI, String> failures) {
+    hasResponded = true;
+    if (!failures.isEmpty()) {
+      LOG.info("switched to the etcd member {}; {}", member, sentence(failures));
     }
     watches.forEach(it -> it.follow(member));
-    lookAround(LOOK_EVERY);
+    refresh(REFRESH_INTERVAL);
   }
 
   /**
-   * Etcd may have got other members, and this host other certificates; nobody waits for that.
+   * Refreshes the list of etcd members and the TLS files in the background.
    *
-   * @param every not more often
+   * @param every the minimum time since the last refresh
    */
-  private void lookAround(Duration every) {
-    if (System.nanoTime() - looked < every.toNanos() || !looking.compareAndSet(false, true)) {
+  private void refresh(Duration every) {
+    if (System.nanoTime() - refreshedAt < every.toNanos()
+        || !refreshing.compareAndSet(false, true)) {
       return;
     }
-    looked = System.nanoTime();
+    refreshedAt = System.nanoTime();
     Thread.ofVirtual()
         .name("etcd-members")
         .start(() -> {
@@ -162,20 +163,20 @@ public final class EtcdClient implements AutoCloseable {
               members.learn(ask("/v3/cluster/member/list", AnswerReader.JSON.createObjectNode()));
             }
           } catch (EtcdException e) {
-            // Newer versions tell it to administrators only: those that are known have to do.
+            // Newer versions list the members only to administrators. Keep the known ones.
             LOG.debug("could not list the etcd members: {}", e.getMessage());
           } finally {
-            looking.set(false);
+            refreshing.set(false);
           }
         });
   }
 
   /**
-   * Rings whenever a key below a prefix may have changed, also when that cannot be known, until the
-   * client is closed.
+   * Calls back whenever a key below {@code prefix} may have changed, and regularly while the watch
+   * is broken, until the client is closed.
    */
-  public void watch(String prefix, Runnable bell) {
-    var watch = new Watch(gateway, session, members, new Range(prefix), bell);
+  public void watch(String prefix, Runnable onChange) {
+    var watch = new Watch(gateway, session, members, new Range(prefix), onChange);
     watches.add(watch);
     watch.start();
   }

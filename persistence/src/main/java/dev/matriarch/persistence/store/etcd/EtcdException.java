@@ -1,18 +1,18 @@
 package dev.matriarch.persistence.store.etcd;
 
-/** Etcd has not done what it was asked for. The message is for people, and names the cause. */
+/** A request to etcd has failed. The message gives operators the cause. */
 public final class EtcdException extends Exception {
   private static final long serialVersionUID = 1;
 
-  /** What is known. */
+  /** The kind of failure. */
   public enum Kind {
-    /** No member answers. A change may be made all the same, or be made yet. */
+    /** No member responded. A write may have been applied, or may still be. */
     SILENT,
     /** There is no such lease any more; nothing has changed. */
     LEASE_GONE,
     /** The database has reached its quota: etcd answers reads and renews leases only. */
     FULL,
-    /** Etcd answers, and will not do it until somebody changes something there or in the file. */
+    /** The request is rejected until an operator changes etcd or the configuration file. */
     REFUSED
   }
 

@@ -5,7 +5,7 @@ import dev.matriarch.config.settings.EtcdSettings;
 import java.util.Optional;
 import javax.net.ssl.KeyManager;
 
-/** How etcd is believed, and what is shown to it. */
+/** The trusted CAs and the client certificate for etcd. */
 public final class EtcdTls {
   private EtcdTls() {}
 
@@ -28,7 +28,7 @@ public final class EtcdTls {
         : PemContext.read(own, authorities, PemContext.trustOfJava());
   }
 
-  /** Where it surely is not needed the authorities need no memory. */
+  /** Whether TLS may be needed. Otherwise the CA certificates are not loaded, to save memory. */
   static boolean isUsed(EtcdSettings settings) {
     return settings.caFile().isPresent()
         || settings.certificate().isPresent()

@@ -31,13 +31,13 @@ import org.slf4j.LoggerFactory;
 final class Gateway implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Gateway.class);
 
-  /** All keys of a cluster with a hundred members are a tenth of it. */
+  /** About ten times the size of all keys of a cluster with a hundred members. */
   private static final long ANSWER_MAX_BYTES = 8L << 20;
 
-  private static final Duration CONNECTS_WITHIN = Duration.ofSeconds(1);
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
 
-  /** The handshake is part of it; on a busy host the first ones take seconds. */
-  private static final Duration CONNECTS_SAFELY_WITHIN = Duration.ofSeconds(5);
+  /** Includes the TLS handshake, which at first takes seconds on a busy host. */
+  private static final Duration TLS_CONNECT_TIMEOUT = Duration.ofSeconds(5);
 
   private static final int OK = 200;
 
@@ -45,9 +45,7 @@ final class Gateway implements AutoCloseable {
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
   private Optional<Client> client = Optional.empty();
 
-  /**
-   * @param files when they were written of which its TLS is made
-   */
+  /** An HTTP client, with the modification times of the TLS files that it has loaded. */
   private record Client(HttpClient http, List<Optional<FileTime>> files) {}
 
   /** The files of {@code etcd3} cannot be used. */
@@ -66,9 +64,7 @@ final class Gateway implements AutoCloseable {
     this.settings = settings;
   }
 
-  /**
-   * @param token of a login; empty: none
-   */
+  /** Sends a POST request. {@code token} is empty without authentication. */
   Answer ask(URI member, String path, byte[] question, String token, Duration patience) {
     var content = new Question(question);
     var answer = answer(post(member, path, content, token), patience);
@@ -77,7 +73,7 @@ final class Gateway implements AutoCloseable {
         : answer;
   }
 
-  /** Asks for a page that takes no question. */
+  /** Sends a GET request. */
   Answer get(URI member, String path, Duration patience) {
     return answer(HttpRequest.newBuilder(URI.create(member + path)).build(), patience);
   }
@@ -101,9 +97,9 @@ final class Gateway implements AutoCloseable {
   }
 
   /**
-   * Asks for what comes bit by bit, and does not end by itself.
+   * Opens a streaming response.
    *
-   * @throws IOException if that does not begin
+   * @throws IOException if the stream does not start
    */
   InputStream open(URI member, String path, byte[] question, String token, Duration patience)
       throws IOException {
@@ -133,7 +129,9 @@ final class Gateway implements AutoCloseable {
     return (token.isEmpty() ? request : request.header("Authorization", token)).build();
   }
 
-  /** The time is that for the whole answer: a request's own one ends with the answer's head. */
+  /**
+   * The timeout covers the whole response. That of an {@link HttpRequest} ends with the headers.
+   */
   private <T> HttpResponse<T> send(HttpRequest request, BodyHandler<T> body, Duration patience)
       throws UnusableFiles, ExecutionException, TimeoutException {
     var answer = http().sendAsync(request, body);
@@ -156,7 +154,7 @@ final class Gateway implements AutoCloseable {
     return client.get().http();
   }
 
-  /** Takes files that were renewed; as long as they cannot be used, those before them do. */
+  /** Reloads changed TLS files, and keeps the previous ones while the new ones are unusable. */
   synchronized void lookAtFiles() {
     if (client.filter(it -> !it.files().equals(written())).isEmpty()) {
       return;
@@ -178,7 +176,7 @@ final class Gateway implements AutoCloseable {
         HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
             .proxy(HttpClient.Builder.NO_PROXY)
-            .connectTimeout(EtcdTls.isUsed(settings) ? CONNECTS_SAFELY_WITHIN : CONNECTS_WITHIN)
+            .connectTimeout(EtcdTls.isUsed(settings) ? TLS_CONNECT_TIMEOUT : CONNECT_TIMEOUT)
             .executor(threads)
             .sslContext(tls())
             .build(),

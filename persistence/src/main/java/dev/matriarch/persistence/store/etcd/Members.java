@@ -12,11 +12,11 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Whom to ask, in this order: those of the file or of the DNS, then those that etcd itself names;
- * who does not answer goes to the end.
+ * The etcd members in the order in which they are tried: those from the configuration or DNS, then
+ * those that etcd lists. A member that fails moves to the end.
  */
 final class Members {
-  private static final Duration PATIENCE = Duration.ofSeconds(2);
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   private static final Pattern URL =
       Pattern.compile("https?://(?:[A-Za-z0-9.-]+|\\[[0-9A-Fa-f:.]+])(?::\\d{1,5})?/?");
@@ -33,7 +33,7 @@ final class Members {
     order = settings.domain().isEmpty() ? settings.members() : List.of();
   }
 
-  /** Empty: the DNS knows none. */
+  /** Empty if neither DNS nor the configuration names a member. */
   List<URI> inOrder() {
     var known = order();
     if (!known.isEmpty()) {
@@ -52,14 +52,14 @@ final class Members {
   }
 
   /**
-   * Takes the place of what etcd named before.
+   * Replaces the members that etcd listed earlier.
    *
-   * @param list the answer to {@code /v3/cluster/member/list}
+   * @param list the response to {@code /v3/cluster/member/list}
    */
   void learn(JsonNode list) {
     var configured = configured();
     var all = new LinkedHashSet<>(configured);
-    // A member that was never told its address names this one, which is another host's here.
+    // A member without a configured client URL advertises localhost, which is wrong on other hosts.
     var here = configured.stream().anyMatch(it -> ListenAddress.isLoopback(host(it)));
     clientUrls(list.path("members")).stream()
         .filter(it -> here || !ListenAddress.isLoopback(host(it)))
@@ -68,7 +68,7 @@ final class Members {
     replace(List.copyOf(all));
   }
 
-  /** Those that are known already keep their places. */
+  /** Known members keep their order. */
   private synchronized void replace(List<URI> members) {
     if (!members.isEmpty()) {
       var next = new LinkedHashSet<>(order);
@@ -82,7 +82,7 @@ final class Members {
     return order;
   }
 
-  /** As in Patroni, those of the file stand in for a DNS that tells nothing. */
+  /** As in Patroni, the configured hosts are used if DNS has no records. */
   private List<URI> configured() {
     return settings
         .domain()
@@ -94,7 +94,7 @@ final class Members {
 
   private List<URI> clientsOf(List<URI> peers) {
     return peers.stream()
-        .map(it -> gateway.get(it, "/members", PATIENCE))
+        .map(it -> gateway.get(it, "/members", TIMEOUT))
         .map(it -> it instanceof Answer.Done(var list) ? clientUrls(list) : List.<URI>of())
         .filter(it -> !it.isEmpty())
         .findFirst()
@@ -105,7 +105,7 @@ final class Members {
     var found = new ArrayList<URI>();
     for (var member : members) {
       for (var url : member.path("clientURLs")) {
-        // A name with an underscore, for example, is none that a client of HTTP takes.
+        // Java's HTTP client rejects some host names, such as those with an underscore.
         if (URL.matcher(url.asText()).matches()) {
           found.add(URI.create(url.asText().replaceFirst("/$", "")));
         }
@@ -114,7 +114,7 @@ final class Members {
     return found;
   }
 
-  /** As it is written; IPv6 without brackets. */
+  /** The unresolved host, without the brackets of an IPv6 address. */
   private static String host(URI member) {
     return Optional.ofNullable(member.getHost()).orElse("").replaceAll("[\\[\\]]", "");
   }

@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
 
-/** Says in an operator's words why a request got no answer. */
+/** Describes a network failure for operators. */
 final class NetworkTrouble {
   private static final String CERTIFICATE =
       "; etcd may have rejected the client certificate in etcd3.cert, or may require one";
@@ -17,7 +17,8 @@ final class NetworkTrouble {
   private NetworkTrouble() {}
 
   /**
-   * @param isTls a member that refuses a certificate may end the connection before its reason comes
+   * Classifies a failure. With TLS, a member that rejects the client certificate may close the
+   * connection before its reason arrives.
    */
   static Answer.Unable of(ExecutionException failure, boolean isTls) {
     if (causes(failure).anyMatch(UnresolvedAddressException.class::isInstance)) {
@@ -53,7 +54,7 @@ final class NetworkTrouble {
     return "TLS handshake failed: %s".formatted(text);
   }
 
-  /** The one that says most is the innermost with a message. */
+  /** The innermost message, which is the most specific. */
   private static String text(Throwable failure) {
     return causes(failure)
         .flatMap(it -> Optional.ofNullable(it.getMessage()).stream())

@@ -5,7 +5,10 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Flow.Subscriber;
 
-/** What is sent, and whether that has begun: before, nobody can have done what it asks for. */
+/**
+ * A request body that records whether sending has begun. Until then, etcd cannot have applied the
+ * request.
+ */
 final class Question implements BodyPublisher {
   private final BodyPublisher content;
   private volatile boolean sent;

@@ -5,7 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
 /**
- * All keys that begin alike.
+ * The range of all keys with a prefix.
  *
  * @param prefix ends with a slash
  */

@@ -12,21 +12,20 @@ import javax.naming.NamingException;
 import javax.naming.directory.InitialDirContext;
 
 /**
- * The members of an etcd as the DNS names them.
+ * Discovers etcd members through DNS SRV records.
  *
- * @param server {@code dns:} asks the servers that the host asks, {@code dns://10.0.0.53:53} this
- *     one
+ * @param server {@code dns:} for the host's name servers, or a URL such as {@code
+ *     dns://10.0.0.53:53}
  */
 record ServiceRecords(String server) {
   private static final String TIME_OUT_MS = "500";
   private static final String TRIES = "2";
 
   /**
-   * Records of one kind.
+   * The records of one service name.
    *
-   * @param members as URLs, the preferred ones first
-   * @param forPeers these are the ports for members among themselves, which only tell where clients
-   *     are heard
+   * @param members their URLs, in order of preference
+   * @param forPeers whether these are peer URLs, which have to be queried for the client URLs
    */
   record Found(List<URI> members, boolean forPeers) {}
 
@@ -43,7 +42,7 @@ record ServiceRecords(String server) {
 
   private record Target(int priority, int weight, String host, int port) {}
 
-  /** The first kind that there is; empty if there is none, or the DNS does not answer. */
+  /** The records of the first service name that has any. Empty also if DNS does not respond. */
   Optional<Found> of(Domain domain) {
     var suffix = domain.suffix().map("-"::concat).orElse("");
     for (var kind : KINDS) {
@@ -65,7 +64,7 @@ record ServiceRecords(String server) {
   @SuppressWarnings({
     "BanJNDI",
     "JdkObsolete"
-  }) // The DNS tells texts only; JNDI takes no other map.
+  }) // DNS returns only strings, and JNDI requires a Hashtable.
   private List<Target> targets(String name) {
     var environment = new Hashtable<String, String>();
     environment.put("java.naming.factory.initial", "com.sun.jndi.dns.DnsContextFactory");

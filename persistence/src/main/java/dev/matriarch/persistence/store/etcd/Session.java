@@ -8,16 +8,18 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 
-/** Asks as a user of etcd, if there is one, and logs in whenever etcd has forgotten who that is. */
+/**
+ * Sends requests as the configured etcd user, and authenticates again when the token is rejected.
+ */
 final class Session {
   /** Passwords are slow to check on purpose. */
-  private static final Duration LOGIN_PATIENCE = Duration.ofSeconds(3);
+  private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(3);
 
   private final EtcdSettings settings;
   private final Gateway gateway;
   private final ReentrantLock loggingIn = new ReentrantLock();
 
-  /** Absent: not logged in. An empty one: etcd has no users. */
+  /** Absent before the login; an empty string if authentication is not enabled. */
   private volatile Optional<String> token = Optional.empty();
 
   Session(EtcdSettings settings, Gateway gateway) {
@@ -26,9 +28,9 @@ final class Session {
   }
 
   /** Never answers {@link Answer.LoginNeeded}. */
-  Answer ask(URI member, String path, JsonNode question, Duration patience) {
-    var body = bytes(question);
-    var first = askOnce(member, path, body, patience);
+  Answer ask(URI member, String path, JsonNode request, Duration timeout) {
+    var body = bytes(request);
+    var first = askOnce(member, path, body, timeout);
     if (!(first instanceof Answer.LoginNeeded(var refusal))) {
       return first;
     }
@@ -37,8 +39,8 @@ final class Session {
           "it requires authentication (%s). Set etcd3.username and etcd3.password."
               .formatted(refusal));
     }
-    // It may have forgotten the token, or have users only since.
-    var second = askOnce(member, path, body, patience);
+    // The token may have expired, or authentication may just have been enabled.
+    var second = askOnce(member, path, body, timeout);
     return second instanceof Answer.LoginNeeded(var still)
         ? new Answer.Refused(
             "%s. Grant the user '%s' a role with read and write access to all keys under %s"
@@ -46,20 +48,20 @@ final class Session {
         : second;
   }
 
-  private Answer askOnce(URI member, String path, byte[] question, Duration patience) {
+  private Answer askOnce(URI member, String path, byte[] request, Duration timeout) {
     var failure = logIn(member);
     if (failure.isPresent()) {
       return failure.get();
     }
     var used = token();
-    var answer = gateway.ask(member, path, question, used, patience);
+    var answer = gateway.ask(member, path, request, used, timeout);
     if (answer instanceof Answer.LoginNeeded) {
       forget(used);
     }
     return answer;
   }
 
-  /** Logs in if that is needed; returns why it cannot. */
+  /** Authenticates if necessary, and returns the failure, if any. */
   Optional<Answer> logIn(URI member) {
     if (settings.login().isEmpty() || token.isPresent()) {
       return Optional.empty();
@@ -70,13 +72,13 @@ final class Session {
         return Optional.empty();
       }
       var user = settings.login().get();
-      var question =
+      var request =
           AnswerReader.JSON
               .createObjectNode()
               .put("name", user.username())
               .put("password", user.password());
       return switch (gateway.ask(
-          member, "/v3/auth/authenticate", bytes(question), "", LOGIN_PATIENCE)) {
+          member, "/v3/auth/authenticate", bytes(request), "", LOGIN_TIMEOUT)) {
         case Answer.Done(var content) -> {
           token = Optional.of(content.path("token").asText(""));
           yield Optional.empty();
@@ -86,7 +88,7 @@ final class Session {
           yield Optional.empty();
         }
         case Answer.LoginNeeded(var text) -> Optional.of(new Answer.Refused(text));
-        // Nothing has been asked yet but who this is.
+        // Only the login has failed; the request itself was not sent.
         case Answer.Unable(var text, _) -> Optional.of(new Answer.Unable(text, true));
         case Answer.LeaseGone it -> Optional.of(it);
         case Answer.Full it -> Optional.of(it);
@@ -97,12 +99,12 @@ final class Session {
     }
   }
 
-  /** As {@link Gateway} wants it. */
+  /** The current token, or an empty string. */
   String token() {
     return token.orElse("");
   }
 
-  /** Another thread may have a newer one already. */
+  /** Discards a rejected token, unless another thread has already replaced it. */
   void forget(String refused) {
     loggingIn.lock();
     try {
@@ -114,9 +116,9 @@ final class Session {
     }
   }
 
-  static byte[] bytes(JsonNode question) {
+  static byte[] bytes(JsonNode request) {
     try {
-      return AnswerReader.JSON.writeValueAsBytes(question);
+      return AnswerReader.JSON.writeValueAsBytes(request);
     } catch (JsonProcessingException e) {
       throw new IllegalStateException("a JSON tree could not be written", e);
     }

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
-/** Changes of keys that are made together if all conditions are true. */
+/** Builds an etcd transaction, whose changes are applied together if all conditions hold. */
 public final class Transaction {
   private final ObjectNode body = AnswerReader.JSON.createObjectNode();
   private final ArrayNode conditions = body.putArray("compare");
@@ -16,21 +16,13 @@ public final class Transaction {
     return this;
   }
 
-  /**
-   * Nobody has written the key since.
-   *
-   * @param revision that wrote it last; 0: there is no such key
-   */
+  /** Requires that the key was last written at {@code revision}; 0 means that it does not exist. */
   public Transaction ifModified(String key, long revision) {
     condition(key, "MOD").put("mod_revision", String.valueOf(revision));
     return this;
   }
 
-  /**
-   * The key has not been deleted and made anew since.
-   *
-   * @param revision that made it; 0: there is no such key
-   */
+  /** Requires that the key was created at {@code revision}; 0 means that it does not exist. */
   public Transaction ifCreated(String key, long revision) {
     condition(key, "CREATE").put("create_revision", String.valueOf(revision));
     return this;
@@ -41,11 +33,7 @@ public final class Transaction {
     return this;
   }
 
-  /**
-   * Writes a key.
-   *
-   * @param lease that it goes with; 0: it stays
-   */
+  /** Writes a key that expires with {@code lease}, or never if that is 0. */
   public Transaction put(String key, String value, long lease) {
     changes
         .addObject()
@@ -77,7 +65,7 @@ public final class Transaction {
     return Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** The text of a key or value, as etcd tells it. */
+  /** Decodes a key or value from etcd's Base64. */
   public static String decode(String text) {
     return new String(Base64.getDecoder().decode(text), StandardCharsets.UTF_8);
   }

@@ -13,42 +13,40 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A bell that etcd rings when a key changes. One that breaks is made anew each second and rings
- * each time, so that who goes by it looks often while nothing can be heard.
+ * An etcd watch that calls back when a key changes. A broken watch is reopened every second and
+ * calls back each time, so the caller polls meanwhile.
  */
 final class Watch implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Watch.class);
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration PAUSE = Duration.ofSeconds(1);
 
-  /** A change that is told later than this is not told any more: the connection is a dead one. */
+  /** If the watch has not reported a change after this time, its connection is considered dead. */
   private static final Duration LATE = Duration.ofSeconds(2);
 
-  /** What has changed is skipped as it comes: it may be large, and is read elsewhere. */
+  /** Skips the events while parsing. They may be large, and the keys are read separately. */
   private static final ObjectReader LINES = AnswerReader.JSON.readerFor(Line.class);
 
   private final Gateway gateway;
   private final Session session;
   private final Members members;
   private final byte[] question;
-  private final Runnable bell;
-  private final Semaphore hurry = new Semaphore(0);
+  private final Runnable onChange;
+  private final Semaphore wakeUp = new Semaphore(0);
 
   private boolean closed;
   private Optional<Open> open = Optional.empty();
-  private Optional<Untold> untold = Optional.empty();
+  private Optional<Unreported> unreported = Optional.empty();
+
+  /** An open stream, with the newest revision that it has reported. */
+  private record Open(URI member, InputStream lines, long reported) {}
 
   /**
-   * @param told the newest revision that it has told of
-   */
-  private record Open(URI member, InputStream lines, long told) {}
-
-  /**
-   * A change that was read before it was told.
+   * A revision that a read has returned before the watch reported it.
    *
-   * @param since {@link System#nanoTime}
+   * @param since by {@link System#nanoTime}
    */
-  private record Untold(long revision, long since) {}
+  private record Unreported(long revision, long since) {}
 
   /** The error is not a {@code JsonNode}, because Jackson would read a missing one as present. */
   @JsonIgnoreProperties(ignoreUnknown = true)
@@ -60,11 +58,11 @@ final class Watch implements AutoCloseable {
   @JsonIgnoreProperties(ignoreUnknown = true)
   private record Header(long revision) {}
 
-  Watch(Gateway gateway, Session session, Members members, Range range, Runnable bell) {
+  Watch(Gateway gateway, Session session, Members members, Range range, Runnable onChange) {
     this.gateway = gateway;
     this.session = session;
     this.members = members;
-    this.bell = bell;
+    this.onChange = onChange;
     question =
         Session.bytes(AnswerReader.JSON.createObjectNode().set("create_request", range.question()));
   }
@@ -81,7 +79,7 @@ final class Watch implements AutoCloseable {
         LOG.debug("the etcd watch has ended", e);
       }
       forget();
-      bell.run();
+      onChange.run();
       pause();
     }
   }
@@ -92,18 +90,18 @@ final class Watch implements AutoCloseable {
       return;
     }
     var token = session.token();
-    try (var lines = gateway.open(member.get(), "/v3/watch", question, token, PATIENCE);
-        var told = LINES.<Line>readValues(lines)) {
+    try (var lines = gateway.open(member.get(), "/v3/watch", question, token, OPEN_TIMEOUT);
+        var reported = LINES.<Line>readValues(lines)) {
       remember(new Open(member.get(), lines, 0));
-      while (told.hasNextValue()) {
-        var line = told.nextValue();
+      while (reported.hasNextValue()) {
+        var line = reported.nextValue();
         if (line.error().isPresent() || line.result().filter(Result::canceled).isPresent()) {
-          // The likely reason, and no harm otherwise.
+          // An expired token is the likely cause, and a new login does no harm.
           session.forget(token);
           return;
         }
-        hear(line.result().flatMap(Result::header).map(Header::revision).orElse(0L));
-        bell.run();
+        advance(line.result().flatMap(Result::header).map(Header::revision).orElse(0L));
+        onChange.run();
       }
     }
   }
@@ -115,44 +113,48 @@ final class Watch implements AutoCloseable {
     open = Optional.of(begun);
   }
 
-  private synchronized void hear(long revision) {
-    open = open.map(it -> new Open(it.member(), it.lines(), Math.max(it.told(), revision)));
+  private synchronized void advance(long revision) {
+    open = open.map(it -> new Open(it.member(), it.lines(), Math.max(it.reported(), revision)));
   }
 
   private synchronized void forget() {
     open = Optional.empty();
-    untold = Optional.empty();
+    unreported = Optional.empty();
   }
 
   private void pause() {
     try {
-      var _ = hurry.tryAcquire(PAUSE.toMillis(), TimeUnit.MILLISECONDS);
-      hurry.drainPermits();
+      var _ = wakeUp.tryAcquire(PAUSE.toMillis(), TimeUnit.MILLISECONDS);
+      wakeUp.drainPermits();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  /** Another member answers now: this one may be cut off, and tell nothing. */
+  /**
+   * Moves the watch to the member that now answers requests. The previous one may be partitioned.
+   */
   synchronized void follow(URI member) {
     if (open.filter(it -> !it.member().equals(member)).isPresent()) {
-      renew();
+      reopen();
     }
   }
 
-  /** A change was read that should have been told as well. */
+  /** Restarts the watch if it fails to report a revision that a read has returned. */
   synchronized void compare(long revision) {
-    var told = open.map(Open::told).orElse(Long.MAX_VALUE);
-    if (untold.filter(it -> told < it.revision()).isEmpty()) {
-      untold =
-          told < revision ? Optional.of(new Untold(revision, System.nanoTime())) : Optional.empty();
-    } else if (System.nanoTime() - untold.get().since() > LATE.toNanos()) {
+    var reported = open.map(Open::reported).orElse(Long.MAX_VALUE);
+    if (unreported.filter(it -> reported < it.revision()).isEmpty()) {
+      unreported =
+          reported < revision
+              ? Optional.of(new Unreported(revision, System.nanoTime()))
+              : Optional.empty();
+    } else if (System.nanoTime() - unreported.get().since() > LATE.toNanos()) {
       LOG.info("the etcd watch has stopped reporting changes; restarting it");
-      renew();
+      reopen();
     }
   }
 
-  private void renew() {
+  private void reopen() {
     open.ifPresent(it -> {
       try {
         it.lines().close();
@@ -161,7 +163,7 @@ final class Watch implements AutoCloseable {
       }
     });
     open = Optional.empty();
-    hurry.release();
+    wakeUp.release();
   }
 
   private synchronized boolean isClosed() {
@@ -171,6 +173,6 @@ final class Watch implements AutoCloseable {
   @Override
   public synchronized void close() {
     closed = true;
-    renew();
+    reopen();
   }
 }

@@ -7,11 +7,11 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Where a PostgreSQL is reached: {@code postgres://10.0.0.1:5432/postgres}. */
+/** A member's {@code conn_url}, such as {@code postgres://10.0.0.1:5432/postgres}. */
 final class ConnectionUrl {
   private static final int PORT = 5432;
 
-  /** User and password, which very old members write, are left out. */
+  /** Skips the user and password, which very old Patroni versions include. */
   private static final Pattern URL =
       Pattern.compile(
           "postgres(?:ql)?://(?:[^/?]*@)?(\\[[^]]+]|[^:/?]+)(?::(\\d{1,5}))?(?:[/?].*)?");
@@ -37,7 +37,7 @@ final class ConnectionUrl {
         : Optional.of(new Endpoint(host, port));
   }
 
-  /** The address of the REST API, which the first versions of Patroni wrote behind it. */
+  /** The REST API URL, which the first versions of Patroni appended as {@code application_name}. */
   static Optional<String> apiUrl(String url) {
     return Arrays.stream(url.substring(url.indexOf('?') + 1).split("&"))
         .filter(it -> it.startsWith("application_name="))

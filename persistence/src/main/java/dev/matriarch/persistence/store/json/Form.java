@@ -15,11 +15,13 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Reads values whatever form people, scripts or earlier versions gave them: a number may be written
- * as a text, and what makes no sense is as good as absent.
+ * Lenient parsing of JSON that people, scripts or older versions have written. A number may be a
+ * string, and an invalid value counts as absent.
  */
 final class Form {
-  /** As the agents tell each other: unknown fields are skipped, and absent ones are fine. */
+  /**
+   * As for messages between agents, unknown fields are ignored and optional ones may be missing.
+   */
   static final JsonMapper JSON =
       JsonMapper.builder()
           .addModule(new Jdk8Module())
@@ -47,7 +49,7 @@ final class Form {
     return parse(text).filter(JsonNode::isObject);
   }
 
-  /** Without blanks. */
+  /** Writes compact JSON. */
   static String write(Object value) {
     try {
       return JSON.writeValueAsString(value);
@@ -76,12 +78,12 @@ final class Form {
         .map(Long::parseLong);
   }
 
-  /** Timelines and counts. */
+  /** A nonnegative int, such as a timeline or a count. */
   static Optional<Integer> small(JsonNode value) {
     return number(value).filter(it -> it >= 0 && it <= Integer.MAX_VALUE).map(Long::intValue);
   }
 
-  /** In bytes, or in PostgreSQL's two halves. */
+  /** An LSN, as a number of bytes or in the form {@code 0/3000060}. */
   static Optional<Lsn> position(JsonNode value) {
     return number(value)
         .filter(it -> it >= 0)
@@ -96,7 +98,7 @@ final class Form {
     return text(value).filter(it -> it.matches("(?i)true|on|yes|1")).isPresent();
   }
 
-  /** In JSON's types. A key without a value is one that is absent, as in a merge patch. */
+  /** Converts to maps, lists and scalars. A null value counts as absent, as in a merge patch. */
   static Map<String, Object> map(JsonNode object) {
     return map(object, DEPTH_MAX);
   }

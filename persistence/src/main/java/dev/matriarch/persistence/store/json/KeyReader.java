@@ -28,7 +28,9 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Makes types of texts. What cannot be read is an entry without a value, never an error. */
+/**
+ * Parses the keys of a cluster. An invalid key becomes an entry without a value, never an error.
+ */
 public final class KeyReader {
   private static final String MEMBERS = "members/";
 
@@ -122,7 +124,10 @@ public final class KeyReader {
         Form.name(fields.path("leader")), standbys, Form.small(fields.path("quorum")).orElse(0));
   }
 
-  /** Of rows that cannot all be read nobody knows what the newest timeline is. */
+  /**
+   * One invalid row makes the whole history unreadable, because the newest timeline is then
+   * unknown.
+   */
   private static Optional<List<HistoryRow>> history(JsonNode rows) {
     var result = new ArrayList<HistoryRow>();
     for (var row : rows) {
@@ -142,7 +147,7 @@ public final class KeyReader {
     return Optional.of(List.<HistoryRow>copyOf(result)).filter(_ -> rows.isArray());
   }
 
-  /** A number alone is the position, as in the key that it took the place of. */
+  /** A bare number is the WAL position, as in Patroni's older key {@code optime/leader}. */
   private static Optional<StatusKey> status(JsonNode written) {
     if (!written.isObject()) {
       return Form.position(written).map(it -> new StatusKey(it, Map.of(), Set.of()));
@@ -160,7 +165,7 @@ public final class KeyReader {
             retained,
             Optional.of(written.path("matriarch").path("lease"))
                 .filter(JsonNode::isIntegralNumber)
-                .map(it -> Duration.ofSeconds(it.asLong())), // zero: given up
+                .map(it -> Duration.ofSeconds(it.asLong())), // zero: released
             positive(written.path("matriarch").path("timeline")),
             Form.name(written.path("matriarch").path("unbound"))));
   }

@@ -13,16 +13,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** Makes the texts that are stored. */
+/** Serializes the keys of a cluster. */
 public final class KeyWriter {
   private KeyWriter() {}
 
   /**
-   * A change as the store takes it.
+   * A serialized change.
    *
    * @param key below the cluster's prefix
-   * @param text absent: the key is deleted
-   * @param lease that it goes with; 0: none
+   * @param text absent to delete the key
+   * @param lease the ID of the key's lease, or 0
    */
   public record Text(String key, Optional<String> text, long lease) {
     private Text(StoreKey key, String text) {
@@ -54,7 +54,7 @@ public final class KeyWriter {
     return "members/" + name;
   }
 
-  /** The slots are there only if there are any, as Patroni has it. */
+  /** As in Patroni, {@code slots} is omitted if there are none. */
   private static String status(StatusKey status) {
     var fields = Form.JSON.createObjectNode().put("optime", status.end().bytes());
     if (!status.slots().isEmpty()) {
@@ -91,7 +91,7 @@ public final class KeyWriter {
     var rows = Form.JSON.createArrayNode();
     for (var it : history) {
       var row = rows.addArray().add(it.timeline()).add(it.fork().bytes()).add(it.reason());
-      // By their places: a leader without a time would be taken for one.
+      // The columns are positional, so a leader without a time would be read as the time.
       it.at()
           .ifPresent(at -> {
             row.add(at);

@@ -24,13 +24,14 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * What a member says of itself: in Patroni's fields, and an agent of ours beside them in one more,
- * which Patroni skips, as the agents tell it each other.
+ * The JSON of a member key. Matriarch writes Patroni's fields, and its complete status in one more
+ * field, which Patroni ignores.
  */
 final class MemberText {
   /**
-   * What ours say in Patroni's field. Members of Patroni go by the lowest of all: below 2.1 they
-   * write the leader's position into another key, and below 4.0 they do not trust its slots.
+   * The Patroni version that Matriarch reports. Patroni adapts to the lowest version among the
+   * members: below 2.1 it writes the leader's position to another key, and below 4.0 it does not
+   * trust the leader's slots.
    */
   static final String PATRONI = "4.1.4";
 
@@ -44,7 +45,7 @@ final class MemberText {
     var fields = Form.JSON.createObjectNode();
     member.postgres().ifPresent(it -> fields.put("conn_url", ConnectionUrl.of(it)));
     fields.put("api_url", member.apiUrl());
-    // Patroni knows no rewinding: the server is down meanwhile.
+    // Patroni has no state for pg_rewind, during which the server counts as stopped.
     var copies = member.rebuilding().filter(it -> !it.rewinds()).map(Rebuilding::state);
     fields.put("state", copies.orElse(member.state().text()));
     fields.put("role", member.role().text());
@@ -84,12 +85,12 @@ final class MemberText {
             .put("new_value", it.newValue()));
   }
 
-  /** One that says nothing that can be read is a member all the same. */
+  /** A key that cannot be parsed still counts as a member. */
   static MemberKey read(NodeId name, StoredText stored) {
     var fields = fields(stored.text());
     var own = fields.path(OURS);
     return new MemberKey(
-        told(name, own).orElseGet(() -> status(name, fields)), own.isObject(), stored.lease());
+        ownFormat(name, own).orElseGet(() -> status(name, fields)), own.isObject(), stored.lease());
   }
 
   private static JsonNode fields(String text) {
@@ -101,14 +102,14 @@ final class MemberText {
     return Form.object(text).orElseGet(Form.JSON::createObjectNode);
   }
 
-  private static Optional<MemberStatus> told(NodeId name, JsonNode own) {
+  private static Optional<MemberStatus> ownFormat(NodeId name, JsonNode own) {
     try {
       return own.isObject()
           ? Optional.of(Form.JSON.treeToValue(own, MemberStatus.class))
               .filter(it -> it.node().equals(name))
           : Optional.empty();
     } catch (JsonProcessingException | RuntimeException e) {
-      // A version that says it otherwise: there are Patroni's fields.
+      // Written by an incompatible version: fall back to Patroni's fields.
       return Optional.empty();
     }
   }
@@ -203,7 +204,7 @@ final class MemberText {
       if (TagsSection.FLAGS.contains(key)) {
         values.put(key, Form.isTrue(tag.getValue()));
       } else if (PRIORITIES.contains(key)) {
-        // Patroni takes what is no number for 1.
+        // Patroni treats a value that is not a number as 1.
         values.put(key, Form.small(tag.getValue()).orElse(isBelowZero(tag.getValue()) ? 0 : 1));
       } else if (tag.getValue().isValueNode() && !tag.getValue().isNull()) {
         values.putAll(Map.of(key, plain(tag.getValue())));
@@ -236,7 +237,7 @@ final class MemberText {
 
   private static Optional<Map<String, Object>> scheduledRestart(JsonNode written) {
     var shown = Form.map(written);
-    // By which Patroni knows whether that server has been restarted since.
+    // Internal to Patroni, which detects an intervening restart with it.
     shown.remove("postmaster_start_time");
     return Optional.of(shown).filter(it -> !it.isEmpty());
   }

@@ -1,11 +1,11 @@
 package dev.matriarch.persistence.store.json;
 
 /**
- * A key as it is stored.
+ * An unparsed etcd key.
  *
- * @param key below the cluster's prefix, {@code members/node1}
- * @param created the revision that made it
- * @param modified the revision that wrote it last
- * @param lease that it goes with; 0: none
+ * @param key below the cluster's prefix, such as {@code members/node1}
+ * @param created the revision that created it
+ * @param modified the revision of its last write
+ * @param lease the ID of its lease, or 0
  */
 public record StoredText(String key, String text, long created, long modified, long lease) {}

@@ -1,4 +1,4 @@
-/** What the keys of a cluster say, as Patroni writes and reads them. */
+/** Reads and writes the keys of a cluster in Patroni's JSON formats. */
 @NullMarked
 package dev.matriarch.persistence.store.json;
 

@@ -33,9 +33,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The machine, perhaps with a rule switched off.
+ * The etcd machines, optionally with one safety rule disabled.
  *
- * @param off absent: it is as it is shipped
+ * @param off the disabled rule; absent for the shipped behavior
  */
 public record Mutant(Optional<StoreRule> off) {
   private static final Duration LONG_AGO = Duration.ofDays(-1);
@@ -54,7 +54,7 @@ public record Mutant(Optional<StoreRule> off) {
     if (off.isEmpty()) {
       return machine.step(before, input);
     }
-    var known = is(StoreRule.HEIRS_WAIT) ? unsigned(before) : before;
+    var known = is(StoreRule.HEIRS_WAIT) ? withLeaderSeenLongAgo(before) : before;
     var step = machine.step(known, input(input, everybody(before)));
     var after = state(before, input, step.state());
     return new StoreStep(after, step.effects().stream().map(it -> effect(it, machine)).toList());
@@ -89,7 +89,7 @@ public record Mutant(Optional<StoreRule> off) {
     return new LeavingStep(with(step.state(), true, step.state().told()), effects);
   }
 
-  /** As if the guardian had been told nothing, and nothing had to be kept from it. */
+  /** Forgets the guardian's deadline, and that the lease must be limited after the marker. */
   private static LeavingState forgetful(LeavingState state) {
     return with(state, state.hasLeft(), Duration.ZERO);
   }
@@ -164,7 +164,7 @@ public record Mutant(Optional<StoreRule> off) {
         .orElse(Set.of());
   }
 
-  /** As if it had no WAL. */
+  /** The response of a fenced member without WAL. */
   private static PeerAnswer agreeing(PeerAnswer it) {
     return new PeerAnswer(
         it.primary(),
@@ -177,7 +177,7 @@ public record Mutant(Optional<StoreRule> off) {
 
   private StoreState state(StoreState before, StoreInput input, StoreState after) {
     if (is(StoreRule.FIRST_READING) && before.memory().isEmpty()) {
-      return unsigned(after);
+      return withLeaderSeenLongAgo(after);
     }
     if (is(StoreRule.RENEWAL_CONFIRMED)
         && input instanceof StoreInput.Renewed
@@ -192,8 +192,8 @@ public record Mutant(Optional<StoreRule> off) {
     return after;
   }
 
-  /** As if the last sign of a leader had been long ago. */
-  private static StoreState unsigned(StoreState state) {
+  /** Pretends that a leader was last seen long ago. */
+  private static StoreState withLeaderSeenLongAgo(StoreState state) {
     var memory =
         state
             .memory()
@@ -240,13 +240,13 @@ public record Mutant(Optional<StoreRule> off) {
             new StoreWrite(
                 write.conditions().stream().filter(this::isKept).toList(),
                 write.changes().stream()
-                    .filter(it -> !(isOfHeir(write) && it instanceof StoreChange.Synchronise))
+                    .filter(it -> !(dropsSyncKey(write) && it instanceof StoreChange.Synchronise))
                     .map(it -> change(it, machine))
                     .toList()))
         : effect;
   }
 
-  private boolean isOfHeir(StoreWrite write) {
+  private boolean dropsSyncKey(StoreWrite write) {
     return is(StoreRule.SET_OF_HEIR)
         && write.changes().stream().anyMatch(StoreChange.Lead.class::isInstance);
   }

@@ -1,6 +1,6 @@
 package dev.matriarch.simulator.etcd.mutation;
 
-/** A rule that can be switched off: the walks must notice. */
+/** A safety rule that can be disabled, which the simulation must then detect. */
 public enum StoreRule {
   RENEWAL_CONFIRMED(
       "renewal-confirmed", "a lease renewal is valid only after a write by the same etcd leader"),
@@ -46,7 +46,7 @@ public enum StoreRule {
     this.sentence = sentence;
   }
 
-  /** Whether walks hardly ever notice that it is off: it takes more bad luck than they have. */
+  /** Whether random runs rarely hit the combination of faults that needs this rule. */
   public boolean isRare() {
     return switch (this) {
       case TOLD_LEASE, FROM_SENDING, EARLIER_OF_BOTH, TOLD_UNBOUND, OWN_ATTEMPT -> true;
@@ -70,7 +70,7 @@ public enum StoreRule {
     return text;
   }
 
-  /** What holds as long as it is on. */
+  /** The guarantee that this rule gives. */
   public String sentence() {
     return sentence;
   }

@@ -1,4 +1,4 @@
-/** Rules of clusters with a store that can be switched off, to see that walks notice. */
+/** Mutation tests for the etcd protocol: rules that can be disabled to check the simulator. */
 @NullMarked
 package dev.matriarch.simulator.etcd.mutation;
 

@@ -105,7 +105,7 @@ final class CandidateCheck {
       return synchronous(acknowledged.get());
     }
     if (isRequested(view.self()) && view.memory().released()) {
-      return new RaceVerdict.Stand("an operator's order");
+      return new RaceVerdict.Stand(reason());
     }
     if (!isRequested(view.self()) && lag() > view.local().lagMaxBytes()) {
       return new RaceVerdict.KeepBack(
@@ -228,7 +228,7 @@ final class CandidateCheck {
       }
     }
     if (isRequested(view.self())) {
-      return new RaceVerdict.Stand("an operator's order");
+      return new RaceVerdict.Stand(reason());
     }
     for (var entry : answers.entrySet()) {
       var node = entry.getKey();
@@ -304,7 +304,15 @@ final class CandidateCheck {
         .isPresent();
   }
 
+  /** The reason for the history. A switchover has the same words as with the built-in election. */
   private String reason() {
+    var given = view.memory().releaseReason();
+    if (given.isPresent() && isBootstrapped() && !isForced()) {
+      return "the leader handed over: " + given.get();
+    }
+    if (isRequested(view.self())) {
+      return "an operator's order";
+    }
     var last = view.memory().led().map(it -> it.name()).orElse("the last leader");
     if (!isBootstrapped()) {
       return HistoryEntry.BOOTSTRAP;

@@ -192,7 +192,9 @@ final class LeaderKeyRules {
       if (turn.local.hasData().isPresent()
           && turn.local.primaryOn().isEmpty()
           && turn.lease.filter(it -> it.id() == key.lease()).isPresent()) {
-        turn.role = new StoreRole.Releasing(Optional.empty(), turn.local.position(), false);
+        turn.role =
+            new StoreRole.Releasing(
+                Optional.empty(), turn.local.position(), Optional.empty(), false);
       }
       return;
     }
@@ -257,14 +259,14 @@ final class LeaderKeyRules {
       case StoreRole.Taking(var reign) -> onAcquired(turn, reign, outcome);
       case StoreRole.Leading leading when leading.retake().isPresent() ->
           onReacquired(turn, leading, leading.retake().get(), outcome);
-      case StoreRole.Releasing(var successor, var upTo, var sent) -> {
+      case StoreRole.Releasing(var successor, var upTo, var reason, var sent) -> {
         var isDecided =
             outcome instanceof StoreWrite.Outcome.Done
                 || outcome instanceof StoreWrite.Outcome.Refused;
         if (sent && isDecided) {
           turn.follow(turn.now.plus(STEP_DOWN_BACKOFF), STEPPED_DOWN);
         } else {
-          turn.role = new StoreRole.Releasing(successor, upTo, false);
+          turn.role = new StoreRole.Releasing(successor, upTo, reason, false);
           turn.again(StoreCall.LEAD);
         }
       }
@@ -338,7 +340,7 @@ final class LeaderKeyRules {
           turn.role = new StoreRole.Leading(reign, until, renewal, retake);
         }
       }
-      case StoreRole.Releasing(_, _, var sent) -> {
+      case StoreRole.Releasing(_, _, _, var sent) -> {
         if (!sent && own.isEmpty()) {
           turn.follow(turn.now.plus(STEP_DOWN_BACKOFF), STEPPED_DOWN);
         }
@@ -360,9 +362,13 @@ final class LeaderKeyRules {
         && SyncKeys.isLedBy(turn.self(), turn.keys().orElseThrow().sync());
   }
 
-  static void giveUp(StoreTurn turn, Optional<NodeId> successor, Optional<Position> upTo) {
+  static void giveUp(
+      StoreTurn turn,
+      Optional<NodeId> successor,
+      Optional<Position> upTo,
+      Optional<String> reason) {
     if (turn.role instanceof StoreRole.Leading) {
-      turn.role = new StoreRole.Releasing(successor, upTo, false);
+      turn.role = new StoreRole.Releasing(successor, upTo, reason, false);
       turn.due(StoreCall.LEAD, turn.now);
     }
   }
@@ -375,7 +381,8 @@ final class LeaderKeyRules {
     }
     var changes = new ArrayList<StoreChange>();
     changes.add(
-        new StoreChange.Report(StoreRecord.lastReport(turn, releasing.upTo().map(Position::lsn))));
+        new StoreChange.Report(
+            StoreRecord.lastReport(turn, releasing.upTo().map(Position::lsn), releasing.reason())));
     // Name the successor, or remove the request so that it does not apply to the next leader.
     changes.add(
         releasing
@@ -384,7 +391,8 @@ final class LeaderKeyRules {
             .<StoreChange>map(StoreChange.Order::new)
             .orElseGet(() -> new StoreChange.Delete(StoreKey.FAILOVER)));
     changes.add(new StoreChange.Delete(StoreKey.LEADER));
-    turn.role = new StoreRole.Releasing(releasing.successor(), releasing.upTo(), true);
+    turn.role =
+        new StoreRole.Releasing(releasing.successor(), releasing.upTo(), releasing.reason(), true);
     turn.write(StoreCall.LEAD, new StoreWrite(turn.leads(key.get()), changes));
   }
 

@@ -142,6 +142,7 @@ final class PauseRules {
                 new StoreWrite.Condition.Unmodified(StoreKey.STATUS, status.modified())),
             List.of(
                 new StoreChange.Report(
-                    StoreRecord.lastReport(turn, turn.local.position().map(Position::lsn))))));
+                    StoreRecord.lastReport(
+                        turn, turn.local.position().map(Position::lsn), Optional.empty())))));
   }
 }

@@ -77,8 +77,8 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
       case StoreInput.LocalChanged(_, var local) -> turn.local = local;
       case StoreInput.Propose(_, var id, var change) ->
           turn.requests.add(new StoreRequest(id, change, turn.now, turn.leadsUnder()));
-      case StoreInput.GiveUp(_, var successor, var upTo) ->
-          LeaderKeyRules.giveUp(turn, successor, upTo);
+      case StoreInput.GiveUp(_, var successor, var upTo, var reason) ->
+          LeaderKeyRules.giveUp(turn, successor, upTo, reason);
       case StoreInput.Resign _ -> LeaderKeyRules.resign(turn);
       case StoreInput.Force _ -> LeaderKeyRules.force(turn);
     }
@@ -162,7 +162,7 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
         false,
         vacant.flatMap(StoreRecord::lost),
         Optional.empty(),
-        vacant.map(it -> departure(it.released())),
+        vacant.map(StoreMachine::departure),
         state.memory().filter(StoreMemory::full).isPresent(),
         lease instanceof LeaseView.Mine mine
             ? Optional.of(mine.until().minus(ADDRESS_MARGIN))
@@ -170,9 +170,11 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
         Duration.ZERO);
   }
 
-  private static Departure departure(boolean released) {
+  private static Departure departure(StoreMemory memory) {
+    var released = memory.released();
     return new Departure(
-        released, released ? Optional.empty() : Optional.of("its leader key in etcd has expired"));
+        released,
+        released ? memory.releaseReason() : Optional.of("its leader key in etcd has expired"));
   }
 
   /** Whether other candidates should defer to this member if it has more WAL. */

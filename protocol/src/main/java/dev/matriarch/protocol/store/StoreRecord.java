@@ -126,7 +126,8 @@ record StoreRecord(StoreMachine machine, StoreMemory memory) {
         before.retained(),
         Optional.of(remainingLease(turn)),
         Optional.of(reign.timeline()),
-        PauseRules.next(turn, reign));
+        PauseRules.next(turn, reign),
+        Optional.empty());
   }
 
   /**
@@ -161,13 +162,15 @@ record StoreRecord(StoreMachine machine, StoreMemory memory) {
   }
 
   /** The status of a leader that steps down. A lease of zero tells the others not to wait. */
-  static StatusKey lastReport(StoreTurn turn, Optional<Lsn> upTo) {
+  static StatusKey lastReport(StoreTurn turn, Optional<Lsn> upTo, Optional<String> reason) {
     var before = turn.keys().flatMap(it -> it.status().value()).orElse(StatusKey.NOTHING);
     return new StatusKey(
         upTo.orElse(before.end()),
         before.slots(),
         before.retained(),
         Optional.of(Duration.ZERO),
-        before.timeline());
+        before.timeline(),
+        Optional.empty(),
+        reason);
   }
 }

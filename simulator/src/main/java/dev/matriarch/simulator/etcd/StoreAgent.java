@@ -205,7 +205,7 @@ final class StoreAgent extends StoreMember implements Leadership {
   @Override
   public void release(NodeEffect.ReleaseLease it) {
     ask(
-        now -> new StoreInput.GiveUp(now, it.successor(), it.upTo()),
+        now -> new StoreInput.GiveUp(now, it.successor(), it.upTo(), it.because().or(it::occasion)),
         now ->
             new ElectionInput.GiveUp(
                 now,

@@ -1,11 +1,13 @@
 package dev.matriarch.simulator.etcd;
 
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.store.key.FailoverKey;
 import dev.matriarch.protocol.store.key.LeaderKey;
 import dev.matriarch.protocol.store.state.StoreInput;
 import dev.matriarch.protocol.store.state.StoreRole;
 import dev.matriarch.protocol.store.state.StoreState;
 import dev.matriarch.simulator.mark.StoreMark;
+import java.util.Optional;
 
 /** Recognizes marks in the steps of the store machine. */
 record StoreMarkReader(StoreWorld world) {
@@ -50,7 +52,12 @@ record StoreMarkReader(StoreWorld world) {
     world.trace.note(
         host.id, () -> "is elected for timeline %d: %s".formatted(reign.timeline(), because));
     var memory = before.memory().orElseThrow();
-    if (because.contains("order")) {
+    if (memory
+        .keys()
+        .failover()
+        .value()
+        .flatMap(FailoverKey::member)
+        .equals(Optional.of(host.id))) {
       world.marks.reached(StoreMark.SUCCESSOR_WON);
     }
     memory

@@ -8,6 +8,7 @@ import static dev.matriarch.protocol.store.StoreBench.primary;
 import static dev.matriarch.protocol.store.StoreBench.standby;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.election.state.Departure;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -172,10 +173,29 @@ class LeadershipTest {
   }
 
   @Test
+  void theSuccessorRecordsWhyTheLeaderSteppedDown() {
+    var a = settled();
+    var c = node("c");
+    a.reports(standby(2, 120));
+    a.takes(
+        new StoreInput.GiveUp(
+            bench.now, Optional.of(c.id), a.local.position(), Optional.of(Departure.REQUESTED)));
+
+    bench.untilLeads(c);
+
+    var record = c.machine.view(c.state, bench.now).known().orElseThrow();
+    assertThat(record.history().getLast().reason())
+        .isEqualTo("the leader handed over: an operator asked for it");
+    assertThat(bench.store.keys().status().value().orElseThrow().reason()).isEmpty();
+  }
+
+  @Test
   void aSuccessorNeedNotWait() {
     var a = settled();
     a.reports(standby(2, 120));
-    a.takes(new StoreInput.GiveUp(bench.now, Optional.of(new NodeId("c")), a.local.position()));
+    a.takes(
+        new StoreInput.GiveUp(
+            bench.now, Optional.of(new NodeId("c")), a.local.position(), Optional.empty()));
 
     var took = bench.untilLeads(node("c"));
 
@@ -189,7 +209,8 @@ class LeadershipTest {
   void whoGaveUpLeadsAgainIfNobodyElseCan() {
     var a = bench.starts("a", standby(1, 100));
     bench.untilLeads(a);
-    a.takes(new StoreInput.GiveUp(bench.now, Optional.empty(), a.local.position()));
+    a.takes(
+        new StoreInput.GiveUp(bench.now, Optional.empty(), a.local.position(), Optional.empty()));
     bench.passes(SECOND);
     assertThat(a.leads()).isFalse();
 
@@ -202,7 +223,8 @@ class LeadershipTest {
     var a = settled();
     dies(node("b"));
     dies(node("c"));
-    a.takes(new StoreInput.GiveUp(bench.now, Optional.empty(), a.local.position()));
+    a.takes(
+        new StoreInput.GiveUp(bench.now, Optional.empty(), a.local.position(), Optional.empty()));
     dies(a);
 
     assertThat(bench.untilLeads(bench.starts("b", standby(2, 100)))).isLessThan(SECOND);
@@ -350,7 +372,7 @@ class LeadershipTest {
   void whatAnOldLeaderHasWrittenComesTooLate() {
     var a = settled();
     a.late = _ -> true;
-    a.takes(new StoreInput.GiveUp(bench.now, Optional.empty(), Optional.empty()));
+    a.takes(new StoreInput.GiveUp(bench.now, Optional.empty(), Optional.empty(), Optional.empty()));
     bench.passes(SECOND);
     dies(a);
     bench.untilLeads(node("b"));
@@ -365,7 +387,8 @@ class LeadershipTest {
     var a = settled();
     a.deafTo = has(StoreChange.Delete.class);
     a.reports(standby(2, 100));
-    a.takes(new StoreInput.GiveUp(bench.now, Optional.empty(), a.local.position()));
+    a.takes(
+        new StoreInput.GiveUp(bench.now, Optional.empty(), a.local.position(), Optional.empty()));
     a.deafTo = _ -> false;
 
     assertThat(bench.untilLeads(node("b"))).isLessThan(SECOND);

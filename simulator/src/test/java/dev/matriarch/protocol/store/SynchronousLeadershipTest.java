@@ -300,7 +300,9 @@ class SynchronousLeadershipTest {
     var end = a.local.position().map(Position::lsn).orElseThrow();
     a.reports(standby(2, end.bytes()));
 
-    a.takes(new StoreInput.GiveUp(bench.now, Optional.of(new NodeId("c")), a.local.position()));
+    a.takes(
+        new StoreInput.GiveUp(
+            bench.now, Optional.of(new NodeId("c")), a.local.position(), Optional.empty()));
     bench.untilLeads(node("b"));
 
     assertThat(node("c").leads()).isFalse();

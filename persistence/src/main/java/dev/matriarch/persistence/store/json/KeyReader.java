@@ -167,7 +167,8 @@ public final class KeyReader {
                 .filter(JsonNode::isIntegralNumber)
                 .map(it -> Duration.ofSeconds(it.asLong())), // zero: released
             positive(written.path("matriarch").path("timeline")),
-            Form.name(written.path("matriarch").path("unbound"))));
+            Form.name(written.path("matriarch").path("unbound")),
+            Form.text(written.path("matriarch").path("reason"))));
   }
 
   private static Optional<Integer> positive(JsonNode number) {

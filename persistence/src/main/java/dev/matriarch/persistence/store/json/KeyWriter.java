@@ -68,6 +68,7 @@ public final class KeyWriter {
       status.lease().ifPresent(it -> own.put("lease", it.toSeconds()));
       status.timeline().ifPresent(it -> own.put("timeline", it));
       status.unbound().ifPresent(it -> own.put("unbound", it.value()));
+      status.reason().ifPresent(it -> own.put("reason", it));
     }
     if (!status.retained().isEmpty()) {
       var retained = fields.putArray("retain_slots");

@@ -23,6 +23,7 @@ import dev.matriarch.protocol.store.key.StatusKey;
 import dev.matriarch.protocol.store.key.StoreChange;
 import dev.matriarch.protocol.store.key.StoreKeys;
 import dev.matriarch.protocol.store.key.SyncKey;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -241,6 +242,20 @@ class KeyFormsTest {
 
   // --- the cluster's keys
   // ---------------------------------------------------------------------------
+
+  @Test
+  void theReasonForSteppingDownIsReadBack() {
+    var status =
+        new StatusKey(
+            new Lsn(67),
+            Map.of(),
+            Set.of(),
+            Optional.of(Duration.ZERO),
+            Optional.of(2),
+            Optional.empty(),
+            Optional.of("the agent is stopping"));
+    assertThat(readBack(new StoreChange.Report(status)).status().value()).contains(status);
+  }
 
   @Test
   void eachKeyIsWrittenAsPatroniWritesItAndReadBack() {

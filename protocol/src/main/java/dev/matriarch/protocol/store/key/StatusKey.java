@@ -20,6 +20,7 @@ import java.util.stream.Collectors;
  * @param timeline the highest timeline that a Matriarch leader was elected for, which it may have
  *     started just before a crash; absent if Patroni wrote the key
  * @param unbound the member whose primary may be running without a lease because of a pause
+ * @param reason why the leader stepped down, for its successor's history entry
  */
 public record StatusKey(
     Lsn end,
@@ -27,19 +28,20 @@ public record StatusKey(
     Set<String> retained,
     Optional<Duration> lease,
     Optional<Integer> timeline,
-    Optional<NodeId> unbound) {
+    Optional<NodeId> unbound,
+    Optional<String> reason) {
   /** The status before any leader has written one. */
   public static final StatusKey NOTHING =
       new StatusKey(Lsn.ZERO, Map.of(), Set.of(), Optional.empty(), Optional.empty());
 
   public StatusKey with(Map<String, Lsn> newSlots) {
-    return new StatusKey(end, newSlots, retained, lease, timeline, unbound);
+    return new StatusKey(end, newSlots, retained, lease, timeline, unbound, reason);
   }
 
   /** Patroni's standbys would keep a retained slot that has no position, and never advance it. */
   public StatusKey withoutDroppedSlots() {
     var kept = retained.stream().filter(slots::containsKey).collect(Collectors.toSet());
-    return new StatusKey(end, slots, kept, lease, timeline, unbound);
+    return new StatusKey(end, slots, kept, lease, timeline, unbound, reason);
   }
 
   /** The status of a leader whose primary stops when its lease expires. */
@@ -49,7 +51,7 @@ public record StatusKey(
       Set<String> retained,
       Optional<Duration> lease,
       Optional<Integer> timeline) {
-    this(end, slots, retained, lease, timeline, Optional.empty());
+    this(end, slots, retained, lease, timeline, Optional.empty(), Optional.empty());
   }
 
   /** The status as Patroni writes it. */

@@ -85,8 +85,10 @@ public sealed interface StoreInput {
    * The local PostgreSQL has stopped, and the leader key should be released.
    *
    * @param upTo the end of its WAL, after a clean shutdown
+   * @param reason why this member steps down, for the history
    */
-  record GiveUp(Duration now, Optional<NodeId> successor, Optional<Position> upTo)
+  record GiveUp(
+      Duration now, Optional<NodeId> successor, Optional<Position> upTo, Optional<String> reason)
       implements StoreInput {}
 
   /**

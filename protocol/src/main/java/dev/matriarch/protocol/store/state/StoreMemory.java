@@ -88,6 +88,11 @@ public record StoreMemory(
     return new StoreMemory(keys, now, false, led, timeline, company, courses, full);
   }
 
+  /** Why the last leader stepped down. Patroni and older agents give no reason. */
+  public Optional<String> releaseReason() {
+    return keys.status().value().flatMap(StatusKey::reason).filter(_ -> released);
+  }
+
   public StoreMemory filled() {
     return new StoreMemory(keys, signAt, released, led, timeline, company, courses, true);
   }

@@ -41,9 +41,11 @@ public sealed interface StoreRole {
    *
    * @param successor the next leader; absent for the best candidate
    * @param upTo the end of the WAL, if known
+   * @param reason why this member steps down
    * @param sent whether the transaction is in flight
    */
-  record Releasing(Optional<NodeId> successor, Optional<Position> upTo, boolean sent)
+  record Releasing(
+      Optional<NodeId> successor, Optional<Position> upTo, Optional<String> reason, boolean sent)
       implements StoreRole {}
 
   /**

@@ -276,6 +276,7 @@ public record Mutant(Optional<StoreRule> off) {
             status.retained(),
             lease,
             timeline,
-            is(StoreRule.TOLD_UNBOUND) ? Optional.empty() : status.unbound()));
+            is(StoreRule.TOLD_UNBOUND) ? Optional.empty() : status.unbound(),
+            status.reason()));
   }
 }

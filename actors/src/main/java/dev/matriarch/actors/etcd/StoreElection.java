@@ -13,7 +13,6 @@ import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
-import dev.matriarch.protocol.operator.ResumePolicy;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.MemberStatus;
@@ -70,9 +69,6 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
 
   /** From the rest of the node. */
   record Requested(LeadershipRequest request) implements Command {}
-
-  /** The member that {@link ResumePolicy} names has answered. */
-  private record Checked(LeadershipRequest.Change change) implements Command {}
 
   record Publish(MemberStatus status) implements Command {}
 
@@ -193,9 +189,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
       case Wake() -> take(new StoreInput.Tick(now()));
       case CheckMembers() -> checkMembers();
       case Ended(var input) -> take(input.apply(now()));
-      case Requested(LeadershipRequest.Change change) -> propose(change);
-      case Checked(var change) -> take(input(change));
-      case Requested(LeadershipRequest request) -> take(input(request));
+      case Requested(var request) -> take(input(request));
       case Publish(var status) -> take(new StoreInput.Announce(now(), status));
       case FailsafeRequest(var reply) -> {
         var answer = machine.failsafeAnswer(state);
@@ -231,37 +225,6 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
         () -> calls.ask(apis),
         _ -> {},
         e -> LOG.error("could not query the other members", e));
-  }
-
-  /** The keys of an agent that has stopped stay for a whole lease, so it is asked directly. */
-  private void propose(LeadershipRequest.Change request) {
-    var needed =
-        state
-            .memory()
-            .flatMap(it -> ResumePolicy.needs(machine.self(), it.keys(), request.change()));
-    if (needed.isEmpty()) {
-      take(input(request));
-      return;
-    }
-    var member = needed.get();
-    var api =
-        Optional.ofNullable(presence.apiUrls().get(member))
-            .map(it -> Map.of(member, it))
-            .orElse(Map.of());
-    var refusal = new ElectionEffect.Verdict.Refused(ResumePolicy.refusal(member));
-    var self = getContext().getSelf();
-    BlockingWork.start(
-        "resume-check",
-        // Twice, because the first call to a member may be slow.
-        () -> IntStream.range(0, 2).anyMatch(_ -> calls.ask(api).containsKey(member)),
-        answered -> {
-          if (answered) {
-            self.tell(new Checked(request));
-          } else {
-            request.replyTo().tell(refusal);
-          }
-        },
-        _ -> request.replyTo().tell(refusal));
   }
 
   private StoreInput input(LeadershipRequest request) {
@@ -353,6 +316,15 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
               () -> {
                 var answers = calls.ask(apis);
                 return now -> new StoreInput.Answered(now, answers);
+              });
+      case StoreEffect.CheckAgent(var member, var api) ->
+          call(
+              StoreCall.CHANGE,
+              () -> {
+                // Twice, because the first call to a member may be slow.
+                var responded =
+                    IntStream.range(0, 2).anyMatch(_ -> !calls.ask(Map.of(member, api)).isEmpty());
+                return now -> new StoreInput.AgentChecked(now, member, responded);
               });
       case StoreEffect.AskToGoOn(var apis) -> letGoOn(apis);
       case StoreEffect.Decided(var id, var verdict) ->

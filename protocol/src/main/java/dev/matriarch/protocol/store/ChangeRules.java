@@ -1,6 +1,8 @@
 package dev.matriarch.protocol.store;
 
 import dev.matriarch.protocol.election.state.ElectionEffect.Verdict;
+import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.operator.ResumePolicy;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.record.SyncSet;
 import dev.matriarch.protocol.record.Version;
@@ -12,6 +14,7 @@ import dev.matriarch.protocol.store.key.StoreKey;
 import dev.matriarch.protocol.store.key.StoreKeys;
 import dev.matriarch.protocol.store.key.StoreWrite;
 import dev.matriarch.protocol.store.state.StoreCall;
+import dev.matriarch.protocol.store.state.StoreEffect;
 import dev.matriarch.protocol.store.state.StoreRequest;
 import dev.matriarch.protocol.store.state.StoreRole;
 import java.time.Duration;
@@ -88,6 +91,11 @@ final class ChangeRules {
       end(turn, unsure(request, "the dynamic configuration was changed concurrently"));
       return;
     }
+    var needed = ResumePolicy.needs(turn.self(), turn.keys().orElseThrow(), configure);
+    if (needed.isPresent() && !request.agentChecked()) {
+      checkAgent(turn, needed.get());
+      return;
+    }
     var conditions = new ArrayList<StoreWrite.Condition>();
     conditions.add(new StoreWrite.Condition.Unmodified(StoreKey.CONFIG, key.modified()));
     if (endsLeaseOfLeader(turn, configure)) {
@@ -108,6 +116,24 @@ final class ChangeRules {
       conditions.addAll(turn.leads(leading.reign()));
     }
     send(turn, conditions, List.of(new StoreChange.Configure(configure.config())));
+  }
+
+  /** The key of a stopped agent remains for a whole lease, so the agent is called directly. */
+  private static void checkAgent(StoreTurn turn, NodeId member) {
+    Optional.ofNullable(turn.keys().orElseThrow().members().get(member))
+        .map(it -> new StoreEffect.CheckAgent(member, it.status().apiUrl()))
+        .ifPresentOrElse(
+            it -> turn.call(StoreCall.CHANGE, it), () -> agentChecked(turn, member, false));
+  }
+
+  static void agentChecked(StoreTurn turn, NodeId member, boolean responded) {
+    turn.calls.remove(StoreCall.CHANGE);
+    var request = turn.requests.getFirst();
+    if (responded) {
+      turn.requests.set(0, request.checkedAt(turn.now));
+    } else {
+      end(turn, unsure(request, ResumePolicy.refusal(member)));
+    }
   }
 
   /**

@@ -71,6 +71,8 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
       }
       case StoreInput.Agreed(_, var sentAt, var members) ->
           FailsafeRules.agreed(turn, sentAt, members);
+      case StoreInput.AgentChecked(_, var member, var responded) ->
+          ChangeRules.agentChecked(turn, member, responded);
       case StoreInput.HeardLeader _ -> FailsafeRules.heard(turn);
       case StoreInput.WishEnded(_, var modified) -> turn.wishEnded = modified;
       case StoreInput.Announce(_, var status) -> turn.own = Optional.of(status);

@@ -52,6 +52,7 @@ record StoreCalls(StoreWorld world, StoreHost host, StoreAgent agent) {
               write,
               outcome -> agent.handle(now -> new StoreInput.Written(now, call, outcome)));
       case StoreEffect.Ask(var apis) -> ask(apis.keySet());
+      case StoreEffect.CheckAgent(var member, _) -> checkAgent(member);
       case StoreEffect.AskToGoOn(var apis) -> askToGoOn(apis.keySet());
       case StoreEffect.Decided(var id, var verdict) -> agent.decided(id, verdict);
     }
@@ -83,6 +84,14 @@ record StoreCalls(StoreWorld world, StoreHost host, StoreAgent agent) {
                 () -> agent.handle(now -> new StoreInput.Answered(now, answers)));
           }
         });
+  }
+
+  /** The check may pass wrongly. Safety must not depend on it, because patronictl skips it. */
+  private void checkAgent(NodeId member) {
+    var responded = answers(world.host(member)) || world.dice.hits(0.7);
+    agent.later(
+        responded ? 1_000 : 2 * ASK_US,
+        () -> agent.handle(now -> new StoreInput.AgentChecked(now, member, responded)));
   }
 
   private boolean answers(StoreHost other) {

@@ -5,15 +5,18 @@ import static dev.matriarch.protocol.store.StoreBench.TTL;
 import static dev.matriarch.protocol.store.StoreBench.standby;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.operator.ResumePolicy;
 import dev.matriarch.protocol.record.Generation;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.status.StatusBuilder;
+import dev.matriarch.protocol.store.key.StoreChange;
 import dev.matriarch.protocol.store.key.StoreWrite;
 import dev.matriarch.protocol.store.state.StoreInput;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
@@ -41,6 +44,13 @@ class PauseTest {
 
   private void pause(StoreBench.Node asked, boolean pause) {
     asked.asks(new RecordChange.Configure(Map.of("pause", pause), TTL.toMillis()));
+    bench.passes(SECOND);
+  }
+
+  /** It writes the key without checking the leader's agent. */
+  private void resumeAsPatronictl() {
+    bench.store.write(
+        new StoreWrite(List.of(), List.of(new StoreChange.Configure(Map.of("pause", false)))));
     bench.passes(SECOND);
   }
 
@@ -99,7 +109,22 @@ class PauseTest {
     assertThat(unbound()).contains(a.id);
   }
 
-  /** A delayed write of the leader could otherwise undo the resume. */
+  @Test
+  void aResumeIsRefusedUntilTheLeadersAgentResponds() {
+    var resume = new RecordChange.Configure(Map.of("pause", false), TTL.toMillis());
+    var refusal = new ElectionEffect.Verdict.Refused(ResumePolicy.refusal(a.id));
+    pausedByAll();
+
+    bench.nodes.remove(a.id);
+    assertThat(b.verdicts.get(b.asks(resume))).as("while its key remains").isEqualTo(refusal);
+    bench.passes(TTL.multipliedBy(2));
+    assertThat(b.verdicts.get(b.asks(resume))).as("after its key has expired").isEqualTo(refusal);
+
+    bench.starts("a", a.local);
+    bench.passes(SECOND);
+    assertThat(b.verdicts.get(b.asks(resume))).isInstanceOf(ElectionEffect.Verdict.Chosen.class);
+  }
+
   @Test
   void aResumeNeedsTheLeadersAgentEvenBeforeTheKeysShowThatItHasNoLease() {
     var resume = new RecordChange.Configure(Map.of("pause", false), TTL.toMillis());
@@ -112,6 +137,7 @@ class PauseTest {
     assertThat(ResumePolicy.needs(a.id, bench.store.keys(), resume)).isEmpty();
   }
 
+  /** A delayed status write under the old lease would clear {@code unbound}. */
   @Test
   void itBeginsUnderANewLease() {
     pause(a, true);
@@ -132,7 +158,7 @@ class PauseTest {
   void whoeverEndsThePauseTheOthersWaitUntilItIsBoundAgain() {
     pausedByAll();
     a.cutOff = true;
-    pause(b, false);
+    resumeAsPatronictl();
     bench.passes(TTL.multipliedBy(5));
     assertThat(b.leads() || c.leads()).isFalse();
     assertThat(b.state.because()).contains("a was the last leader", "Start its agent");
@@ -168,7 +194,7 @@ class PauseTest {
     pausedByAll();
     bench.nodes.remove(a.id);
     bench.passes(TTL.multipliedBy(2));
-    pause(b, false);
+    resumeAsPatronictl();
     assertThat(b.leads()).isFalse();
 
     bench.starts("a", standby(2, 50));

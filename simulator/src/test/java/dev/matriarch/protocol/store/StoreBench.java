@@ -221,6 +221,8 @@ final class StoreBench {
         case StoreEffect.Write(var call, var write) ->
             takes(new StoreInput.Written(now, call, outcome(write)));
         case StoreEffect.Ask(var apis) -> takes(new StoreInput.Answered(now, answers(apis)));
+        case StoreEffect.CheckAgent(var member, _) ->
+            takes(new StoreInput.AgentChecked(now, member, nodes.containsKey(member)));
         case StoreEffect.AskToGoOn(var apis) ->
             takes(new StoreInput.Agreed(now, now, agreed(apis.keySet())));
         case StoreEffect.Decided(var id, var verdict) -> verdicts.put(id, verdict);

@@ -49,4 +49,7 @@ public sealed interface StoreEffect {
 
   /** Answer the proposal with this ID. */
   record Decided(long id, ElectionEffect.Verdict verdict) implements StoreEffect {}
+
+  /** Check that the agent of {@code member} responds at its REST API. */
+  record CheckAgent(NodeId member, String apiUrl) implements StoreEffect {}
 }

@@ -105,4 +105,7 @@ public sealed interface StoreInput {
 
   /** An operator makes this node the leader, and accepts that commits are lost. */
   record Force(Duration now) implements StoreInput {}
+
+  /** The result of a {@link StoreEffect.CheckAgent}. */
+  record AgentChecked(Duration now, NodeId member, boolean responded) implements StoreInput {}
 }

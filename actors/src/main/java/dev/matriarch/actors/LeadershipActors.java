@@ -123,7 +123,7 @@ record LeadershipActors(
             StoreExit.create(settings.name(), file, note, listeners, renew),
             "leadership",
             OWN_THREAD);
-    var with = new StoreElection.Surroundings(exit, listeners.silent(), access);
+    var with = new StoreElection.Surroundings(exit, listeners.silent(), access, note.isPresent());
     var store = context.spawn(source.begin(settings, with), "store", OWN_THREAD);
     List.of(exit, store).forEach(context::watch);
     var toExit = StoreExit.electionListeners(exit, listeners.silent().get());

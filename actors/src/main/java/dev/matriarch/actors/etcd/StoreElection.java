@@ -13,6 +13,7 @@ import dev.matriarch.protocol.election.state.ElectionView;
 import dev.matriarch.protocol.election.state.LeaseView;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
+import dev.matriarch.protocol.operator.OperatorAnswer;
 import dev.matriarch.protocol.operator.request.SwitchoverRequest;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.status.MemberStatus;
@@ -78,6 +79,9 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
   /** For the leader, which may be an agent of another kind. */
   record RequestSwitchover(SwitchoverRequest request) implements Command {}
 
+  /** Is returned as {@link StoreExit.BeginLeaving}, with the current state. */
+  record PrepareLeaving(ActorRef<OperatorAnswer> replyTo) implements Command {}
+
   private record Wake() implements Command {}
 
   private record CheckMembers() implements Command {}
@@ -90,11 +94,13 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
    *
    * @param exit receives the reports of this actor
    * @param silent is set to the members whose key has disappeared
+   * @param leaving whether the agent was started as part of an attempt to leave etcd
    */
   public record Surroundings(
       ActorRef<StoreExit.Command> exit,
       Latest<SortedMap<NodeId, Silence>> silent,
-      LeadershipSource.NodeAccess node) {}
+      LeadershipSource.NodeAccess node,
+      boolean leaving) {}
 
   private final Store store;
   private final MemberCalls calls;
@@ -208,6 +214,8 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
             _ -> self.tell(new Ended(StoreInput.Rang::new)),
             e -> LOG.error("could not write to etcd while leaving it", e));
       }
+      case PrepareLeaving(var replyTo) ->
+          with.exit().tell(new StoreExit.BeginLeaving(state, replyTo));
       case End() -> {
         with.node().report().set(Optional.empty());
         return Behaviors.stopped();
@@ -252,7 +260,9 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
     if (!state.because().equals(before.because()) && !state.because().isEmpty()) {
       LOG.info("this member is not the leader: {}", state.because());
     }
-    with.exit().tell(new StoreExit.EtcdState(state));
+    if (StoreMachine.concernsLeaving(before, state, with.leaving())) {
+      with.exit().tell(new StoreExit.EtcdState(state));
+    }
     var view = machine.outlook(state, now());
     with.node().report().set(Optional.of(new StoreReport(failures.current(), waiting())));
     failovers

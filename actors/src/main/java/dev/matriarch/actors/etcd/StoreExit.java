@@ -83,7 +83,13 @@ public final class StoreExit extends AbstractBehavior<StoreExit.Command> {
 
   record EtcdMembers(SortedMap<NodeId, MemberStatus> members) implements Command {}
 
-  /** Precedes the {@link EtcdLeadership} that follows from it. */
+  /** An operator's request to leave etcd, with the state by which it is checked. */
+  record BeginLeaving(StoreState state, ActorRef<OperatorAnswer> replyTo) implements Command {}
+
+  /**
+   * Sent only while the cluster is leaving etcd. Precedes the {@link EtcdLeadership} that follows
+   * from it.
+   */
   record EtcdState(StoreState state) implements Command {}
 
   /** References to the actors of the built-in election. */
@@ -176,7 +182,13 @@ public final class StoreExit extends AbstractBehavior<StoreExit.Command> {
   private Behavior<Command> on(Command command) {
     switch (command) {
       case Begin begin -> with = Optional.of(begin);
+      case Leave(var begins, var replyTo) when begins && !state.hasLeft() ->
+          toStore(new StoreElection.PrepareLeaving(replyTo));
       case Leave(var begins, var replyTo) -> replyTo.tell(answer(begins));
+      case BeginLeaving(var store, var replyTo) -> {
+        take(new LeavingInput.Knew(now(), store));
+        replyTo.tell(answer(true));
+      }
       case ElectionLeadership(var view) -> take(new LeavingInput.MembersSay(now(), view));
       case EtcdState(var store) -> take(new LeavingInput.Knew(now(), store));
       case EtcdLeadership(var view) -> take(new LeavingInput.StoreSays(now(), view));

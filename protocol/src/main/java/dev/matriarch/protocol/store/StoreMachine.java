@@ -172,6 +172,25 @@ public record StoreMachine(NodeId self, StoreTiming timing, BootstrapConfig foun
         Duration.ZERO);
   }
 
+  /**
+   * Whether the machine for leaving etcd needs the state after this step: from the first read of an
+   * invitation or of the marker, up to the read that shows it gone.
+   *
+   * @param hasNote whether this agent was started as part of an attempt, which needs every state
+   */
+  public static boolean concernsLeaving(StoreState before, StoreState after, boolean hasNote) {
+    return hasNote || showsLeaving(before) || showsLeaving(after);
+  }
+
+  private static boolean showsLeaving(StoreState state) {
+    return state
+        .memory()
+        .map(StoreMemory::keys)
+        .filter(
+            it -> it.leaving().modified() > 0 || it.leader().filter(LeaderKey::isMark).isPresent())
+        .isPresent();
+  }
+
   private static Departure departure(StoreMemory memory) {
     var released = memory.released();
     return new Departure(

@@ -259,7 +259,9 @@ final class StoreAgent extends StoreMember implements Leadership {
     step.effects().forEach(calls::perform);
     var view = machine.outlook(state, input.now());
     if (world.leaves) {
-      own.take(new LeavingInput.Knew(input.now(), state));
+      if (StoreMachine.concernsLeaving(before, state, own.isBeside())) {
+        own.take(new LeavingInput.Knew(input.now(), state));
+      }
       own.take(new LeavingInput.StoreSays(input.now(), view));
     } else {
       supervisor().show(view);

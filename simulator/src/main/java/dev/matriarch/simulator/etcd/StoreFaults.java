@@ -76,6 +76,7 @@ final class StoreFaults {
     }
     for (var host : world.hosts()) {
       if (host.agent instanceof StoreAgent agent && agent.isUp() && !agent.paused()) {
+        agent.own().take(new LeavingInput.Knew(host.now(), agent.state));
         agent.own().take(new LeavingInput.Asked(host.now()));
       }
     }

@@ -10,11 +10,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.matriarch.protocol.election.state.Departure;
 import dev.matriarch.protocol.election.state.LeaseView;
+import dev.matriarch.protocol.model.Endpoint;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.record.ClusterRecord;
 import dev.matriarch.protocol.record.RecordChange;
 import dev.matriarch.protocol.store.key.FailoverKey;
 import dev.matriarch.protocol.store.key.LeaderKey;
+import dev.matriarch.protocol.store.key.LeavingKey;
 import dev.matriarch.protocol.store.key.StoreChange;
 import dev.matriarch.protocol.store.key.StoreWrite;
 import dev.matriarch.protocol.store.state.StoreCall;
@@ -187,6 +189,20 @@ class LeadershipTest {
     assertThat(record.history().getLast().reason())
         .isEqualTo("the leader handed over: an operator asked for it");
     assertThat(bench.store.keys().status().value().orElseThrow().reason()).isEmpty();
+  }
+
+  @Test
+  void aStateConcernsLeavingFromTheInvitationUntilItIsDeleted() {
+    var a = settled();
+    var idle = a.state;
+    var invitation = new LeavingKey(Map.of(a.id, new Endpoint("a", 7400)));
+    bench.store.write(new StoreWrite(List.of(), List.of(new StoreChange.Leave(invitation))));
+    bench.passes(SECOND);
+
+    assertThat(StoreMachine.concernsLeaving(idle, idle, false)).isFalse();
+    assertThat(StoreMachine.concernsLeaving(idle, idle, true)).isTrue();
+    assertThat(StoreMachine.concernsLeaving(idle, a.state, false)).isTrue();
+    assertThat(StoreMachine.concernsLeaving(a.state, idle, false)).isTrue();
   }
 
   @Test

@@ -26,8 +26,8 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 
 /**
- * Calls the REST API of Matriarch and Patroni members. A call is not retried, and takes at most
- * {@link #TIMEOUT}.
+ * Calls the REST API of Matriarch and Patroni members. A call is not retried, and by default takes
+ * at most {@link #TIMEOUT}.
  */
 public final class ApiClient implements AutoCloseable {
   public static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -82,7 +82,6 @@ public final class ApiClient implements AutoCloseable {
     var builder =
         HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
-            .connectTimeout(TIMEOUT)
             .followRedirects(HttpClient.Redirect.NEVER);
     tls.ifPresent(builder::sslContext);
     return new Client(builder.build(), tls);
@@ -103,7 +102,11 @@ public final class ApiClient implements AutoCloseable {
    * @param apiUrl its published URL, {@code http://host:port/patroni}; the path is ignored
    */
   public CompletableFuture<Reply> patroni(URI apiUrl) {
-    return send(apiUrl.resolve("/patroni"), HttpRequest.newBuilder().GET());
+    return patroni(apiUrl, TIMEOUT);
+  }
+
+  CompletableFuture<Reply> patroni(URI apiUrl, Duration timeout) {
+    return send(apiUrl.resolve("/patroni"), HttpRequest.newBuilder().GET(), timeout);
   }
 
   /** Sends a POST request; {@code apiUrl} as in {@link #patroni}. */
@@ -114,7 +117,7 @@ public final class ApiClient implements AutoCloseable {
             .header("Content-Type", "application/json")
             .POST(HttpRequest.BodyPublishers.ofString(json));
     login.ifPresent(it -> request.header("Authorization", BasicAuth.header(it)));
-    return send(apiUrl.resolve(path), request);
+    return send(apiUrl.resolve(path), request, TIMEOUT);
   }
 
   @Override
@@ -122,17 +125,17 @@ public final class ApiClient implements AutoCloseable {
     client.http().shutdownNow();
   }
 
-  private CompletableFuture<Reply> send(URI uri, HttpRequest.Builder request) {
+  private CompletableFuture<Reply> send(URI uri, HttpRequest.Builder request, Duration timeout) {
     var body = BodyHandlers.limiting(BodyHandlers.ofString(StandardCharsets.UTF_8), BODY_BYTES_MAX);
     var target =
         uri.getHost() != null
             ? CompletableFuture.completedFuture(uri)
             : CompletableFuture.supplyAsync(() -> byAddress(uri), Thread::startVirtualThread);
     return target
-        .thenCompose(it -> http().sendAsync(request.uri(it).timeout(TIMEOUT).build(), body))
+        .thenCompose(it -> http().sendAsync(request.uri(it).timeout(timeout).build(), body))
         .thenApply(ApiClient::reply)
         // The HTTP client's own timeout covers only the response headers.
-        .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+        .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
         .exceptionally(failure -> new Reply.Unreachable(reason(uri, failure)));
   }
 

@@ -5,6 +5,7 @@ import dev.matriarch.actors.etcd.LeaderNote;
 import dev.matriarch.actors.etcd.MemberCalls;
 import dev.matriarch.config.settings.RestApiSettings.Login;
 import dev.matriarch.http.exchange.Json;
+import dev.matriarch.persistence.store.etcd.AdaptiveTimeout;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
@@ -37,6 +38,7 @@ public final class PeerCalls implements MemberCalls {
   private static final Set<String> PRIMARY = Set.of("primary", "master", "promoted");
 
   private final ApiClient client;
+  private final Map<NodeId, AdaptiveTimeout> timeouts = new ConcurrentHashMap<>();
   private final Supplier<Optional<Login>> login;
 
   /** The last failure of each kind of call to each member, so that it is logged once. */
@@ -59,15 +61,35 @@ public final class PeerCalls implements MemberCalls {
   public Map<NodeId, PeerAnswer> ask(Map<NodeId, String> apis) {
     var replies = new HashMap<NodeId, CompletableFuture<ApiClient.Reply>>();
     apis.forEach(
-        (node, api) -> replies.put(node, call(node, api, "GET /patroni", client::patroni)));
-    var end = System.nanoTime() + TIMEOUT.toNanos();
+        (node, api) -> replies.put(node, call(node, api, "GET /patroni", it -> query(node, it))));
+    var start = System.nanoTime();
     var answers = new HashMap<NodeId, PeerAnswer>();
     replies.forEach((node, reply) -> {
-      if (await(reply, end) instanceof ApiClient.Reply.Answered(_, var body)) {
+      var timeout = timeoutOf(node).atLeast(TIMEOUT);
+      if (await(reply, start + timeout.toNanos())
+          instanceof ApiClient.Reply.Answered(_, var body)) {
         answers.put(node, answer(body));
+      } else {
+        timeoutOf(node).expired(timeout);
       }
     });
     return answers;
+  }
+
+  private CompletableFuture<ApiClient.Reply> query(NodeId node, URI api) {
+    var sentAt = System.nanoTime();
+    return client
+        .patroni(api, AdaptiveTimeout.MAX)
+        .thenApply(reply -> {
+          if (reply instanceof ApiClient.Reply.Answered) {
+            timeoutOf(node).responded(sentAt);
+          }
+          return reply;
+        });
+  }
+
+  private AdaptiveTimeout timeoutOf(NodeId node) {
+    return timeouts.computeIfAbsent(node, _ -> new AdaptiveTimeout());
   }
 
   @Override

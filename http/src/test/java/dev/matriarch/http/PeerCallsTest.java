@@ -18,7 +18,9 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -203,6 +205,30 @@ class PeerCallsTest {
 
       assertThat(answered).isTrue();
       assertThat(resolved).containsOnly("pg_1");
+    }
+  }
+
+  @Test
+  void aMemberThatStaysSlowIsHeard() throws IOException {
+    var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    server.setExecutor(CompletableFuture.delayedExecutor(2_200, TimeUnit.MILLISECONDS));
+    server.createContext(
+        "/patroni",
+        exchange -> {
+          var body = STANDBY.getBytes(StandardCharsets.UTF_8);
+          exchange.sendResponseHeaders(200, body.length);
+          exchange.getResponseBody().write(body);
+          exchange.close();
+        });
+    server.start();
+    var api = "http://127.0.0.1:%d/patroni".formatted(server.getAddress().getPort());
+    try (var client = new ApiClient()) {
+      var calls = new PeerCalls(client);
+      var apis = Map.of(new NodeId("slow"), api);
+
+      assertThat(IntStream.range(0, 15).anyMatch(_ -> !calls.ask(apis).isEmpty())).isTrue();
+    } finally {
+      server.stop(0);
     }
   }
 }

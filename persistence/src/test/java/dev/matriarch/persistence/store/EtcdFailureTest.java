@@ -3,6 +3,7 @@ package dev.matriarch.persistence.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.matriarch.config.settings.EtcdSettings;
 import dev.matriarch.protocol.model.Lsn;
 import dev.matriarch.protocol.store.key.StatusKey;
 import dev.matriarch.protocol.store.key.StoreChange;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -89,6 +91,28 @@ class EtcdFailureTest {
             return status.has("leader")
                 && !status.path("leader").equals(status.path("header").path("member_id"));
           });
+    }
+  }
+
+  @Test
+  void anEtcdThatStaysSlowIsWrittenTo() throws IOException {
+    try (var relay = new Relay(servers().clients().getFirst());
+        var store =
+            new EtcdStore(
+                new EtcdSettings(
+                    EtcdServers.PREFIX,
+                    List.of(relay.address()),
+                    Optional.empty(),
+                    true,
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty()))) {
+      EtcdServers.await("a read", () -> failure(store).isEmpty());
+
+      relay.delayAnswers(Duration.ofMillis(1_500));
+
+      assertThat(IntStream.range(0, 8).anyMatch(_ -> store.write(REPORT) instanceof Outcome.Done))
+          .isTrue();
     }
   }
 

@@ -8,8 +8,11 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 
 /** Stands between an agent and a member of etcd, and breaks what passes. */
 final class Relay implements AutoCloseable {
@@ -17,6 +20,7 @@ final class Relay implements AutoCloseable {
   private final ServerSocket door;
   private final List<Line> lines = new CopyOnWriteArrayList<>();
   private volatile boolean losesAnswers;
+  private volatile Duration latency = Duration.ZERO;
 
   /** A connection with its two ends. */
   private static final class Line {
@@ -50,6 +54,11 @@ final class Relay implements AutoCloseable {
     lines.forEach(it -> it.dead = true);
   }
 
+  /** Delays every response from now on, like an etcd with a slow disk. */
+  void delayAnswers(Duration delay) {
+    latency = delay;
+  }
+
   private void accept() {
     while (!door.isClosed()) {
       try {
@@ -71,6 +80,11 @@ final class Relay implements AutoCloseable {
       for (var length = in.read(part); length >= 0; length = in.read(part)) {
         if (answers && losesAnswers) {
           return;
+        }
+        if (answers && latency.isPositive()) {
+          new CompletableFuture<>()
+              .completeOnTimeout(true, latency.toMillis(), TimeUnit.MILLISECONDS)
+              .join();
         }
         if (!line.dead) {
           out.write(part, 0, length);

@@ -7,20 +7,22 @@ import java.io.InputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandler;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
@@ -43,6 +45,7 @@ final class Gateway implements AutoCloseable {
 
   private final EtcdSettings settings;
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+  private final Map<URI, AdaptiveTimeout> timeouts = new ConcurrentHashMap<>();
   private Optional<Client> client = Optional.empty();
 
   /** An HTTP client, with the modification times of the TLS files that it has loaded. */
@@ -65,34 +68,44 @@ final class Gateway implements AutoCloseable {
   }
 
   /** Sends a POST request. {@code token} is empty without authentication. */
-  Answer ask(URI member, String path, byte[] question, String token, Duration patience) {
+  Answer ask(URI member, String path, byte[] question, String token, Duration timeout) {
     var content = new Question(question);
-    var answer = answer(post(member, path, content, token), patience);
+    var answer = answer(post(member, path, content, token), timeout, content::isSent);
     return answer instanceof Answer.Unable(var text, _) && !content.isSent()
         ? new Answer.Unable(text, true)
         : answer;
   }
 
   /** Sends a GET request. */
-  Answer get(URI member, String path, Duration patience) {
-    return answer(HttpRequest.newBuilder(URI.create(member + path)).build(), patience);
+  Answer get(URI member, String path, Duration timeout) {
+    return answer(HttpRequest.newBuilder(URI.create(member + path)).build(), timeout, () -> true);
   }
 
-  private Answer answer(HttpRequest request, Duration patience) {
+  private Answer answer(HttpRequest request, Duration minimum, BooleanSupplier isSent) {
+    var adaptive = timeouts.computeIfAbsent(request.uri(), _ -> new AdaptiveTimeout());
+    var timeout = adaptive.atLeast(minimum);
     try {
-      var response =
-          send(
-              request,
-              BodyHandlers.limiting(BodyHandlers.ofByteArray(), ANSWER_MAX_BYTES),
-              patience);
+      var http = http();
+      var sentAt = System.nanoTime();
+      var pending =
+          http.sendAsync(
+              request, BodyHandlers.limiting(BodyHandlers.ofByteArray(), ANSWER_MAX_BYTES));
+      var _ =
+          pending.thenAccept(it -> {
+            if (it.statusCode() == OK) {
+              adaptive.responded(sentAt);
+            }
+          });
+      var response = await(pending, timeout, isSent);
       return AnswerReader.read(response.statusCode(), response.body());
     } catch (UnusableFiles e) {
       return new Answer.Refused(e.sentence);
     } catch (ExecutionException e) {
       return NetworkTrouble.of(e, "https".equals(request.uri().getScheme()));
     } catch (TimeoutException e) {
+      adaptive.expired(timeout);
       return new Answer.Unable(
-          "no response within %.0f s".formatted(patience.toMillis() / 1000.0), false);
+          "no response within %.0f s".formatted(timeout.toMillis() / 1000.0), false);
     }
   }
 
@@ -101,14 +114,17 @@ final class Gateway implements AutoCloseable {
    *
    * @throws IOException if the stream does not start
    */
-  InputStream open(URI member, String path, byte[] question, String token, Duration patience)
+  InputStream open(URI member, String path, byte[] question, String token, Duration timeout)
       throws IOException {
     try {
       var response =
-          send(
-              post(member, path, new Question(question), token),
-              BodyHandlers.ofInputStream(),
-              patience);
+          await(
+              http()
+                  .sendAsync(
+                      post(member, path, new Question(question), token),
+                      BodyHandlers.ofInputStream()),
+              timeout,
+              () -> false);
       if (response.statusCode() == OK) {
         return response.body();
       }
@@ -130,15 +146,22 @@ final class Gateway implements AutoCloseable {
   }
 
   /**
-   * The timeout covers the whole response. That of an {@link HttpRequest} ends with the headers.
+   * Waits for the whole response. The timeout of an {@link HttpRequest} would end with the headers.
+   *
+   * @param runsOn whether the request is left to finish after the timeout. One that has not been
+   *     sent must be canceled, because the caller repeats it on another member
    */
-  private <T> HttpResponse<T> send(HttpRequest request, BodyHandler<T> body, Duration patience)
-      throws UnusableFiles, ExecutionException, TimeoutException {
-    var answer = http().sendAsync(request, body);
+  private static <T> T await(CompletableFuture<T> answer, Duration timeout, BooleanSupplier runsOn)
+      throws ExecutionException, TimeoutException {
     try {
-      return answer.get(patience.toMillis(), TimeUnit.MILLISECONDS);
+      return answer.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {
-      answer.cancel(true);
+      if (runsOn.getAsBoolean()) {
+        CompletableFuture.delayedExecutor(AdaptiveTimeout.MAX.toMillis(), TimeUnit.MILLISECONDS)
+            .execute(() -> answer.cancel(true));
+      } else {
+        answer.cancel(true);
+      }
       throw e;
     } catch (InterruptedException e) {
       answer.cancel(true);

@@ -41,12 +41,12 @@ import org.apache.pekko.actor.typed.javadsl.StashBuffer;
  * <p>It decides nothing. An {@code if} about terms or leaders belongs in the machine.
  */
 public final class Election {
-  /** Pekko's own scheduler turns as often. */
+  /** The tick of Pekko's scheduler. */
   private static final Duration TICK_EVERY = Duration.ofMillis(25);
 
   private static final int STASH_MAX = 1_000;
 
-  /** What this actor reacts to; the private commands are its notes to itself. */
+  /** The messages of this actor. */
   public sealed interface Command {}
 
   /** A request from another actor of this agent. */
@@ -55,10 +55,10 @@ public final class Election {
   /** From another agent's election. */
   public record Deliver(ElectionMessage message) implements Command, WireMessage {}
 
-  /** What the cluster begins with, should this be its first election. */
+  /** Sets the content of the first cluster record, in case there is none yet. */
   record BootstrapWith(BootstrapConfig founding) implements Command {}
 
-  /** No store has a say beside this election any more: it hears everybody. */
+  /** The cluster has left etcd, so messages are no longer filtered by attempt. */
   record LeftEtcd() implements Command {}
 
   /** The leader's host has answered a probe. */
@@ -78,7 +78,7 @@ public final class Election {
   private final Map<Long, ActorRef<ElectionEffect.Verdict>> asked = new HashMap<>();
   private ElectionMachine machine;
 
-  /** Absent: no store has a say beside this election. */
+  /** Present while this election runs beside etcd. */
   private Optional<Attempt> attempt;
 
   private ElectionView shown = HeardElection.NOTHING.view();
@@ -90,7 +90,7 @@ public final class Election {
    */
   private Optional<Command> earlyReport = Optional.empty();
 
-  /** The dynamic configuration that the machine's clockwork is of; empty: not a record's yet. */
+  /** The dynamic configuration from which the machine's timeouts were last taken. */
   private Optional<Map<String, Object>> timedBy = Optional.empty();
 
   private FailoverClock clock = FailoverClock.started(now());
@@ -119,10 +119,10 @@ public final class Election {
   }
 
   /**
-   * An election for one agent.
+   * Creates the actor.
    *
-   * @param watcher is told whenever something changes, a renewal of the own lease included
-   * @param failovers is told of each fail-over that this node wins, before the watcher is
+   * @param watcher receives every change, including each renewal of this member's lease
+   * @param failovers receives each failover that this member wins, before the watcher learns of it
    */
   static Behavior<Command> create(
       ElectionMachine machine,
@@ -134,9 +134,9 @@ public final class Election {
   }
 
   /**
-   * As above.
+   * Like {@link #create}, for a cluster that may be leaving etcd.
    *
-   * @param attempt to leave the store that still has the say; it hears the voters of that alone
+   * @param attempt if present, messages of other attempts are ignored
    */
   static Behavior<Command> beside(
       Optional<Attempt> attempt,
@@ -161,7 +161,7 @@ public final class Election {
     return Behaviors.receiveMessage(command ->
         switch (command) {
           case Stored(VoterStore.Loaded(var state)) -> loaded(state);
-          case Stored(VoterStore.Broken(var reason)) -> silent(reason);
+          case Stored(VoterStore.Broken(var reason)) -> broken(reason);
           case Wake _ -> {
             show(ElectionView.mute(shown));
             yield Behaviors.same();
@@ -221,7 +221,7 @@ public final class Election {
             yield Behaviors.same();
           }
           case Stored(VoterStore.Saved _) -> perform(state, saves.saved(now()));
-          case Stored(VoterStore.Broken(var reason)) -> silent(reason);
+          case Stored(VoterStore.Broken(var reason)) -> broken(reason);
           case Stored(VoterStore.Loaded _) -> throw new IllegalStateException("loaded twice");
         });
   }
@@ -309,7 +309,7 @@ public final class Election {
     }
   }
 
-  /** The record's dynamic configuration sets the clockwork. */
+  /** Applies the timeouts of the record's dynamic configuration. */
   private void retime(ElectionState state) {
     state
         .voter()
@@ -327,8 +327,8 @@ public final class Election {
         });
   }
 
-  /** Neither votes nor leads any more: a voter that could forget its promises must not. */
-  private Behavior<Command> silent(String reason) {
+  /** Stops voting and leading, because a voter that could forget its promises is unsafe. */
+  private Behavior<Command> broken(String reason) {
     context.getLog().error("this member has stopped voting: {}", reason);
     var refused =
         new ElectionEffect.Verdict.Unknown("could not use the voter state file: " + reason);

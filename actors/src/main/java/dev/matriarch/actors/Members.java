@@ -26,44 +26,40 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * What each member last said of itself. The own status goes to the others once a second and on
- * change; who falls silent is forgotten.
+ * Exchanges the members' status. This member's is sent once a second and when it changes. The
+ * status of a member that stays unreachable is dropped.
  *
- * <p>While leadership changes a status changes every few milliseconds, and each one costs all
- * members a message and a decision, just when clients wait. So only what others wait for is told at
- * once; the rest shortly after, in one.
+ * <p>During a failover the status changes every few milliseconds, and each message costs every
+ * member a decision while clients are waiting. Only a change that others wait for is therefore sent
+ * at once, and the rest is batched.
  */
 public final class Members extends AbstractBehavior<Members.Command> {
-  private static final Duration TELL_EVERY = Duration.ofSeconds(1);
-  private static final Duration GATHER_FOR = Duration.ofMillis(50);
-  private static final Duration LISTEN_EVERY = Duration.ofMillis(500);
+  private static final Duration SEND_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration BATCH_INTERVAL = Duration.ofMillis(50);
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(500);
 
-  /** Who has missed one telling, and was not only late, is said to be silent. */
+  /** A member counts as unreachable when a status message is missing, and not merely late. */
   private static final Duration SILENT_AFTER = Duration.ofSeconds(2);
 
-  /** What this actor reacts to. */
+  /** The messages of this actor. */
   public sealed interface Command {}
 
-  /** From another agent. */
+  /** Another member's status. */
   public record Told(MemberStatus status) implements Command, WireMessage {}
 
-  /** The own status. */
+  /** This member's status. */
   public record Publish(MemberStatus status) implements Command {}
 
-  /**
-   * How long a silent member is remembered.
-   *
-   * @param silence longest silence
-   */
+  /** Sets how long the last status of an unreachable member is kept. */
   public record Remember(Duration silence) implements Command {}
 
-  private record Again() implements Command {}
+  private record Resend() implements Command {}
 
-  private record Gathered() implements Command {}
+  private record BatchEnded() implements Command {}
 
-  private record Listen() implements Command {}
+  private record CheckOverdue() implements Command {}
 
-  /** All that are heard, this node included. */
+  /** The status of all reachable members, including this one. */
   public record Heard(SortedMap<NodeId, MemberStatus> members) {}
 
   /** A reference to this actor for the packages that do not know its messages. */
@@ -88,11 +84,11 @@ public final class Members extends AbstractBehavior<Members.Command> {
   private final SortedMap<NodeId, Entry> entries = new TreeMap<>();
   private final Latest<SortedMap<NodeId, Silence>> silent;
   private Optional<MemberStatus> own = Optional.empty();
-  private Optional<MemberStatus> told = Optional.empty();
+  private Optional<MemberStatus> sent = Optional.empty();
   private Duration silence = Duration.ofSeconds(5);
 
-  /** Another change of the own status waits until then. */
-  private boolean gathering;
+  /** Whether changes of this member's status are currently batched. */
+  private boolean batching;
 
   private Members(
       ActorContext<Command> context,
@@ -110,38 +106,34 @@ public final class Members extends AbstractBehavior<Members.Command> {
   }
 
   /**
-   * Hears nobody yet.
+   * Creates the actor.
    *
-   * @param silent has all others, and gets who has said nothing for a moment; for operators. The
-   *     watcher hears of each change
+   * @param silent initially all other members; kept up to date with the unreachable ones, for
+   *     display. The watcher is notified of each change
    */
   static Behavior<Command> create(
       Peers<Command> peers, Consumer<Heard> watcher, Latest<SortedMap<NodeId, Silence>> silent) {
     return create(peers, watcher, silent, () -> Duration.ofNanos(HostClock.bootNanos()));
   }
 
-  /**
-   * As above.
-   *
-   * @param clock monotonic
-   */
+  /** Creates the actor with another monotonic clock. */
   static Behavior<Command> create(
       Peers<Command> peers,
       Consumer<Heard> watcher,
       Latest<SortedMap<NodeId, Silence>> silent,
       Supplier<Duration> clock) {
     return Behaviors.withTimers(timers -> {
-      timers.startTimerAtFixedRate(new Again(), TELL_EVERY);
-      timers.startTimerAtFixedRate(new Listen(), LISTEN_EVERY);
+      timers.startTimerAtFixedRate(new Resend(), SEND_INTERVAL);
+      timers.startTimerAtFixedRate(new CheckOverdue(), CHECK_INTERVAL);
       return Behaviors.setup(
           context -> new Members(context, timers, peers, watcher, silent, clock));
     });
   }
 
   /**
-   * All others, as long as this life of the agent has not heard them.
+   * The unreachable members at the start of an actor system: all but this one.
    *
-   * @param earlier what the last life of this process knew at its end
+   * @param earlier the last view of the previous actor system in this process
    */
   static SortedMap<NodeId, Silence> unheard(
       NodeId self, Set<NodeId> configured, Optional<NodeView> earlier) {
@@ -171,32 +163,32 @@ public final class Members extends AbstractBehavior<Members.Command> {
         var before = own;
         own = Optional.of(status);
         if (!own.equals(before)
-            && (!gathering || before.filter(it -> !status.isNewsAfter(it)).isEmpty())) {
-          tellOwn();
-          gathering = true;
-          timers.startSingleTimer(new Gathered(), GATHER_FOR);
+            && (!batching || before.filter(it -> !status.isNewsAfter(it)).isEmpty())) {
+          sendOwn();
+          batching = true;
+          timers.startSingleTimer(new BatchEnded(), BATCH_INTERVAL);
         }
       }
-      case Gathered() -> {
-        gathering = false;
-        if (!own.equals(told)) {
-          tellOwn();
+      case BatchEnded() -> {
+        batching = false;
+        if (!own.equals(sent)) {
+          sendOwn();
         }
       }
       case Remember(var longest) -> silence = longest;
-      case Again() -> {
-        tellOwn();
-        listen();
+      case Resend() -> {
+        sendOwn();
+        markOverdue();
         forget();
       }
-      case Listen() -> listen();
+      case CheckOverdue() -> markOverdue();
     }
     return this;
   }
 
-  private void tellOwn() {
+  private void sendOwn() {
     own.ifPresent(status -> {
-      told = own;
+      sent = own;
       put(status);
       peers.tellAll(new Told(status));
     });
@@ -222,16 +214,16 @@ public final class Members extends AbstractBehavior<Members.Command> {
     }
   }
 
-  /** What an agent has not said of itself for a moment may be true no more. */
-  private void listen() {
+  /** Marks the members whose status is overdue as unreachable. */
+  private void markOverdue() {
     var now = clock.get();
     var known = silent.get();
     var all = new TreeMap<>(known);
-    entries.forEach((node, said) -> {
-      var quiet = now.minus(said.at());
+    entries.forEach((node, entry) -> {
+      var quiet = now.minus(entry.at());
       var isOwn = own.filter(it -> it.node().equals(node)).isPresent();
       if (!isOwn && quiet.compareTo(SILENT_AFTER) >= 0) {
-        all.putIfAbsent(node, new Silence(Instant.now().minus(quiet), Optional.of(said.status())));
+        all.putIfAbsent(node, new Silence(Instant.now().minus(quiet), Optional.of(entry.status())));
       }
     });
     if (all.size() > known.size()) {

@@ -38,29 +38,30 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.typed.Cluster;
 
 /**
- * Guardian of one host's agent: owns the others, and ends them in order.
+ * The root actor of an agent. It spawns the {@link Election}, the {@link Supervisor} and the other
+ * actors, passes messages between them, and shuts them down in order.
  *
- * <p>The end of its actor system has a reason: the agent was asked to stop, with PostgreSQL; or it
- * begins a new life at once, and PostgreSQL goes on.
+ * <p>The actor system ends either because the agent stops, together with PostgreSQL, or to be
+ * restarted at once while PostgreSQL keeps running.
  */
 public final class Node {
   public static final String ELECTION = "election";
   public static final String MEMBERS = "members";
   public static final String OPERATOR = "operator";
 
-  /** The agents have begun then, and a host that boots has other things to do before. */
-  private static final Duration REHEARSE_AFTER = Duration.ofSeconds(5);
+  /** Delays the warm-up of the election code, which should not compete with the agent's startup. */
+  private static final Duration WARM_UP_AFTER = Duration.ofSeconds(5);
 
-  /** What this actor reacts to. */
+  /** The messages of this actor. */
   public sealed interface Command {}
 
-  /** End the agent, and PostgreSQL with it. */
+  /** Stops the agent and PostgreSQL. */
   public record Shutdown() implements Command {}
 
-  /** What an operator asks for. */
+  /** An operator's request. */
   public record Ask(OperatorRequest request, ActorRef<OperatorAnswer> replyTo) implements Command {}
 
-  /** The source of the settings has others. */
+  /** The configuration file was reloaded. */
   public record Reloaded() implements Command {}
 
   /** Asks whether PostgreSQL can be left alone right now, while the agent restarts. */
@@ -82,23 +83,23 @@ public final class Node {
 
   record NobodyLeads() implements Command {}
 
-  /** How a life of the agent ended. */
+  /** Why an actor system has ended. */
   public enum Ending {
     STOPPED,
     RENEWED,
-    /** It never began, or nobody had asked for its end. */
+    /** It failed to start, or ended unexpectedly. */
     FAILED
   }
 
   /**
-   * What a node is made of.
+   * The dependencies of a node.
    *
-   * @param source of the settings in force; see {@link Reloaded}
-   * @param guardian the program that is the parent of PostgreSQL
-   * @param version of the agent
-   * @param view gets the newest picture
-   * @param ending says afterwards why the actor system ended
-   * @param store who decides on leadership in place of the members' own election
+   * @param source supplies the current settings; see {@link Reloaded}
+   * @param guardian the script that runs as the parent process of PostgreSQL
+   * @param version the agent's version
+   * @param view is set to the member's current state
+   * @param ending is set to why the actor system has ended
+   * @param store present if etcd decides on leadership instead of the built-in election
    */
   public record Parts(
       Supplier<AgentSettings> source,
@@ -196,7 +197,7 @@ public final class Node {
                     leadership.store())),
             OPERATOR);
     List.of(joiner, supervisor, operator).forEach(context::watch);
-    context.scheduleOnce(REHEARSE_AFTER, context.getSelf(), new Rehearse());
+    context.scheduleOnce(WARM_UP_AFTER, context.getSelf(), new Rehearse());
   }
 
   public static Behavior<Command> create(Parts parts) {
@@ -217,7 +218,10 @@ public final class Node {
         });
   }
 
-  /** None of the actors can do without another: a lease would be renewed for a dead primary. */
+  /**
+   * The failure of one actor ends them all. Without the supervisor, for example, the election would
+   * renew the lease of a dead primary.
+   */
   static Behavior<Command> receive(
       Function<Command, Behavior<Command>> onCommand, Function<String, Behavior<Command>> failed) {
     return Behaviors.receive(Command.class)

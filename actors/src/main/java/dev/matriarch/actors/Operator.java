@@ -70,28 +70,28 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   /** The ask pattern needs a timeout, but stopping a server may take any time. */
   private static final Duration UNLIMITED = Duration.ofDays(100);
 
-  /** What this actor reacts to; the private commands are its notes to itself. */
+  /** The messages of this actor. */
   public sealed interface Command {}
 
   /** An operator's request. */
   public record Ask(OperatorRequest request, ActorRef<OperatorAnswer> replyTo) implements Command {}
 
-  /** A request that another agent was asked for. */
+  /** A switchover or failover request that another agent has received. */
   public record Forwarded(long id, NodeId from, SwitchoverRequest request)
       implements Command, WireMessage {}
 
   /**
-   * A change of the settings that another agent was asked for. Agents of the first version do not
-   * know it, and do not answer.
+   * A configuration change that another agent has received. Agents of the first release do not
+   * answer it.
    */
   public record ForwardedSettings(long id, NodeId from, SettingsRequest request)
       implements Command, WireMessage {}
 
-  /** As above, for a switchover at a later time. */
+  /** A change of the scheduled switchover that another agent has received. */
   public record ForwardedSchedule(long id, NodeId from, SwitchoverSchedule request)
       implements Command, WireMessage {}
 
-  /** A call of the leader that upgrades the cluster. An earlier agent does not answer. */
+  /** A call from the leader during a major upgrade. Older agents do not answer it. */
   public record ForwardedUpgrade(long id, NodeId from, PeerCall call)
       implements Command, WireMessage {}
 
@@ -114,10 +114,9 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
   /**
    * The rest of the agent.
    *
-   * @param founding the settings that a new cluster begins with
-   * @param scheduled gets the restart of PostgreSQL that is
-   * @param store takes wishes for another leader to the one that there is, where a store keeps the
-   *     lease
+   * @param founding the initial settings of a new cluster
+   * @param scheduled is set to the scheduled restart of PostgreSQL
+   * @param store present if the agent was started with etcd
    */
   record Surroundings(
       NodeId self,
@@ -153,7 +152,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
     super(context);
     this.timers = timers;
     this.with = with;
-    // An answer to a request of an earlier life must not be taken for one of this.
+    // IDs must not repeat after a restart, because old answers may still arrive.
     nextId = HostClock.bootNanos();
     var self = context.getSelf();
     server =
@@ -301,7 +300,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
     server.restart(request, view.get(), replyAs(Restarted::new));
   }
 
-  /** Empty: this one, or nobody leads. */
+  /** Empty if this member is the leader, or if there is none. */
   private Optional<ActorRef<Command>> leadersAgent() {
     return view().flatMap(NodeView::leader).flatMap(it -> with.peers().of(it));
   }
@@ -427,7 +426,7 @@ public final class Operator extends AbstractBehavior<Operator.Command> {
     peer.get().tell(new Forwarded(id, with.self(), request));
   }
 
-  /** Where a store keeps the lease, the leader may be an agent of another kind. */
+  /** Whether requests reach the leader through etcd. That leader may run Patroni. */
   private boolean isByStore() {
     return with.store().isPresent()
         && view().flatMap(NodeView::record).filter(ClusterRecord::isElected).isEmpty();

@@ -1,4 +1,4 @@
 package dev.matriarch.actors;
 
-/** Whatever goes to another agent. Bound to a serializer in {@code application.conf}. */
+/** Marks the messages between agents. Bound to a serializer in {@code application.conf}. */
 public interface WireMessage {}

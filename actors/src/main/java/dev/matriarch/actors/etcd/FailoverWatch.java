@@ -11,25 +11,21 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Takes the times of the fail-overs that this node wins. Touched by its actor only. */
+/** Times the failovers that this member wins. Used only by its actor. */
 public final class FailoverWatch {
   private Optional<NodeId> last = Optional.empty();
-  private Duration signAt = Duration.ZERO;
+  private Duration leaderSeenAt = Duration.ZERO;
   private Duration vacantAt = Duration.ZERO;
   private boolean leads;
 
-  /**
-   * Leadership as it is now.
-   *
-   * @return a fail-over that this node has won just now
-   */
+  /** Records the current leadership, and returns a failover that this member has just won. */
   public Optional<Failover> look(StoreState state, LeaseView lease, Duration now) {
     switch (lease) {
       case LeaseView.Theirs(var leader, _) -> {
         last = Optional.of(leader);
         vacantAt = now;
         leads = false;
-        signAt = state.memory().map(StoreMemory::signAt).orElse(now);
+        leaderSeenAt = state.memory().map(StoreMemory::signAt).orElse(now);
       }
       case LeaseView.Vacant _, LeaseView.Loading _, LeaseView.Mute _ -> {
         vacantAt = leads ? now : vacantAt;
@@ -55,7 +51,7 @@ public final class FailoverWatch {
 
   private Failover won(long term, HistoryEntry entry, boolean released, Duration now) {
     var phases = new TreeMap<FailoverPhase, Duration>();
-    phases.put(FailoverPhase.SUSPECTED, vacantAt.minus(signAt));
+    phases.put(FailoverPhase.SUSPECTED, vacantAt.minus(leaderSeenAt));
     phases.put(FailoverPhase.CHOSEN, now.minus(vacantAt));
     return new Failover(
         term,

@@ -25,7 +25,7 @@ public final class FailsafeEndpoint {
     facts = Optional.of(newest);
   }
 
-  /** Empty: the agent has just begun. */
+  /** Empty just after the agent's start. */
   public Optional<StoreFacts> facts() {
     return facts;
   }

@@ -7,11 +7,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What a leader says of itself when it asks the others to wait for another lease.
+ * The body of a leader's failsafe request.
  *
- * @param postgres where its PostgreSQL is reached
- * @param apiUrl the address of its REST API
- * @param slots the position from which each of its slots keeps WAL, by the slot's name
+ * @param postgres the address of its PostgreSQL
+ * @param slots the position from which each of its slots retains WAL, by name
  */
 public record LeaderNote(
     NodeId name, Optional<Endpoint> postgres, String apiUrl, Map<String, Lsn> slots) {}

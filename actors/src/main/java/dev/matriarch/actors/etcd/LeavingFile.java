@@ -15,7 +15,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** What an agent notes of its cluster's way out of the store, beside the voter's file. */
+/** The file with this agent's progress in leaving etcd, next to the voter state file. */
 public final class LeavingFile {
   private static final String MEMBERS = "members";
   private static final String CALLED_OFF = "calledOff";
@@ -24,18 +24,17 @@ public final class LeavingFile {
   private final Path path;
   private final Path voter;
 
-  /**
-   * @param directory of the agent's own files
-   */
+  /** {@code directory} is the agent's own, {@code cluster.data_dir}. */
   public LeavingFile(Path directory) {
     path = directory.toAbsolutePath().resolve("left-store");
     voter = directory.toAbsolutePath().resolve("voter.json");
   }
 
   /**
-   * Empty: nobody wanted to leave.
+   * Empty if there was no attempt, or it was canceled.
    *
-   * @throws IOException if it is there and cannot be read: who leads would be a guess
+   * @throws IOException if the file is unreadable, so that it is unknown whether etcd or the
+   *     election decides
    */
   public Optional<LeavingNote> read() throws IOException {
     var json = json();
@@ -44,7 +43,7 @@ public final class LeavingFile {
         : Optional.of(parse(json.get()));
   }
 
-  /** As above, for an agent that cannot begin without knowing. */
+  /** Like {@link #read}, but an unreadable file fails the agent's start. */
   public Optional<LeavingNote> atStart() {
     try {
       return read();
@@ -77,7 +76,7 @@ public final class LeavingFile {
     return new LeavingNote(json.path("attempt").asLong(), members, json.path("left").asBoolean());
   }
 
-  /** An invitation: votes of an earlier one must not count, nor promises bind. */
+  /** Starts an attempt, and discards the votes and promises of any earlier one. */
   public void begin(LeavingNote note) throws IOException {
     disk.deleteIfExists(voter);
     write(note);
@@ -105,7 +104,10 @@ public final class LeavingFile {
     file.replace(json.toPrettyString().getBytes(StandardCharsets.UTF_8));
   }
 
-  /** As if nobody had wanted to leave. The voter may write yet: {@link #forgetVoid} comes later. */
+  /**
+   * Marks the attempt as canceled. The election may still write its state, which {@link
+   * #forgetVoid} deletes later.
+   */
   public void callOff() throws IOException {
     var note = read();
     if (note.isPresent()) {
@@ -114,11 +116,10 @@ public final class LeavingFile {
   }
 
   /**
-   * Deletes what was promised and stored in an attempt to leave that did not succeed, as far as
-   * this agent knows: later elections would take its record for the cluster's newest. To be called
-   * while no voter is there.
+   * Deletes the voter state of an attempt that is not known to have succeeded. A later election
+   * would take its record for the newest. Must not be called while the election is running.
    *
-   * @param byStore whether the agent's file leaves the lease to a store
+   * @param byStore whether the configuration file selects etcd
    */
   public void forgetVoid(boolean byStore) throws IOException {
     var json = json();

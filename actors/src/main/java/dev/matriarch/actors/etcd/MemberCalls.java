@@ -5,22 +5,23 @@ import dev.matriarch.protocol.store.state.PeerAnswer;
 import java.util.Map;
 import java.util.Set;
 
-/** Asks other members, ours and Patroni's, by their REST APIs, and logs what fails. */
+/** Calls the REST APIs of other members, Matriarch or Patroni, and logs failures. */
 public interface MemberCalls {
   /**
-   * Blocks for a second at most.
+   * Queries the members' roles and WAL positions. Waits one second, or longer for a member that has
+   * recently been slow.
    *
-   * @param apis the addresses of their REST APIs
-   * @return what those said that have answered
+   * @param apis their REST API URLs
+   * @return the responses that arrived in time
    */
   Map<NodeId, PeerAnswer> ask(Map<NodeId, String> apis);
 
   /**
-   * Has members wait for another lease of this leader, which the store does not hear. Blocks for
-   * four seconds at most.
+   * Sends a failsafe request, which asks the members to wait for another lease of this leader.
+   * Blocks for at most four seconds.
    *
-   * @param apis the addresses of their REST APIs
-   * @return those that have agreed
+   * @param apis their REST API URLs
+   * @return the members that have agreed
    */
   Set<NodeId> letGoOn(Map<NodeId, String> apis, LeaderNote leader);
 }

@@ -59,24 +59,23 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
   private static final Duration CHECK_EVERY = Duration.ofSeconds(30);
   private static final Duration FAILSAFE_ANSWER_TIMEOUT = Duration.ofMinutes(1);
 
-  /** What this actor reacts to. */
+  /** The messages of this actor. */
   public sealed interface Command {}
 
-  /** The store has no say any more. */
+  /** The cluster has left etcd. */
   record End() implements Command {}
 
-  /** What leads the cluster out of the store; the keys tell what has become of it. */
+  /** A write for leaving etcd. The next read shows its outcome. */
   record Write(StoreWrite write) implements Command {}
 
-  /** From the rest of the node. */
   record Requested(LeadershipRequest request) implements Command {}
 
   record Publish(MemberStatus status) implements Command {}
 
-  /** By a leader that the store does not hear. */
+  /** From a leader that cannot reach etcd. */
   private record FailsafeRequest(ActorRef<FailsafeAnswer> replyTo) implements Command {}
 
-  /** For the leader, which may be an agent of another kind. */
+  /** Writes a request for the leader, which may run Patroni, to the failover key. */
   record RequestSwitchover(SwitchoverRequest request) implements Command {}
 
   /** Is returned as {@link StoreExit.BeginLeaving}, with the current state. */
@@ -86,7 +85,9 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
 
   private record CheckMembers() implements Command {}
 
-  /** Something has ended on another thread; it counts from when it is heard of. */
+  /**
+   * An input from another thread that lacks only its time, which this actor supplies on receipt.
+   */
   private record Ended(Function<Duration, StoreInput> input) implements Command {}
 
   /**
@@ -372,7 +373,7 @@ public final class StoreElection extends AbstractBehavior<StoreElection.Command>
         });
   }
 
-  /** What is asked of the store. */
+  /** A blocking call to etcd or to other members. */
   private interface Call {
     Function<Duration, StoreInput> answer() throws StoreException;
   }

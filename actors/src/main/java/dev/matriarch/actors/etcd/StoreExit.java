@@ -38,8 +38,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a {@link LeavingMachine} between the node and both who can say who leads it, and decides
- * nothing: mail for leadership goes to the one that counts, and only that one is heard.
+ * Runs a {@link LeavingMachine}, and switches the agent from etcd to the built-in election.
+ * Requests go to whichever of the two currently decides on leadership, and only its reports are
+ * passed on.
  */
 public final class StoreExit extends AbstractBehavior<StoreExit.Command> {
   private static final Logger LOG = LoggerFactory.getLogger(StoreExit.class);
@@ -220,7 +221,7 @@ public final class StoreExit extends AbstractBehavior<StoreExit.Command> {
     return this;
   }
 
-  /** The own election, once it counts. */
+  /** The built-in election, once the cluster has left etcd. */
   private Optional<BuiltInElection> activeElection() {
     return with.filter(_ -> state.hasLeft()).flatMap(Begin::election);
   }
@@ -296,7 +297,7 @@ public final class StoreExit extends AbstractBehavior<StoreExit.Command> {
     }
   }
 
-  /** The keys of the store say it too, so a failure costs nothing as long as they are there. */
+  /** A failure is only logged, because the keys in etcd record the progress too. */
   private static <T> void onDisk(Callable<T> work, Consumer<T> then) {
     BlockingWork.start(
         "left-store", work, then, e -> LOG.error("could not save the progress of leaving etcd", e));

@@ -1,4 +1,4 @@
-/** Leadership by a shared store, in place of the members' own election. */
+/** The actors that decide on leadership through etcd, and that migrate a cluster away from it. */
 @NullMarked
 package dev.matriarch.actors.etcd;
 

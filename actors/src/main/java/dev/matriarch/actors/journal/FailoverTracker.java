@@ -22,13 +22,15 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * The fail-overs that this node won: follows the last one until a replica streams, and then says in
- * one line how it went.
+ * Records the failovers that this member has won. It tracks the last one until a standby streams,
+ * and then logs a summary.
  */
 public final class FailoverTracker {
   private static final Logger LOG = LoggerFactory.getLogger(FailoverTracker.class);
 
-  /** Whoever comes later was down; that is not the fail-over's time any more. */
+  /**
+   * A standby that connects later was down, which does not count toward the failover's duration.
+   */
   static final Duration REPLICA_WITHIN = Duration.ofSeconds(30);
 
   private static final Duration PROPOSE_AGAIN = Duration.ofSeconds(2);
@@ -40,7 +42,7 @@ public final class FailoverTracker {
   private Heartbeats heartbeats = Heartbeats.NONE;
   private Duration saveTime = Duration.ZERO;
 
-  /** The agent has begun a new life; what was open then is not followed any more. */
+  /** Continues the log of the previous actor system. A failover in progress then counts as lost. */
   public FailoverTracker(FailoverLog earlier) {
     log =
         new FailoverLog(
@@ -50,7 +52,7 @@ public final class FailoverTracker {
                 .toList());
   }
 
-  /** Nothing is waited for; else PostgreSQL has to be looked at often. */
+  /** False while a failover is being timed, which needs frequent observations of PostgreSQL. */
   public boolean isSettled() {
     return open.isEmpty();
   }
@@ -60,7 +62,7 @@ public final class FailoverTracker {
     return new FailoverLog(all.count(), all.last(), heartbeats, saveTime);
   }
 
-  /** The election has said something new. */
+  /** Called with each new view of the election. */
   public void heard(ElectionView outlook, DetectionSettings settings, Duration now) {
     saveTime = outlook.saveTime();
     var before = heartbeats.replacedAlive();
@@ -71,7 +73,7 @@ public final class FailoverTracker {
         .ifPresent(it -> LOG.warn("this member {}", it));
   }
 
-  /** The election was won; the lease is told after this. */
+  /** This member has won an election. Its lease is reported next. */
   public void elected(Failover won) {
     open.ifPresent(it -> close(it.ended(State.LOST)));
     open = Optional.of(won);
@@ -94,7 +96,7 @@ public final class FailoverTracker {
                 : it);
   }
 
-  /** What was observed may be the end of a phase. */
+  /** Checks whether a phase of the failover has ended. */
   public void look(NodeState node, Duration now) {
     // An election in a standby cluster promotes nothing.
     open = open.filter(it -> !leads(node, it) || !node.followsSource());

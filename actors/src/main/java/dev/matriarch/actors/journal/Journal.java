@@ -31,7 +31,7 @@ import org.slf4j.event.Level;
 public final class Journal {
   private static final Logger LOG = LoggerFactory.getLogger("dev.matriarch.actors.Supervisor");
 
-  /** An ordinary fail-over of synchronous mode is over by then. */
+  /** A normal failover in synchronous mode has finished by then. */
   private static final Duration BEFORE_FIRST = Duration.ofSeconds(2);
 
   private static final Duration BETWEEN_CHANGES = Duration.ofSeconds(5);
@@ -43,34 +43,34 @@ public final class Journal {
   private final LeaderLines leaders = new LeaderLines();
   private final MemberLines members = new MemberLines();
 
-  /** The lines since a leader was last known. */
-  private final Set<String> said = new HashSet<>();
+  /** The lines that were logged since a leader was last known. */
+  private final Set<String> loggedLines = new HashSet<>();
 
   /** What the last decision waits for; most waits are over before they are worth a line. */
   private Optional<String> waitsFor = Optional.empty();
 
   private Lasting waiting = new Lasting(LONG_WAIT);
 
-  /** A beat that is answered late is no news. */
+  /** A late response to one heartbeat is not logged as a loss of quorum. */
   private final Lasting lost = new Lasting(Duration.ofMillis(500));
 
-  /** A majority has, since this node leads. */
+  /** Whether a majority has responded since this member became the leader. */
   private boolean answered;
 
-  /** A member that is restarted is back soon, and others need not hear of it. */
+  /** A member that only restarts causes no warning on the others. */
   private final Lasting narrow = new Lasting(BEFORE_FIRST);
 
-  /** About the agents of others. */
+  /** The last warning about an older Patroni on another member. */
   private Optional<String> warning = Optional.empty();
 
   private Optional<Decision> last = Optional.empty();
   private Optional<ClusterRecord> record = Optional.empty();
   private boolean stopping;
   private Optional<Duration> leaderlessSince = Optional.empty();
-  private Optional<Duration> toldAt = Optional.empty();
-  private String told = "";
+  private Optional<Duration> loggedAt = Optional.empty();
+  private String loggedReason = "";
 
-  /** Another leader than before, or none. */
+  /** Logs a new leader, or the loss of the leader. */
   public void leaderChanged(NodeState node, ElectionView view, Duration now) {
     if (node.upgrade()
             .outage()
@@ -122,7 +122,9 @@ public final class Journal {
   }
 
   private Line once(Line line, NodeState node) {
-    return hasLeader(node) || said.add(line.text()) ? line : new Line(Level.DEBUG, line.text());
+    return hasLeader(node) || loggedLines.add(line.text())
+        ? line
+        : new Line(Level.DEBUG, line.text());
   }
 
   private static void write(Line line) {
@@ -137,10 +139,10 @@ public final class Journal {
     return node.leader().isPresent();
   }
 
-  /** Says what has begun, or lasts. */
+  /** Logs the conditions that are new, or have lasted long enough. */
   public void look(NodeState node, NodeView view, Duration now) {
     if (hasLeader(node)) {
-      said.clear();
+      loggedLines.clear();
     }
     replacement(node).ifPresent(LOG::warn);
     longWait(node, now).ifPresent(Journal::write);
@@ -161,7 +163,7 @@ public final class Journal {
                     record.flatMap(ClusterRecord::systemIdentifier).orElse("unknown")));
   }
 
-  /** An operation has its own lines, and so has an election that lasts. */
+  /** Operations and long elections are left out, because they are logged separately. */
   Optional<Line> longWait(NodeState node, Duration now) {
     var isIdle = node.work().isIdle() && !isElecting(node);
     var isLong = waiting.isNews(isIdle, now);
@@ -169,9 +171,9 @@ public final class Journal {
   }
 
   /**
-   * What an operator should know now and was not told.
+   * The warnings that are due.
    *
-   * @param view what the others and REST are told
+   * @param view this member's published state
    */
   List<String> news(NodeState node, NodeView view, Duration now) {
     var majority = Majority.of(node).filter(_ -> !view.pause());
@@ -218,23 +220,23 @@ public final class Journal {
   private Optional<String> leaderless(NodeState node, NodeView view, Duration now) {
     if (!(node.lease() instanceof LeaseView.Vacant)) {
       leaderlessSince = Optional.empty();
-      toldAt = Optional.empty();
+      loggedAt = Optional.empty();
       return Optional.empty();
     }
     var since = leaderlessSince.orElse(now);
     leaderlessSince = Optional.of(since);
-    var quiet = now.minus(toldAt.orElse(since));
-    if (quiet.compareTo(toldAt.isEmpty() ? BEFORE_FIRST : BETWEEN_CHANGES) < 0) {
+    var quiet = now.minus(loggedAt.orElse(since));
+    if (quiet.compareTo(loggedAt.isEmpty() ? BEFORE_FIRST : BETWEEN_CHANGES) < 0) {
       return Optional.empty();
     }
     var dynamic = node.dynamic();
     var limits = new Explanation.Limits(dynamic.maximumLagOnFailoverBytes(), dynamic.synchronous());
     var reason = Outage.reason(view, limits, now);
-    if (toldAt.isPresent() && reason.equals(told) && quiet.compareTo(AGAIN) < 0) {
+    if (loggedAt.isPresent() && reason.equals(loggedReason) && quiet.compareTo(AGAIN) < 0) {
       return Optional.empty();
     }
-    toldAt = Optional.of(now);
-    told = reason;
+    loggedAt = Optional.of(now);
+    loggedReason = reason;
     return Optional.of("no leader: " + reason);
   }
 

@@ -7,7 +7,7 @@ import java.util.Optional;
 final class Lasting {
   private final Duration atLeast;
   private Optional<Duration> since = Optional.empty();
-  private boolean told;
+  private boolean logged;
 
   Lasting(Duration atLeast) {
     this.atLeast = atLeast;
@@ -16,12 +16,12 @@ final class Lasting {
   boolean isNews(boolean holds, Duration now) {
     since = holds ? since.or(() -> Optional.of(now)) : Optional.empty();
     var lasts = since.filter(it -> now.minus(it).compareTo(atLeast) >= 0).isPresent();
-    var news = lasts && !told;
-    told = lasts;
+    var news = lasts && !logged;
+    logged = lasts;
     return news;
   }
 
   boolean wasTold() {
-    return told;
+    return logged;
   }
 }

@@ -21,7 +21,7 @@ final class LeaderLines {
 
   private Optional<NodeId> last = Optional.empty();
 
-  /** The log has said why the last leader went. */
+  /** Whether the reason for the last leader's departure has been logged. */
   private boolean explained;
 
   private boolean stepsDown;
@@ -112,7 +112,7 @@ final class LeaderLines {
         : Line.info(text);
   }
 
-  /** After a colon stands the reason of a leader that stepped down. */
+  /** The reason has a colon only if the leader stepped down. */
   private static boolean isFailover(ClusterRecord record) {
     return record.history().stream()
         .filter(it -> it.term() == record.term())

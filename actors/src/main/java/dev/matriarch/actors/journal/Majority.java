@@ -5,18 +5,18 @@ import dev.matriarch.protocol.record.ClusterRecord;
 import java.util.Optional;
 
 /**
- * How many of the voters are heard here.
+ * How many voters this member can reach.
  *
- * @param heard this one included
- * @param needed for a primary to run
+ * @param heard including this member
+ * @param needed the majority that a primary needs
  */
 record Majority(long heard, int voters, int needed) {
-  /** Empty: there is no record yet, or nobody votes. */
+  /** Empty if there is no cluster record yet, or if the cluster uses etcd. */
   static Optional<Majority> of(NodeState node) {
     return node.record()
         .filter(ClusterRecord::isElected)
         .map(record -> {
-          // A leader is answered with each heartbeat, and knows sooner than others.
+          // The leader knows sooner than the others, from the responses to its heartbeats.
           var present =
               node.holdsLease() ? node.election().present().nodes() : node.members().all().keySet();
           var voters = record.voters();
@@ -32,7 +32,7 @@ record Majority(long heard, int voters, int needed) {
     return heard >= needed;
   }
 
-  /** The next that stops or is lost takes the primary with it. */
+  /** Whether the loss of one more voter would stop the primary. */
   boolean isNarrow() {
     return heard == needed && voters > needed;
   }

@@ -1,4 +1,4 @@
-/** What the log tells of a node's life. */
+/** The supervisor's log messages. */
 @NullMarked
 package dev.matriarch.actors.journal;
 

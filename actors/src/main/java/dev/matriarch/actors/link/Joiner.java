@@ -31,10 +31,10 @@ public final class Joiner extends AbstractBehavior<Joiner.Command> {
   private static final Duration LOOK_EVERY = Duration.ofMillis(500);
   private static final Duration JOIN_AGAIN_AFTER = Duration.ofSeconds(2);
 
-  /** What this actor reacts to. */
+  /** The messages of this actor. */
   public sealed interface Command {}
 
-  /** Who is heard. */
+  /** The reachable members. */
   public record Saw(SortedMap<NodeId, MemberStatus> members) implements Command {}
 
   private record Look() implements Command {}
@@ -62,9 +62,9 @@ public final class Joiner extends AbstractBehavior<Joiner.Command> {
   }
 
   /**
-   * A joiner.
+   * Creates the actor.
    *
-   * @param restart begins a new life of this agent's actor system; takes the reason
+   * @param restart restarts the actor system; takes the reason
    */
   public static Behavior<Command> create(
       NodeId self, SortedMap<NodeId, Endpoint> configured, Consumer<String> restart) {
@@ -132,7 +132,9 @@ public final class Joiner extends AbstractBehavior<Joiner.Command> {
     cluster.manager().tell(Join.create(address));
   }
 
-  /** This life of the agent, and the lives in its Pekko cluster; none before it has joined. */
+  /**
+   * The unique address of this actor system and, once it has joined, those in its Pekko cluster.
+   */
   public static FormationView.Life life(Cluster cluster) {
     var lives = new TreeSet<String>();
     cluster.state().getMembers().forEach(it -> lives.add(text(it.uniqueAddress())));

@@ -44,10 +44,10 @@ public final class LeaderProbe {
   /** The processes of a host do not end at the same instant. */
   private static final Duration AFTER_STREAM_END = Duration.ofMillis(600);
 
-  /** What this actor reacts to. */
+  /** The messages of this actor. */
   public sealed interface Command {}
 
-  /** Who leads, and whether its heartbeat is overdue. */
+  /** The current leader, and whether its heartbeat is overdue. */
   public record Leadership(ElectionView outlook) implements Command {}
 
   /** Where the members' PostgreSQL servers listen. */

@@ -12,20 +12,22 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Sees to it that this agent is heard soon after a link is back; see {@link PeerConnections}. */
+/**
+ * Sets TCP timeouts, so that agents reconnect soon after a partition; see {@link PeerConnections}.
+ */
 public final class LinkRecovery {
   private static final Logger LOG = LoggerFactory.getLogger(LinkRecovery.class);
   private static final Duration LOOK_EVERY = Duration.ofMillis(500);
 
-  /** Look for connections that are new. */
+  /** Check for new connections. */
   public record Look() {}
 
   private LinkRecovery() {}
 
   /**
-   * Works until it is stopped; it gives up, and says so, where this cannot be done.
+   * Creates the actor. It logs a warning and stops if the timeouts cannot be set.
    *
-   * @param members where they are heard
+   * @param members the addresses of the agents
    */
   public static Behavior<Look> create(Collection<Endpoint> members) {
     var ports = members.stream().map(Endpoint::port).collect(Collectors.toUnmodifiableSet());

@@ -14,8 +14,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
 /**
  * The actors of the other agents, by their configured addresses.
  *
- * <p>No message waits for a lookup or for gossip: a reference is made from the address, and leads
- * to whatever life of the agent listens there.
+ * <p>No message waits for a lookup or for gossip. A reference is built from the address, and stays
+ * valid when that agent restarts.
  */
 public final class Peers<T> {
   private final Map<NodeId, ActorRef<T>> refs;
@@ -25,7 +25,7 @@ public final class Peers<T> {
   }
 
   /**
-   * References to the actor {@code name} below each agent's guardian.
+   * References to the actor {@code name} below each agent's root actor.
    *
    * @param members all configured members; {@code self} is left out
    */
@@ -44,7 +44,6 @@ public final class Peers<T> {
     return new Peers<>(Collections.unmodifiableMap(refs));
   }
 
-  /** These. */
   public static <T> Peers<T> of(Map<NodeId, ActorRef<T>> refs) {
     return new Peers<>(Map.copyOf(refs));
   }

@@ -1,4 +1,4 @@
-/** How this agent finds the others, joins them, and hears them again after a cut. */
+/** How this agent finds and joins the others, and reconnects after a network partition. */
 @NullMarked
 package dev.matriarch.actors.link;
 

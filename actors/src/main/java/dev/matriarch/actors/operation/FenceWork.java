@@ -30,7 +30,7 @@ import java.util.function.Supplier;
  * connections that a fence needs open: logging in takes longer than the fence.
  */
 final class FenceWork {
-  /** A source that was heard a moment ago sends at the speed of the network. */
+  /** A fetch fails after this time without progress. Its source was reachable a moment ago. */
   private static final Duration FETCH_STANDSTILL = Duration.ofSeconds(10);
 
   private final PostgresHost host;
@@ -38,7 +38,7 @@ final class FenceWork {
   private final ReentrantLock inUse = new ReentrantLock();
   private Optional<StandbyFence> fence = Optional.empty();
 
-  /** That the fence starts PostgreSQL with; a major upgrade changes them. */
+  /** The binaries with which the fence starts PostgreSQL. A major upgrade changes them. */
   private Optional<PgBinaries> binaries = Optional.empty();
 
   private Optional<DynamicSettings> settings = Optional.empty();
@@ -53,11 +53,11 @@ final class FenceWork {
   }
 
   /**
-   * Starts a server that follows nobody, and learns how much it has. To fence it once it runs would
-   * take longer: nobody would know then that it has had no source since its start.
+   * Starts a fenced standby, and measures the end of its WAL. This is faster than fencing it
+   * afterward, because it is known to have had no upstream since its start.
    */
   OperationResult start(DynamicSettings dynamic) {
-    // What has changed in this member's file counts from the next start on.
+    // Changes of this member's configuration file take effect with this start.
     var written = host.configureFenced(dynamic);
     return written instanceof Outcome.Failed
         ? OperationResult.of(Operation.START_STANDBY, written)
@@ -77,9 +77,9 @@ final class FenceWork {
   }
 
   /**
-   * Fetches what a better standby has.
+   * Fetches WAL from a standby that is ahead.
    *
-   * @param allowed whether the election still wants it
+   * @param allowed whether the election still wants the fetch
    */
   OperationResult fetch(
       DynamicSettings dynamic, Upstream from, Position upTo, BooleanSupplier allowed) {
@@ -106,9 +106,9 @@ final class FenceWork {
   }
 
   /**
-   * Logs in beforehand, unless a fence is under way.
+   * Opens the fence's connections in advance, unless the fence is in use.
    *
-   * @return whether a fence need not log in now
+   * @return whether they are open
    */
   boolean prepare(DynamicSettings dynamic) {
     if (!inUse.tryLock()) {

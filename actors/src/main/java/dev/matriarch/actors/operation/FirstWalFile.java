@@ -19,23 +19,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file in which a standby begins with a new timeline. It is made while clients wait for what
- * the standby confirms, and by default the server first fills all of it with zeros. With {@code
- * wal_init_zero = off} it does not (PostgreSQL documentation, "Write Ahead Log"). But then each
- * flush into the file takes longer, so that this is for the first one only.
+ * Resets {@code wal_init_zero} after a failover. A standby creates the first WAL segment of a new
+ * timeline while commits wait for it, and by default fills it with zeros first. The setting is
+ * turned off to save that time, but only for this segment, because each flush into it is then
+ * slower.
  */
 final class FirstWalFile {
   private static final Logger LOG = LoggerFactory.getLogger(FirstWalFile.class);
 
-  /** After a standby was told whom to follow; who is to lead does by then. */
+  /** The segment exists this long after the standby was pointed at the new leader. */
   private static final Duration MADE_BY = Duration.ofSeconds(10);
 
-  /** A primary is to notice a full disk before it writes; and its clients had to wait just now. */
+  /**
+   * Soon, so that a primary notices a full disk before it writes WAL, but after the waiting
+   * clients.
+   */
   private static final Duration AFTER_PROMOTION = Duration.ofSeconds(1);
 
   private final PostgresHost host;
 
-  /** From the beginning: the agent before this one may have been killed too early. */
+  /** Due after startup too, because the previous agent may have been killed before the reset. */
   private Optional<Duration> due =
       Optional.of(Duration.ofNanos(HostClock.bootNanos()).plus(MADE_BY));
 
@@ -43,15 +46,14 @@ final class FirstWalFile {
     this.host = host;
   }
 
-  /** Whether a standby that is to follow {@code leader} gets to a timeline that just begins. */
+  /** Whether a standby that follows {@code leader} is about to switch to a new timeline. */
   static boolean isToCome(NodeState node, NodeId leader) {
     return !node.leader().equals(Optional.of(leader))
         || node.postgres().standby().filter(it -> it.timeline() < node.timeline()).isPresent();
   }
 
   /**
-   * Called at every turn. A server that is fenced must not read its configuration again, nor one
-   * that something else is done with.
+   * Called after each decision. The server is not reloaded while it is fenced or an operation runs.
    */
   void look(NodeState node, Duration now) {
     if (node.work().is(Operation.FOLLOW)) {

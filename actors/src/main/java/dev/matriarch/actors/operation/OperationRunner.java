@@ -13,16 +13,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries one operation out on a virtual thread, reports how it ended, and is gone.
+ * Runs one operation on a virtual thread, reports its result, and stops.
  *
- * <p>There is one at a time. It can be cancelled: the thread is interrupted, and the operation
- * cleans up after itself. The end of the actor system cancels it, and waits for that.
+ * <p>There is one at a time. Canceling interrupts the thread, and the operation cleans up after
+ * itself. The shutdown of the actor system cancels it, and waits for the thread.
  */
 final class OperationRunner {
   private static final Logger LOG = LoggerFactory.getLogger(OperationRunner.class);
   private static final Duration CLEAN_UP_MAX = Duration.ofSeconds(10);
 
-  /** What this actor reacts to. */
+  /** The messages of this actor. */
   sealed interface Command {}
 
   /** End the operation early. */
@@ -33,9 +33,10 @@ final class OperationRunner {
   private OperationRunner() {}
 
   /**
-   * An operation that begins at once.
+   * Starts the operation at once.
    *
-   * @param failed makes a result of an exception: a bug in the operation must not lose the answer
+   * @param failed converts an exception to a result, so that a bug cannot leave the supervisor
+   *     waiting
    */
   static <R> Behavior<Command> create(
       Operation operation, Supplier<R> work, Function<Throwable, R> failed, Consumer<R> ended) {
@@ -75,7 +76,7 @@ final class OperationRunner {
         .build();
   }
 
-  /** The next life of the agent must not work on the same directory beside it. */
+  /** Waits for the thread, so that the next actor system has the data directory to itself. */
   private static void end(Thread thread) {
     thread.interrupt();
     try {

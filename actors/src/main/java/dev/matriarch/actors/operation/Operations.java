@@ -46,11 +46,11 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Makes of each decision the piece of blocking work that carries it out. */
+/** Maps each decision to the blocking work that carries it out. */
 public final class Operations {
   private static final Duration PREPARE_EVERY = Duration.ofSeconds(5);
 
-  /** Not at once after an operation: clients may be waiting for what it began. */
+  /** The delay after an operation, whose result clients may still be waiting for. */
   private static final Duration PREPARE_AGAIN = Duration.ofSeconds(1);
 
   private final PostgresHost host;
@@ -61,13 +61,13 @@ public final class Operations {
   private final BooleanSupplier mayFollow;
   private final Latest<Rebuilding.Amount> copied = new Latest<>(Rebuilding.Amount.UNKNOWN);
 
-  /** The end of the own lease in milliseconds; read at the last moment by a start. */
+  /** The end of this member's lease in milliseconds, read just before a primary is started. */
   private final AtomicLong deadlineMs = new AtomicLong();
 
-  /** What the election wants now; a fetch looks at it all the time. */
+  /** The election's current orders, which a running fetch polls. */
   private final Latest<ElectionOrders> orders = new Latest<>(ElectionOrders.NONE);
 
-  /** Who leads now; a copy and a rewind look at it all the time. */
+  /** The current upstream, which a running clone or rewind polls. */
   private final Latest<Optional<NodeId>> leader = new Latest<>(Optional.empty());
 
   private final FenceWork fence;
@@ -78,7 +78,7 @@ public final class Operations {
   private long operations;
   private final AtomicLong preparedSince = new AtomicLong(-1);
 
-  /** The settings whose parameters PostgreSQL was asked about last. */
+  /** The settings whose parameters were last validated with PostgreSQL. */
   private Optional<DynamicSettings> tried = Optional.empty();
 
   /**
@@ -269,7 +269,7 @@ public final class Operations {
     return new Rebuild(host, copied::set);
   }
 
-  /** Called at every turn: what is done beside operations, or between them. */
+  /** Starts the background work around operations. Called after each decision. */
   public void turn(NodeState node, Duration now) {
     firstWalFile.look(node, now);
     restores.look(node, now);
@@ -289,7 +289,10 @@ public final class Operations {
     }
   }
 
-  /** Whenever they are new: clients may wait when the server has to start or to follow another. */
+  /**
+   * Validates new parameters in advance, so that a later start or change of upstream need not wait
+   * for it.
+   */
   private void tryParameters(DynamicSettings dynamic) {
     if (!tried.equals(Optional.of(dynamic))) {
       tried = Optional.of(dynamic);
@@ -300,8 +303,8 @@ public final class Operations {
   }
 
   /**
-   * On a standby whose promise may have to be a fence. An operation may have ended the server that
-   * it was prepared with.
+   * Keeps the fence's connections open on a standby in synchronous mode, where a vote requires a
+   * fence. An operation may have restarted the server and closed them.
    */
   private void keepReadyToFence(NodeState node, Duration now) {
     if (node.work().busy().isPresent()) {
@@ -370,9 +373,7 @@ public final class Operations {
         .orElseGet(() -> plain(operation, () -> OperationResult.unheard(leader)));
   }
 
-  /**
-   * A program that was ended early, for a lease that was lost or an agent that stops, says nothing.
-   */
+  /** A pre_promote script that was canceled, after a lost lease or at shutdown, has not refused. */
   private static OperationResult refused(String why) {
     var learned =
         Thread.currentThread().isInterrupted() ? new Learned.Nothing() : new Learned.Refused(why);
@@ -397,9 +398,9 @@ public final class Operations {
     };
   }
 
-  /** A promotion that may still happen, or that went wrong, must not be left to itself. */
+  /** Stops the server after a promotion that failed or may still complete unsupervised. */
   private Outcome stopped(String why) {
-    // A cancelled promotion is stopped to the end as well.
+    // Clear the interrupt, so that the stop completes after a cancellation too.
     var cancelled = Thread.interrupted();
     var stop = host.stop(true);
     if (cancelled) {

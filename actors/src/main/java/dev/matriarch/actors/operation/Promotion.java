@@ -22,15 +22,15 @@ import java.util.SortedSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The local standby becomes the primary. */
+/** Promotes the local standby. */
 record Promotion(PostgresHost host) {
   private static final Logger LOG = LoggerFactory.getLogger(Promotion.class);
 
   /**
-   * Asks the operator's program whether this node may be promoted. Without an answer within the
-   * length of a lease it may not: nobody leads meanwhile.
+   * Runs the pre_promote script. Taking longer than a lease counts as a refusal, because the
+   * cluster has no primary meanwhile.
    *
-   * @return why not
+   * @return why the promotion is refused
    */
   Optional<String> refusal(DynamicSettings dynamic) {
     return Script.of(host.agent(), dynamic, ScriptSettings::prePromote)
@@ -41,14 +41,14 @@ record Promotion(PostgresHost host) {
   }
 
   /**
-   * Promotes it.
+   * Promotes the standby.
    *
-   * @param names for whom commits wait from the first one on
-   * @param slots that are to be made
-   * @param backlog what the previous primary had not archived; empty: not known
+   * @param names the synchronous standbys, in effect from the first commit
+   * @param slots the replication slots to create
+   * @param backlog what the previous primary had not archived, if known
    * @param defers whether the previous primary may still be archiving it
    * @param isRecorded whether the voter state file already has the new timeline
-   * @param prepared a connection of the superuser; closed here
+   * @param prepared a superuser connection, which this method closes
    */
   Promote.Result run(
       Decision.Promote order,

@@ -35,9 +35,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gets the local data back behind a leader; each way is one blocking call.
+ * Turns the local data into a standby of the leader, by crash recovery, rewind or clone. The
+ * methods block.
  *
- * @param copied hears how far it is, on any thread
+ * @param copied receives the progress, on any thread
  */
 public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
   private static final Logger LOG = LoggerFactory.getLogger(Rebuild.class);
@@ -49,10 +50,10 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
   }
 
   /**
-   * Rewinds and starts behind {@code leader}.
+   * Rewinds the data, and starts it as a standby of {@code leader}.
    *
-   * @param timeline that the leader is on
-   * @param leads who leads at the moment, asked all the time
+   * @param timeline the leader's timeline
+   * @param leads the current leader, which is polled to notice a change
    */
   public Rewind.Result rewind(
       DynamicSettings dynamic,
@@ -93,7 +94,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
     };
   }
 
-  /** As long as that makes sense; see {@link SourceRules}. */
+  /** Cancels work whose source is no longer of use; see {@link SourceRules}. */
   private SourceWatch watch(
       String work,
       Upstream source,
@@ -110,8 +111,8 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
   }
 
   /**
-   * pg_rewind takes data that were stopped in order, and would itself recover only those of a
-   * primary. So a standby that was killed runs once more, with nobody to follow.
+   * Starts a crashed standby without an upstream, and stops it cleanly. pg_rewind needs a clean
+   * shutdown, and runs crash recovery itself only for a primary.
    */
   private Outcome endRecovery(Tools tools, DynamicSettings dynamic, Consumer<Guardian> watching) {
     var killed =
@@ -128,7 +129,7 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
   }
 
   /**
-   * Copies a member's data and starts behind {@code leader}; what is there is moved aside first.
+   * Moves the existing data aside, clones a member, and starts a standby of the leader.
    *
    * @param sources are tried in this order, the leader last
    * @param leads see {@link #rewind}
@@ -210,8 +211,8 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
                   new BaseBackup.Source(
                       from.postgres(),
                       host.settings().replication(),
-                      // By the name of the standby it could confirm commits of which half a copy
-                      // is left.
+                      // Under the standby's name, an unfinished copy could confirm synchronous
+                      // commits.
                       host.agent().name().value() + " copy",
                       // A standby advances its slots itself.
                       Optional.of(SlotNames.of(host.agent().name()))
@@ -234,11 +235,13 @@ public record Rebuild(PostgresHost host, Consumer<Rebuilding.Amount> copied) {
   }
 
   /**
-   * It streams under a name that counts for nothing until the election has given it a number.
+   * Starts the rebuilt standby. Its application name has no incarnation number until the election
+   * assigns one.
    *
-   * <p>The mark goes once PostgreSQL was seen consistent. It goes as well where a whole copy does
-   * not start: that is no position and no primary either, and another copy would start no better.
-   * What was rewound needs the leader for it: once that is gone nobody waits here any more.
+   * <p>The rebuild marker is removed once PostgreSQL is consistent. It is also removed if a
+   * complete copy fails to start: that has no position to be elected with, and another copy would
+   * fail too. Rewound data needs the leader's WAL to become consistent, so the wait ends if the
+   * leader is lost.
    */
   private Outcome rebuilt(
       Tools tools,

@@ -24,18 +24,20 @@ final class RestoreWatch {
   private static final Duration LOOK_EVERY = Duration.ofMillis(25);
 
   /** The leader has the WAL that the standby needs, as a rule. */
-  private static final Duration FOLLOW_PATIENCE = Duration.ofSeconds(1);
+  private static final Duration FOLLOW_TIMEOUT = Duration.ofSeconds(1);
 
   /** In synchronous mode the standby has every acknowledged commit in {@code pg_wal}. */
-  private static final Duration SYNCHRONOUS_PATIENCE = Duration.ofMillis(500);
+  private static final Duration SYNCHRONOUS_TIMEOUT = Duration.ofMillis(500);
 
   /** In asynchronous mode the archive may have commits that the standby did not receive. */
-  private static final Duration ASYNCHRONOUS_PATIENCE = Duration.ofSeconds(5);
+  private static final Duration ASYNCHRONOUS_TIMEOUT = Duration.ofSeconds(5);
 
   /** For {@code recovery_end_command}, which runs only once. */
-  private static final Duration END_PATIENCE = Duration.ofSeconds(10);
+  private static final Duration END_TIMEOUT = Duration.ofSeconds(10);
 
-  /** Turns come more often; a watch that they do not renew ends, as when the agent does. */
+  /**
+   * The watch ends unless a decision renews it within this time, as after the agent has stopped.
+   */
   private static final Duration RENEWED_FOR = Duration.ofSeconds(2);
 
   private final PostgresHost host;
@@ -46,7 +48,7 @@ final class RestoreWatch {
     this.host = host;
   }
 
-  /** Called at every turn. */
+  /** Called after each decision. */
   void look(NodeState node, Duration now) {
     var leaderRuns =
         node.leaderStatus()
@@ -68,15 +70,15 @@ final class RestoreWatch {
    */
   private void follow() {
     var standby = new Standby();
-    var patience = FOLLOW_PATIENCE;
+    var timeout = FOLLOW_TIMEOUT;
     var skipUntil = System.nanoTime();
     while (pause() && System.nanoTime() < followUntil) {
       if (System.nanoTime() < skipUntil) {
         standby.cancelRestore(Duration.ZERO);
-      } else if (standby.cancelRestore(patience)) {
-        warn(patience, "trying to stream from the leader");
-        patience = patience.multipliedBy(2);
-        skipUntil = System.nanoTime() + patience.toNanos();
+      } else if (standby.cancelRestore(timeout)) {
+        warn(timeout, "trying to stream from the leader");
+        timeout = timeout.multipliedBy(2);
+        skipUntil = System.nanoTime() + timeout.toNanos();
       }
     }
   }
@@ -90,8 +92,8 @@ final class RestoreWatch {
   /** After the first timeout the promotion goes on without the archive. */
   <T> T promoting(boolean synchronous, Supplier<T> promotion) {
     var standby = new Standby();
-    var patience = synchronous ? SYNCHRONOUS_PATIENCE : ASYNCHRONOUS_PATIENCE;
-    var result = during(promotion, () -> standby.hurry(patience));
+    var timeout = synchronous ? SYNCHRONOUS_TIMEOUT : ASYNCHRONOUS_TIMEOUT;
+    var result = during(promotion, () -> standby.hurry(timeout));
     Thread.ofVirtual()
         .name("cancel-cleanup")
         .start(
@@ -125,10 +127,10 @@ final class RestoreWatch {
     }
   }
 
-  private static void warn(Duration patience, String next) {
+  private static void warn(Duration timeout, String next) {
     LOG.warn(
         "canceled restore_command after {} ms; {}. Check the WAL archive.",
-        patience.toMillis(),
+        timeout.toMillis(),
         next);
   }
 
@@ -141,19 +143,19 @@ final class RestoreWatch {
     private Optional<ProcessId> startup = Optional.empty();
     private boolean skipping;
 
-    boolean cancelRestore(Duration patience) {
-      // To find it takes a look at every backend.
+    boolean cancelRestore(Duration timeout) {
+      // Cached, because finding the startup process means inspecting every backend.
       startup =
           startup.filter(ProcessId::alive).or(() -> postmaster().flatMap(ServerProcesses::startup));
-      return startup.filter(it -> ArchiveCommands.cancelRestore(it, patience)).isPresent();
+      return startup.filter(it -> ArchiveCommands.cancelRestore(it, timeout)).isPresent();
     }
 
-    void hurry(Duration patience) {
-      if (cancelRestore(skipping ? Duration.ZERO : patience) && !skipping) {
-        warn(patience, "promoting without the archive");
+    void hurry(Duration timeout) {
+      if (cancelRestore(skipping ? Duration.ZERO : timeout) && !skipping) {
+        warn(timeout, "promoting without the archive");
         skipping = true;
       }
-      startup.ifPresent(it -> ArchiveCommands.cancelEnd(it, END_PATIENCE));
+      startup.ifPresent(it -> ArchiveCommands.cancelEnd(it, END_TIMEOUT));
     }
   }
 }

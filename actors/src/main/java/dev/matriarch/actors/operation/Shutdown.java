@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 
 /** The blocking work of each {@link StopMode}. */
 record Shutdown(PostgresHost host, NodeInbox inbox, List<ReplicationSlot> slots) {
-  private static final Duration SICK_STOP_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration FAILING_STOP_TIMEOUT = Duration.ofSeconds(1);
   private static final Logger LOG = LoggerFactory.getLogger(Shutdown.class);
 
   /** How long standbys may take to receive the last WAL, which holds no acknowledged commit. */
@@ -48,7 +48,7 @@ record Shutdown(PostgresHost host, NodeInbox inbox, List<ReplicationSlot> slots)
         switch (mode) {
           case IMMEDIATE -> host.stop(true);
           case FAST -> host.stopFast(slots, PgStop.DRAIN);
-          case FAILING -> stopSick();
+          case FAILING -> stopFailing();
           case DRAINING -> stopDraining(drain, dispensableSenders, true, _ -> {});
           case HAND_OVER_ONCE_WRITTEN ->
               stopDraining(drain, dispensableSenders, false, this::report);
@@ -85,9 +85,9 @@ record Shutdown(PostgresHost host, NodeInbox inbox, List<ReplicationSlot> slots)
     }
   }
 
-  /** Of a server that does not commit: in order, if that goes quickly. */
-  private Outcome stopSick() {
-    var fast = new PgStop(host.dataDir(), PgStop.Mode.FAST, SICK_STOP_TIMEOUT).run();
+  /** Stops a server that cannot commit: a fast shutdown if that is quick, else an immediate one. */
+  private Outcome stopFailing() {
+    var fast = new PgStop(host.dataDir(), PgStop.Mode.FAST, FAILING_STOP_TIMEOUT).run();
     return fast instanceof Outcome.Done ? fast : host.stop(true);
   }
 

@@ -22,7 +22,7 @@ import java.sql.SQLException;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** Compares the local WAL with a leader's, to find out how to get behind it. */
+/** Compares the local WAL with the leader's, to choose between following, rewinding and cloning. */
 record WalComparison(PostgresHost host) {
 
   /** The blocking work of {@link Operation#JUDGE}. */

@@ -1,4 +1,4 @@
-/** Works on PostgreSQL, one piece at a time. */
+/** The operations on the local PostgreSQL, of which one runs at a time. */
 @NullMarked
 package dev.matriarch.actors.operation;
 

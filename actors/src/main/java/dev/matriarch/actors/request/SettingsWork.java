@@ -34,11 +34,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One change of the dynamic configuration, where it is proposed: on the leader, or on any member
- * while there is none.
+ * Validates and proposes a change of the dynamic configuration, on the leader or, while there is
+ * none, on any member.
  *
- * @param host asked what PostgreSQL would refuse; a witness has none
- * @param view of this node; it shows a new record a moment after the election has stored it
+ * @param host checks what PostgreSQL would reject; absent on a witness
+ * @param view shows a new record shortly after the election has stored it
  */
 public record SettingsWork(
     Optional<PostgresHost> host,

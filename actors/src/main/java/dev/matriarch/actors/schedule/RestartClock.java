@@ -17,10 +17,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The restart of this member's PostgreSQL that is scheduled. Touched by its actor only.
+ * The scheduled restart of the local PostgreSQL. Used only by its actor.
  *
- * <p>It is forgotten, on disk too, before it begins: so it happens once at most, whatever becomes
- * of the agent.
+ * <p>The schedule is deleted from disk before the restart begins, so it runs at most once even if
+ * the agent crashes.
  */
 public final class RestartClock {
   private static final Logger LOG = LoggerFactory.getLogger(RestartClock.class);
@@ -42,9 +42,9 @@ public final class RestartClock {
   private Optional<Pending> pending = Optional.empty();
 
   /**
-   * Begins to read the file.
+   * Starts reading the file.
    *
-   * @param planned gets what is scheduled, for others to see
+   * @param planned is set to the scheduled restart, for display
    * @param actor sends a result to the actor
    */
   public RestartClock(
@@ -88,7 +88,7 @@ public final class RestartClock {
     }
   }
 
-  /** Answers when it is on disk. */
+  /** Answers once the change is on disk. */
   public void change(RestartSchedule request, Consumer<OperatorAnswer> reply) {
     var wanted = request.wanted();
     if (pending.isPresent()) {
@@ -112,7 +112,7 @@ public final class RestartClock {
     }
   }
 
-  /** Again and again; {@code begin} is called when it is due. */
+  /** Called periodically. Calls {@code begin} when the restart is due. */
   public void look(boolean paused, InstantSource clock, Consumer<RestartRequest> begin) {
     if (pending.isPresent() || planned.get().isEmpty()) {
       return;
@@ -125,7 +125,7 @@ public final class RestartClock {
           forget(
               it,
               () -> {
-                // A sick disk takes its time.
+                // Check again, because a slow disk may have delayed the restart too much.
                 if (ScheduleRules.judge(it, paused, clock.instant())
                     instanceof ScheduleRules.Verdict.Drop(var why)) {
                   doesNotHappen(it, why);

@@ -17,20 +17,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The switchover that is scheduled in the cluster's record.
+ * The scheduled switchover in the cluster record.
  *
- * <p>It is taken out of the record before it begins. Only one can take it out, so it happens once
- * at most.
+ * <p>It is removed from the record before it begins. Only one removal can succeed, so it runs at
+ * most once.
  */
 public record SwitchoverClock(Changes changes) {
-  /** Takes a change of the cluster's record, and tells what has become of it. */
+  /** Proposes a change of the cluster record, and reports the outcome. */
   public interface Changes {
     void propose(RecordChange change, Consumer<Verdict> verdict);
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(SwitchoverClock.class);
 
-  /** On the leader; a schedule can be taken back on any member while there is none. */
+  /** Runs on the leader. While there is none, any member can cancel the schedule. */
   public void change(SwitchoverSchedule request, NodeView view, Consumer<OperatorAnswer> reply) {
     var wanted = request.wanted();
     var record = view.record();
@@ -74,7 +74,7 @@ public record SwitchoverClock(Changes changes) {
     };
   }
 
-  /** On the leader, again and again; {@code begin} is called when it is due. */
+  /** Called periodically on the leader. Calls {@code begin} when the switchover is due. */
   public void look(NodeView view, InstantSource clock, Consumer<SwitchoverRequest> begin) {
     in(view.record())
         .ifPresent(it -> {
@@ -85,7 +85,7 @@ public record SwitchoverClock(Changes changes) {
                 take(
                     view,
                     () -> {
-                      // That may have taken long.
+                      // Check again, because the removal may have taken long.
                       if (judge(it, view, clock) instanceof ScheduleRules.Verdict.Drop(var why)) {
                         doesNotHappen(it, why);
                       } else {
@@ -116,7 +116,7 @@ public record SwitchoverClock(Changes changes) {
         verdict -> {
           switch (verdict) {
             case Verdict.Chosen _ -> then.run();
-            case Verdict.Refused(var reason) -> // the record is newer than the picture of it
+            case Verdict.Refused(var reason) -> // the view is behind the record
                 LOG.debug("could not remove the scheduled switchover yet: {}", reason);
             case Verdict.Unknown(var reason) ->
                 LOG.warn(

@@ -1,4 +1,4 @@
-/** What an operator wants to be done at a later time. */
+/** Scheduled restarts and switchovers. */
 @NullMarked
 package dev.matriarch.actors.schedule;
 

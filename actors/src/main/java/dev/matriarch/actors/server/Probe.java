@@ -30,22 +30,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks at the local PostgreSQL: process, status over one open connection, or the control file of a
- * stopped one. A look runs on a virtual thread; while one runs, a further request waits for it.
+ * Observes the local PostgreSQL: its process, its status over a persistent connection, or its
+ * control file if it is stopped. One observation runs at a time, on a virtual thread.
  */
 public final class Probe {
   private static final Logger LOG = LoggerFactory.getLogger(Probe.class);
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(2);
 
-  /** What this actor reacts to. */
+  /** The messages of this actor. */
   public sealed interface Command {}
 
   /**
-   * Look now.
+   * Requests an observation.
    *
-   * @param epoch goes into the observation
-   * @param record the newest one that is known here
-   * @param proposed the generation ID with which this agent is having its data accepted
+   * @param epoch is copied into the observation
+   * @param record the newest cluster record that this member knows
+   * @param proposed the generation ID under which this agent has proposed its data to the cluster
    */
   public record Look(long epoch, Optional<ClusterRecord> record, Optional<Long> proposed)
       implements Command {}
@@ -60,7 +60,7 @@ public final class Probe {
   /** The generation ID that was last read from the data directory. */
   private Optional<Long> generation = Optional.empty();
 
-  /** Of the look in progress. */
+  /** From the request in progress. */
   private Optional<Long> proposed = Optional.empty();
 
   private Probe(PostgresHost host) {
@@ -88,7 +88,7 @@ public final class Probe {
     });
   }
 
-  /** Of the requests that come meanwhile the newest is enough. */
+  /** Only the newest of the requests that arrive meanwhile is kept. */
   private Behavior<Command> looking(Consumer<Observation> watcher, Optional<Look> next) {
     return Behaviors.receive(Command.class)
         .onMessage(Look.class, look -> looking(watcher, Optional.of(look)))
@@ -107,7 +107,7 @@ public final class Probe {
     return Behaviors.same();
   }
 
-  /** Nothing is done to PostgreSQL before the first look has ended. */
+  /** Cleans up after a killed agent. No operation starts before the first observation has ended. */
   private void clearUpOnce() {
     if (clearedUp) {
       return;
@@ -138,7 +138,7 @@ public final class Probe {
         seen = withoutGeneration(seen, running.isPresent(), unreadable.get());
       }
     } catch (RuntimeException | Error e) {
-      // What runs must not be taken for stopped because it could not be understood.
+      // An error must not make a running server look stopped.
       var why = "could not determine the state of PostgreSQL: " + e;
       seen =
           running.isPresent()
@@ -177,7 +177,7 @@ public final class Probe {
         : seen;
   }
 
-  /** What was killed and does not go away is not asked, for it would not answer. */
+  /** A server that was killed but has not exited is not queried, because it would not answer. */
   private Seen seen(Optional<RunningPostmaster> running, Optional<ClusterRecord> record) {
     if (RunningPostmaster.isHeld(host.dataDir())) {
       query.close();
@@ -209,7 +209,10 @@ public final class Probe {
     };
   }
 
-  /** An order to promote waits in a file until all log is replayed, which can take long. */
+  /**
+   * A promotion request stays in the file {@code promote} until all WAL is replayed, which can take
+   * long.
+   */
   private Seen up(InstanceStatus status) {
     if (status.role() instanceof InstanceStatus.Standby) {
       if (Files.exists(host.dataDir().resolve("promote"))) {
@@ -224,7 +227,7 @@ public final class Probe {
     return new Seen.Up(status, stuck);
   }
 
-  /** A rebuild whose PostgreSQL took long to become consistent has left its mark. */
+  /** Removes the marker of a rebuild that ended before the standby had become consistent. */
   private void consistent() {
     var mark = host.resources().mark();
     if (mark.isOf(RebuildMark.Work.CLONE) || mark.isOf(RebuildMark.Work.REWIND)) {
@@ -255,7 +258,7 @@ public final class Probe {
   }
 
   private Seen stopped(Optional<ClusterRecord> record) {
-    query.close(); // else the first answer of the next server would be the end of this connection
+    query.close(); // otherwise the first query after a restart would fail
     try {
       if (!NonEmpty.is(host.dataDir())) {
         return noData(false);

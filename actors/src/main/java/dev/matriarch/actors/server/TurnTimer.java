@@ -4,22 +4,21 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * When the supervisor turns again if nothing happens. What does happen may make it earlier: a
- * standby that fell silent is not to be looked at only when a calm second is over.
+ * Schedules the supervisor's next poll. An event can only move it forward, for example to check a
+ * standby that has stopped responding before the idle interval ends.
  */
 public final class TurnTimer {
   private Optional<Duration> at = Optional.empty();
 
-  /** It has come. */
+  /** The timer has fired. */
   public void turned() {
     at = Optional.empty();
   }
 
   /**
-   * For how long a timer is to be set, instead of the one that runs; empty: that one is soon
-   * enough.
+   * The delay of a timer that replaces the running one. Empty if that fires soon enough.
    *
-   * @param pause what is thought right now
+   * @param pause the delay that is wanted now
    * @param now monotonic
    */
   public Optional<Duration> timer(Duration pause, Duration now) {

@@ -49,7 +49,7 @@ public final class ConfigurationWatch {
     review = new ConfigurationReview(host);
   }
 
-  /** Called by the supervisor at every turn. */
+  /** Called after each decision. */
   public void look(NodeState node, Duration now) {
     if (node.work().busy().isPresent()) {
       nextAt = now.plus(LOOK_EVERY); // clients may be waiting for what the operation begins

@@ -33,9 +33,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What is done on a running PostgreSQL beside the decisions: a checkpoint after each promotion (so
- * that others may rewind from here), the exact fork for the history, and the replication slots. It
- * runs on virtual threads, one piece at a time.
+ * Background jobs on a running PostgreSQL: the checkpoint after a promotion, which pg_rewind on
+ * other members needs, the exact fork for the history, the agent's roles, and the replication
+ * slots. Each runs on a virtual thread, and never overlaps with itself.
  */
 public final class PrimaryChores {
   private static final Logger LOG = LoggerFactory.getLogger(PrimaryChores.class);
@@ -51,10 +51,10 @@ public final class PrimaryChores {
     /** The primary of {@code timeline} has checkpointed. */
     record Checkpointed(int timeline, boolean done) implements Report {}
 
-    /** The members' slots were made as far as they could be. */
+    /** The members' slots were updated as far as possible. */
     record SlotsDone() implements Report {}
 
-    /** The next agent will know those slots to be members'; empty: it may not. */
+    /** The names of the members' slots were saved; empty if that failed. */
     record SlotsNoted(Optional<Set<String>> names) implements Report {}
 
     record RolesDone(int timeline, boolean done) implements Report {}
@@ -71,7 +71,7 @@ public final class PrimaryChores {
   private boolean makingRoles;
   private boolean rehearsed;
 
-  /** The record does not say yet whose data these are: they were made or adopted just now. */
+  /** Whether the data was just initialized or adopted, so that its roles have yet to be created. */
   private boolean adopting;
 
   private Duration rolesAt = Duration.ZERO;
@@ -100,8 +100,8 @@ public final class PrimaryChores {
   }
 
   /**
-   * Whether this primary has checkpointed on its timeline, and has the slots to clone by; or this
-   * standby has those for the members that are to stream from it.
+   * Whether others can replicate from this server. A primary needs a checkpoint on its timeline and
+   * the members' slots, and a standby only the slots.
    */
   public boolean isReady() {
     return slots.areReadyOnStandby()
@@ -165,7 +165,7 @@ public final class PrimaryChores {
     }
   }
 
-  /** Once, when all that clients wait for is done. */
+  /** Runs once, after the work that clients wait for. */
   private void rehearseStart(DynamicSettings dynamic) {
     if (!rehearsed && isReady()) {
       rehearsed = true;
@@ -174,9 +174,9 @@ public final class PrimaryChores {
   }
 
   /**
-   * The agent that made this cluster may have ended before the roles were there; and a PostgreSQL
-   * that was adopted may never have had them. Neither may a promoted standby cluster, so missing
-   * roles are also created once on each timeline.
+   * Creates the agent's roles. The agent that bootstrapped the cluster may have stopped before
+   * doing so, and an adopted server or a promoted standby cluster may never have had them. Missing
+   * roles are therefore also created once on each timeline.
    */
   private void makeRoles(NodeState node, int timeline, Duration now) {
     if (makingRoles || now.minus(rolesAt).compareTo(EVERY) < 0) {
@@ -217,8 +217,8 @@ public final class PrimaryChores {
   }
 
   /**
-   * One that fails may take the server down, as it does without room on the disk. So there is no
-   * more than is needed: a server that has crashed makes its own when it comes up again.
+   * Runs a checkpoint unless the timeline already has one, as after crash recovery. A failing
+   * checkpoint can crash the server, for example on a full disk.
    */
   private void checkpoint(int timeline, Duration now) {
     if (checkpointing || now.compareTo(nextCheckpointAt) < 0) {
@@ -259,7 +259,7 @@ public final class PrimaryChores {
         e -> failed("could not update the replication slots yet", e, new Report.SlotsDone()));
   }
 
-  /** What PostgreSQL refuses is tried again; all else is a fault of the agent. */
+  /** An SQL error is expected and retried. Anything else is a bug in the agent. */
   private void failed(String what, Throwable e, Report report) {
     if (e instanceof SQLException) {
       LOG.info("{}: {}", what, e.getMessage());
@@ -271,17 +271,17 @@ public final class PrimaryChores {
 
   /** Where {@code timeline} began: by its history file, or else at {@code planned}. */
   public Optional<RecordChange> fork(int timeline, Optional<Lsn> planned) {
-    var way = way(timeline);
-    var fork = way.isEmpty() ? planned : Optional.of(way.lastEntry().getValue());
+    var forks = forks(timeline);
+    var fork = forks.isEmpty() ? planned : Optional.of(forks.lastEntry().getValue());
     var at = OffsetDateTime.now(ZoneOffset.UTC).format(TIMESTAMP);
-    return fork.map(it -> new RecordChange.Forked(timeline, it, at, way));
+    return fork.map(it -> new RecordChange.Forked(timeline, it, at, forks));
   }
 
-  /** Where the timelines before this one were left; empty: PostgreSQL has not written it yet. */
-  private SortedMap<Integer, Lsn> way(int timeline) {
-    var way = new TreeMap<Integer, Lsn>();
+  /** The fork of each ancestor timeline. Empty until PostgreSQL has written the history file. */
+  private SortedMap<Integer, Lsn> forks(int timeline) {
+    var forks = new TreeMap<Integer, Lsn>();
     TimelineFiles.history(host.dataDir(), timeline)
-        .ifPresent(all -> all.ancestors().forEach(it -> way.put(it.timeline(), it.forkLsn())));
-    return way;
+        .ifPresent(all -> all.ancestors().forEach(it -> forks.put(it.timeline(), it.forkLsn())));
+    return forks;
   }
 }

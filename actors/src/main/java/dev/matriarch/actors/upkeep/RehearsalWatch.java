@@ -60,7 +60,7 @@ public final class RehearsalWatch {
     this.fences = fences;
   }
 
-  /** Called at every turn; returns what the member reports. */
+  /** Called after each decision; returns what the member reports. */
   public Rehearsal look(NodeState node, Duration now) {
     var instance = node.instance(now);
     if (instance instanceof Instance.Primary) {

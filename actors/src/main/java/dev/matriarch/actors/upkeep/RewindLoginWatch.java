@@ -28,7 +28,7 @@ public final class RewindLoginWatch {
     this.problems = problems;
   }
 
-  /** Called by the supervisor at every turn. */
+  /** Called after each decision. */
   public void look(NodeState node, Duration now) {
     var leader =
         node.leaderStatus()

@@ -17,8 +17,8 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Has the members' slots planned again and again, and remembers what the next plan depends on. One
- * plan is carried out at a time.
+ * Plans the members' replication slots periodically, and keeps the state between plans. One plan is
+ * applied at a time.
  */
 public final class SlotKeeper {
   private static final Duration EVERY = Duration.ofSeconds(2);
@@ -31,18 +31,17 @@ public final class SlotKeeper {
   private Duration plannedAt = Duration.ZERO;
   private boolean making;
 
-  /** The timeline on which others stream from here; empty: nobody does from a standby. */
+  /** The timeline on which others stream from this server; empty on an ordinary standby. */
   private Optional<Integer> plannedOn = Optional.empty();
 
   private Optional<Integer> madeOn = Optional.empty();
   private boolean servesAsStandby;
 
   /**
-   * Nobody knows when the agent before wanted its members' slots last, so their time to live begins
-   * now.
+   * The retention of inherited slots starts now, because it is unknown when they were last needed.
    *
-   * @param before {@link #ofMembers} of that agent
-   * @param log gets each problem once, when it appears
+   * @param before {@link #ofMembers} of the previous agent
+   * @param log receives each problem once, when it appears
    */
   public SlotKeeper(Set<String> before, Duration now, Problems shown, Consumer<String> log) {
     this.shown = shown;
@@ -50,12 +49,12 @@ public final class SlotKeeper {
     before.forEach(it -> lastWanted.put(it, now));
   }
 
-  /** The slots that may be dropped some day: those of members, and what former ones have left. */
+  /** The slots that the agent manages and may drop: those of current and former members. */
   public Set<String> ofMembers() {
     return lastWanted.keySet();
   }
 
-  /** The timeline of the primary whose slots were made as far as they could be. */
+  /** The timeline for which the slots have been created, as far as possible. */
   Optional<Integer> madeOn() {
     return madeOn;
   }
@@ -65,7 +64,7 @@ public final class SlotKeeper {
     return servesAsStandby && madeOn.isPresent();
   }
 
-  /** What is to be carried out now; {@link #done} has to follow. */
+  /** The plan to apply now. The caller reports its end with {@link #done}. */
   public Optional<SlotPlan> look(NodeState node, Duration now) {
     servesAsStandby = false;
     if (node.postgres().status().isEmpty()) {
@@ -95,7 +94,7 @@ public final class SlotKeeper {
     madeOn = plannedOn;
   }
 
-  /** On a new primary at once: the others stream by them from the first moment on. */
+  /** A new primary plans at once, because the standbys need their slots to start streaming. */
   private Optional<SlotPlan> plan(NodeState node, Optional<Integer> usedOn, Duration now) {
     var hasReturned = expiry.abandoned().stream().anyMatch(it -> node.members().of(it).isPresent());
     if (making

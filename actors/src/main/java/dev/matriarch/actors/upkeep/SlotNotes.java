@@ -11,9 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the next agent on this host which slots are members': it has to drop those of members that
- * were taken out of the configuration meanwhile. It writes apart from the making of slots, which
- * must not wait for another disk. Touched by the supervisor only.
+ * Saves the names of the members' slots, so that the agent can drop those of members that were
+ * removed from the configuration while it was down. The write is separate from creating the slots,
+ * which must not wait for the agent's disk. Used only by the supervisor.
  */
 final class SlotNotes {
   private static final Logger LOG = LoggerFactory.getLogger(SlotNotes.class);
@@ -22,17 +22,17 @@ final class SlotNotes {
   private final MemberSlotsFile file;
   private final Consumer<Optional<Set<String>>> written;
 
-  /** What the file has; empty: not known. */
+  /** The content of the file, if known. */
   private Optional<Set<String>> noted;
 
   private Duration begunAt = Duration.ZERO;
   private boolean writing;
 
   /**
-   * Reads what the agent before has noted.
+   * Reads the names that the previous agent has saved.
    *
-   * @param written gets what the file has after an attempt, on another thread; {@link #done} has to
-   *     follow
+   * @param written receives the result of each write on another thread, and has to pass it to
+   *     {@link #done}
    */
   SlotNotes(Path controlDir, Consumer<Optional<Set<String>>> written) {
     this.file = new MemberSlotsFile(controlDir);
@@ -54,7 +54,7 @@ final class SlotNotes {
     return noted.orElse(Set.of());
   }
 
-  /** Notes them, if they are others than before, and nothing waits for it. */
+  /** Saves the names in the background, if they have changed. */
   void look(Set<String> names, Duration now) {
     if (writing || noted.equals(Optional.of(names)) || now.minus(begunAt).compareTo(EVERY) < 0) {
       return;

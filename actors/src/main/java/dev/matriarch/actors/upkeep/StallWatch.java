@@ -33,7 +33,7 @@ public final class StallWatch {
     this.inbox = inbox;
   }
 
-  /** Called at every turn. */
+  /** Called after each decision. */
   public void look(NodeState node, Duration now) {
     var stall = node.rejoining().stall().filter(it -> it.hasLasted(READ_AFTER, now));
     node.postgres()

@@ -8,15 +8,15 @@ import dev.matriarch.protocol.sync.SyncSetting;
 import dev.matriarch.protocol.sync.SyncStep;
 import org.slf4j.event.Level;
 
-/** How synchronous replication is told in the log. */
+/** The log messages about synchronous replication. */
 final class SyncText {
   private SyncText() {}
 
   /**
-   * What an operator wants to know of it.
+   * The summary for operators.
    *
-   * @param setting by which PostgreSQL goes
-   * @param step that comes next: one that waits says for what
+   * @param setting the setting in effect
+   * @param step the next step; if that is a wait, its reason is added
    */
   static String state(SyncSetting setting, NodeId leader, SyncMode mode, SyncStep step) {
     var who =
@@ -56,7 +56,7 @@ final class SyncText {
         : "any %d of %s".formatted(count, String.join(", ", others));
   }
 
-  /** For whoever looks into how it is done. */
+  /** The description of a step, for debugging. */
   static String step(SyncStep step, NodeId leader) {
     return switch (step) {
       case SyncStep.Nothing(var because) -> because;

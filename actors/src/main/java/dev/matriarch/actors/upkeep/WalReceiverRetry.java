@@ -14,21 +14,21 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /**
- * Has a standby that has lost its stream ask the leader again and again, as commits may wait for
- * it; but only while the leader's server runs. Left to PostgreSQL, so short a pause would have all
- * standbys start processes in vain for as long as nobody leads, and take the processors from those
- * who elect a leader.
+ * Makes a standby that has lost its stream reconnect quickly, because commits may wait for it, but
+ * only while the leader's server is running. With so short a {@code wal_retrieve_retry_interval},
+ * all standbys would keep starting WAL receivers while there is no leader, and take the CPU from
+ * the election.
  */
 public final class WalReceiverRetry {
   private static final Duration EVERY = Duration.ofMillis(100);
 
-  /** What this actor reacts to. */
+  /** The messages of this actor. */
   public sealed interface Command {}
 
   /**
-   * Whose stream to care for.
+   * Sets the standby to watch.
    *
-   * @param standby a postmaster; empty: nobody's
+   * @param standby its postmaster; empty to stop watching
    */
   public record CareFor(Optional<ProcessId> standby) implements Command {
     /** The local standby, if it is to stream from a leader whose server runs. */
@@ -36,7 +36,7 @@ public final class WalReceiverRetry {
       return new CareFor(
           node.leaderStatus()
               .filter(it -> !it.node().equals(node.self()) && it.state() == PgState.RUNNING)
-              // A fenced one has no upstream, or for a moment one that must not be read again.
+              // A fenced standby has no upstream, or briefly one that must not be reloaded.
               .filter(_ -> node.walFence().seal() == Seal.OPEN)
               .flatMap(_ -> node.postgres().standby())
               .filter(it -> !it.upstream().isEmpty() && !it.replayDelayed())
@@ -81,7 +81,7 @@ public final class WalReceiverRetry {
         .build();
   }
 
-  /** While there is a receiver nothing is to be done before it ends. */
+  /** Wakes the standby if it has no WAL receiver, and otherwise waits for the receiver to exit. */
   private void look(ProcessId standby) {
     var self = context.getSelf();
     var exit = call.ifMissing(standby);

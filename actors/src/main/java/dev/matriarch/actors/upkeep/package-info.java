@@ -1,4 +1,4 @@
-/** What is kept right between operations. */
+/** The background jobs that run between and beside operations. */
 @NullMarked
 package dev.matriarch.actors.upkeep;
 

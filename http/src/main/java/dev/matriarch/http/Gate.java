@@ -32,12 +32,15 @@ record Gate(RestApiSettings settings, Supplier<List<String>> members) {
   }
 
   /**
-   * Authorizes a leader's failsafe call. The member list is not used, because it may no longer
-   * include the leader.
+   * Authorizes a leader's failsafe call. The member list alone does not restrict it, because it may
+   * no longer include the leader.
    */
   CompletionStage<Optional<Answer>> deniedToLeader(Caller caller, Optional<String> authorization) {
-    var hosts = settings.allowlist().hosts();
-    return denied(caller, authorization, new RestApiSettings.Allowlist(hosts, false));
+    var allowlist = settings.allowlist();
+    return denied(
+        caller,
+        authorization,
+        allowlist.hosts().isEmpty() ? new RestApiSettings.Allowlist(List.of(), false) : allowlist);
   }
 
   private CompletionStage<Optional<Answer>> denied(

@@ -26,6 +26,17 @@ class GateTest {
 
   private static Optional<Answer> denied(
       String from, boolean members, Optional<Login> login, String... allowed) {
+    return gate(members, login, allowed)
+        .denied(caller(from), Optional.empty())
+        .toCompletableFuture()
+        .join();
+  }
+
+  private static Caller caller(String address) {
+    return new Caller(InetAddress.ofLiteral(address), Optional.empty());
+  }
+
+  private static Gate gate(boolean members, Optional<Login> login, String... allowed) {
     var at = new Endpoint("127.0.0.1", 8008);
     var hosts = Stream.of(allowed).map(AllowedHost::parse).flatMap(Optional::stream).toList();
     var settings =
@@ -39,10 +50,7 @@ class GateTest {
             ServerTokens.ORIGINAL,
             true,
             ClientTls.DEFAULT);
-    return new Gate(settings, () -> List.of("10.0.0.1", "10.0.0.2"))
-        .denied(new Caller(InetAddress.ofLiteral(from), Optional.empty()), Optional.empty())
-        .toCompletableFuture()
-        .join();
+    return new Gate(settings, () -> List.of("10.0.0.1", "10.0.0.2"));
   }
 
   @Test
@@ -70,5 +78,17 @@ class GateTest {
     var login = Optional.of(new Login("admin", "secret"));
     assertThat(denied("10.0.0.3", false, login, "10.0.0.4")).isEqualTo(DENIED);
     assertThat(denied("10.0.0.4", false, login, "10.0.0.4").map(Answer::status)).contains(401);
+  }
+
+  @Test
+  void anIncludedMemberMayMakeAFailsafeCall() {
+    var gate = gate(true, Optional.empty(), "10.9.9.9");
+
+    assertThat(
+            gate.deniedToLeader(caller("10.0.0.2"), Optional.empty()).toCompletableFuture().join())
+        .isEmpty();
+    assertThat(
+            gate.deniedToLeader(caller("10.0.0.3"), Optional.empty()).toCompletableFuture().join())
+        .isEqualTo(DENIED);
   }
 }

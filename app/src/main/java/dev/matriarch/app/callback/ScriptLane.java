@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -16,24 +17,29 @@ final class ScriptLane {
   private static final Logger LOG = LoggerFactory.getLogger(ScriptLane.class);
   private static final Duration NO_LIMIT = Duration.ofDays(1);
 
+  private final Semaphore running = new Semaphore(1);
   private Optional<Thread> latest = Optional.empty();
 
   /** Returns at once; the script starts when the previous one has exited. */
   synchronized void run(Optional<String> osUser, List<String> argv) {
-    var before = latest;
-    latest =
-        Optional.of(Thread.ofVirtual().name("callback").start(() -> after(before, osUser, argv)));
+    latest.ifPresent(Thread::interrupt);
+    latest = Optional.of(Thread.ofVirtual().name("callback").start(() -> runAlone(osUser, argv)));
   }
 
-  private static void after(Optional<Thread> before, Optional<String> osUser, List<String> argv) {
+  private void runAlone(Optional<String> osUser, List<String> argv) {
     try {
-      if (before.isPresent()) {
-        before.get().interrupt();
-        before.get().join();
-      }
+      running.acquire();
     } catch (InterruptedException e) {
       return; // superseded by a newer script
     }
+    try {
+      execute(osUser, argv);
+    } finally {
+      running.release();
+    }
+  }
+
+  private static void execute(Optional<String> osUser, List<String> argv) {
     var name = String.join(" ", argv.subList(argv.size() - 3, argv.size()));
     switch (new PgCommand(osUser, argv, Map.of()).run(NO_LIMIT)) {
       case PgCommand.Result.Exited(var code, _, _) when code == 0 ->

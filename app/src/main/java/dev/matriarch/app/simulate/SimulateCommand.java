@@ -144,7 +144,11 @@ public final class SimulateCommand implements Callable<Integer> {
     var result = new Journey(plan, clockNs, this::progress).walk();
     out.println(result.render());
     result.failure().ifPresent(it -> explain(out, cluster, it));
-    var missed = rule.isEmpty() && many >= SEEDS_THAT_REACH_ALL && !result.missed().isEmpty();
+    var missed =
+        rule.isEmpty()
+            && result.failure().isEmpty()
+            && many >= SEEDS_THAT_REACH_ALL
+            && !result.missed().isEmpty();
     if (missed) {
       out.println("situations that were never reached, and so not tested: " + result.missed());
     }

@@ -188,7 +188,7 @@ public final class Election {
       earlyReport.ifPresent(this::keep);
       var booted = machine.booted(state, now());
       retime(booted);
-      show(machine.outlook(booted, now()));
+      show(machine.view(booted, now()));
       return stash.unstashAll(ready(booted, SaveQueue.of(state, SaveQueue.STALLS_AFTER)));
     });
   }
@@ -210,9 +210,9 @@ public final class Election {
           }
           case Wake() -> take(state, saves, new ElectionInput.Tick(now(), jitter()));
           case Requested(var request) -> take(state, saves, input(state, request));
-          case BootstrapWith(var founding) -> {
+          case BootstrapWith(var bootstrap) -> {
             machine =
-                new ElectionMachine(machine.self(), machine.members(), machine.timing(), founding);
+                new ElectionMachine(machine.self(), machine.members(), machine.timing(), bootstrap);
             yield Behaviors.same();
           }
           case LeftEtcd() -> {
@@ -238,7 +238,7 @@ public final class Election {
         yield new ElectionInput.Propose(now(), id, change);
       }
       case LeadershipRequest.GiveUp(var successor, var upTo, var because, var occasion, var took) ->
-          new ElectionInput.GiveUp(now(), successor, upTo, because, occasion, took, jitter());
+          new ElectionInput.StepDown(now(), successor, upTo, because, occasion, took, jitter());
       case LeadershipRequest.Resign() -> new ElectionInput.Resign(now());
       case LeadershipRequest.Force(var reason) -> new ElectionInput.Force(now(), reason);
     };
@@ -249,7 +249,7 @@ public final class Election {
   }
 
   private void warnOnce(ElectionState state) {
-    if (!warned && machine.isForgetful(state)) {
+    if (!warned && machine.mayHaveLostRecord(state)) {
       warned = true;
       context
           .getLog()
@@ -265,7 +265,7 @@ public final class Election {
     clock = clock.seen(machine, before, input, step.state());
     won = clock.won().or(() -> won);
     retime(step.state());
-    var current = machine.outlook(step.state(), now());
+    var current = machine.view(step.state(), now());
     return perform(step.state(), saves.stepped(step, shown, current, input.now()));
   }
 
@@ -323,7 +323,7 @@ public final class Election {
           var timing =
               attempt.isPresent() ? configured.withFenceTimeout(Optional.empty()) : configured;
           machine =
-              new ElectionMachine(machine.self(), machine.members(), timing, machine.founding());
+              new ElectionMachine(machine.self(), machine.members(), timing, machine.bootstrap());
         });
   }
 

@@ -112,13 +112,13 @@ public final class DrivenNode {
     hear(state.lease(), state.orders(), nodes);
   }
 
-  private void hear(LeaseView lease, ElectionOrders orders, Set<NodeId> present) {
+  private void hear(LeaseView lease, ElectionOrders orders, Set<NodeId> reachableVoters) {
     var view =
         new ElectionView(
             lease,
             orders,
             state.postgres().incarnation().or(() -> Optional.of(1L)),
-            present,
+            reachableVoters,
             false,
             false,
             Optional.empty());

@@ -281,7 +281,7 @@ class SupervisorTest {
     var stopped = kit.<Supervisor.Stopped>createTestProbe();
     a.forgetTold();
     a.supervisor.tell(new Supervisor.Stop(stopped.ref()));
-    a.toldLocal("PostgreSQL is down", it -> it.primaryOn().isEmpty() && !it.able());
+    a.toldLocal("PostgreSQL is down", it -> it.primaryOn().isEmpty() && !it.promotable());
     a.told(
         "giving up",
         it -> it instanceof LeadershipRequest.GiveUp ? Optional.of(it) : Optional.empty());

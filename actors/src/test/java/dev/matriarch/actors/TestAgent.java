@@ -120,15 +120,15 @@ public final class TestAgent {
     leads(record, lease, Set.of());
   }
 
-  /** Leads, with heartbeats answered by the members in {@code present}. */
-  public void leads(ClusterRecord record, Set<NodeId> present) {
-    leads(record, LONG, present);
+  /** Leads, with heartbeats answered by the members in {@code reachableVoters}. */
+  public void leads(ClusterRecord record, Set<NodeId> reachableVoters) {
+    leads(record, LONG, reachableVoters);
   }
 
-  private void leads(ClusterRecord record, Duration lease, Set<NodeId> present) {
+  private void leads(ClusterRecord record, Duration lease, Set<NodeId> reachableVoters) {
     var until = Duration.ofNanos(HostClock.bootNanos()).plus(lease);
     var ballot = new Ballot(record.term(), host.name(), new StoreId("test"));
-    hears(new LeaseView.Mine(ballot, until, record), present);
+    hears(new LeaseView.Mine(ballot, until, record), reachableVoters);
   }
 
   /** The election has made this node the leader of {@code record}, after {@code from}. */
@@ -152,14 +152,14 @@ public final class TestAgent {
     hears(lease, Set.of());
   }
 
-  private void hears(LeaseView lease, Set<NodeId> present) {
+  private void hears(LeaseView lease, Set<NodeId> reachableVoters) {
     supervisor.tell(
         new Supervisor.Leadership(
             new ElectionView(
                 lease,
                 ElectionOrders.NONE,
                 Optional.of(IncarnationFile.NONE),
-                present,
+                reachableVoters,
                 false,
                 false,
                 Optional.empty())));

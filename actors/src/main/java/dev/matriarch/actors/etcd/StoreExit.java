@@ -265,8 +265,8 @@ public final class StoreExit extends AbstractBehavior<StoreExit.Command> {
     switch (effect) {
       case LeavingEffect.Show(var view) -> listeners.leadership().accept(view);
       case LeavingEffect.Write(var write) -> toStore(new StoreElection.Write(write));
-      case LeavingEffect.Found(var founding) ->
-          with.flatMap(Begin::election).ifPresent(it -> it.bootstrapWith(founding));
+      case LeavingEffect.Found(var bootstrap) ->
+          with.flatMap(Begin::election).ifPresent(it -> it.bootstrapWith(bootstrap));
       case LeavingEffect.Tell(var local) ->
           with.flatMap(Begin::election)
               .ifPresent(it -> it.requests().tell(new LeadershipRequest.Report(local)));

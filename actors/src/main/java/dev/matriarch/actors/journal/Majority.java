@@ -17,12 +17,12 @@ record Majority(long heard, int voters, int needed) {
         .filter(ClusterRecord::isElected)
         .map(record -> {
           // The leader knows sooner than the others, from the responses to its heartbeats.
-          var present =
+          var reachableVoters =
               node.holdsLease() ? node.election().present().nodes() : node.members().all().keySet();
           var voters = record.voters();
           var heard =
               voters.stores().keySet().stream()
-                  .filter(it -> it.equals(node.self()) || present.contains(it))
+                  .filter(it -> it.equals(node.self()) || reachableVoters.contains(it))
                   .count();
           return new Majority(heard, voters.stores().size(), voters.majority());
         });

@@ -26,7 +26,7 @@ public final class ElectionWarmUp {
             .start(() -> {
               try {
                 var _ =
-                    WarmUp.play(message ->
+                    WarmUp.run(message ->
                         unwrap.apply(roundTrip(serialization, wrap.apply(message), type)));
               } catch (RuntimeException e) {
                 log.warn(

@@ -179,7 +179,7 @@ public final class LocalServer {
   /** An operation may follow, which a wake-up of the WAL receiver would disturb. */
   public void beforeOperation(NodeState node) {
     streamRetry.tell(WalReceiverRetry.CareFor.of(node));
-    arriving.await(node.isNamedSuccessor(), node.election().view().heir());
+    arriving.await(node.isNamedSuccessor(), node.election().view().successorAwaitsWal());
   }
 
   public void perform(NodeEffect.OnOperation effect, NodeState node) {

@@ -144,7 +144,7 @@ public final class StatusPublisher {
             node.holdsLease(),
             leaseUntil(node),
             node.leader(),
-            node.election().view().lost(),
+            node.election().view().lastLeaderPosition(),
             Collections.unmodifiableSortedMap(all),
             silent.get(),
             List.<NodeId>copyOf(agent.cluster().members().keySet()),

@@ -33,9 +33,9 @@ final class AddressLeaseRules {
     return true;
   }
 
-  static void granted(
+  static void onGranted(
       Transition turn, ElectionRole.Leading leading, ElectionMessage.Granted answer, Voter voter) {
-    var sent = leading.beats().get(answer.number());
+    var sent = leading.heartbeats().get(answer.number());
     if (sent == null || !answer.address()) {
       return;
     }
@@ -52,11 +52,11 @@ final class AddressLeaseRules {
   }
 
   /** Ends the address lease on a leader that has removed the addresses and is stepping down. */
-  static void givenUp(Transition turn) {
+  static void onStepDown(Transition turn) {
     turn.address = turn.address.with(Map.of(), Optional.empty());
   }
 
-  static void released(Transition turn, NodeId leader) {
+  static void onRelease(Transition turn, NodeId leader) {
     var grant = turn.address.grant();
     if (grant.holder().equals(Optional.of(leader))) {
       turn.address = turn.address.with(new Grant(grant.holder(), turn.now));

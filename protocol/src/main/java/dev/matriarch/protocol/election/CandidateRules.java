@@ -3,7 +3,7 @@ package dev.matriarch.protocol.election;
 import dev.matriarch.protocol.election.state.ElectionEffect;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionRole;
-import dev.matriarch.protocol.election.state.HandOver;
+import dev.matriarch.protocol.election.state.Succession;
 import dev.matriarch.protocol.model.OrderedCopy;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.Ballot;
@@ -23,12 +23,12 @@ final class CandidateRules {
   private CandidateRules() {}
 
   static void tick(Transition turn) {
-    switch (turn.standing) {
+    switch (turn.role) {
       case ElectionRole.Idle(var tryAfter) -> whenIdle(turn, tryAfter);
       case ElectionRole.PreVoting preVoting -> PreVoteRules.whenPreVoting(turn, preVoting);
       case ElectionRole.Waiting(var until, var reason) -> {
-        if (turn.hasLeader() || !canStand(turn)) {
-          turn.idle(turn.now, "the leader is reachable");
+        if (turn.hasLeader() || !canCampaign(turn)) {
+          turn.becomeFollower(turn.now, "the leader is reachable");
         } else if (turn.reached(until)) {
           prepare(turn, ElectionRole.Purpose.Lead.because(reason), Optional.empty());
         }
@@ -40,21 +40,21 @@ final class CandidateRules {
   }
 
   private static void whenIdle(Transition turn, Duration tryAfter) {
-    if (!turn.reached(tryAfter) || turn.hasLeader() || !canStand(turn)) {
+    if (!turn.reached(tryAfter) || turn.hasLeader() || !canCampaign(turn)) {
       return;
     }
     var blocked = turn.blockedFor(turn.self());
-    if (goesOn(turn, turn.voter.record())) {
+    if (isIncumbent(turn, turn.voter.record())) {
       // For example, the agent has restarted beside its primary. It skips the pre-vote: it needs a
       // new lease before the guardian stops PostgreSQL.
       prepare(
           turn,
           ElectionRole.Purpose.Lead.because("its PostgreSQL runs as primary"),
           Optional.empty());
-    } else if (HandOverRules.isHeir(turn)) {
-      HandOverRules.succeed(turn);
-    } else if (PauseRules.mayStand(turn)
-        && !HandOverRules.keepsBack(turn)
+    } else if (SuccessionRules.isPendingSuccessor(turn)) {
+      SuccessionRules.takeOver(turn);
+    } else if (PauseRules.mayCampaign(turn)
+        && !SuccessionRules.mustDefer(turn)
         && !LatencyRules.awaitsCandidate(turn)
         && blocked.compareTo(turn.timing().rankStep()) < 0) {
       PreVoteRules.begin(turn);
@@ -65,13 +65,13 @@ final class CandidateRules {
    * Whether this node is eligible as far as it knows; the promises may still show otherwise. Data
    * on a later timeline than the record's is no obstacle, because the local record may be outdated.
    */
-  static boolean canStand(Transition turn) {
+  static boolean canCampaign(Transition turn) {
     var local = turn.local;
     if (missedRecovery(turn)) {
       return false;
     }
-    if (!local.able()) {
-      return PauseRules.goesOn(turn);
+    if (!local.promotable()) {
+      return PauseRules.isIncumbent(turn);
     }
     var known = turn.voter.record().filter(it -> it.systemIdentifier().isPresent());
     if (known.isEmpty()) {
@@ -83,7 +83,7 @@ final class CandidateRules {
     }
     return local.hasDataOf(record)
         && local.position().isPresent()
-        && (goesOn(turn, known) || isNearLeader(turn, record));
+        && (isIncumbent(turn, known) || isWithinMaximumLag(turn, record));
   }
 
   /**
@@ -100,8 +100,8 @@ final class CandidateRules {
    * that the last leader reported. A position on a timeline that no record has assigned comes from
    * a manual promotion. It is ignored, because it would disqualify every other node.
    */
-  static boolean isNearLeader(Transition turn, ClusterRecord record) {
-    return turn.hearing
+  static boolean isWithinMaximumLag(Transition turn, ClusterRecord record) {
+    return turn.leaderContact
         .leaderPosition()
         .filter(it -> it.timeline() <= record.timeline() && record.isInGeneration(it.timeline()))
         .filter(it -> loss(turn.local.position(), it, record) > turn.local.lagMaxBytes())
@@ -116,7 +116,7 @@ final class CandidateRules {
    * Whether this node is the incumbent: the last elected leader, with a primary that is still
    * running on the record's timeline. An incumbent is re-elected without a new timeline.
    */
-  static boolean goesOn(Transition turn, Optional<ClusterRecord> known) {
+  static boolean isIncumbent(Transition turn, Optional<ClusterRecord> known) {
     return known
         .filter(it -> it.elected().equals(Optional.of(turn.self())))
         .filter(it -> turn.local.primaryOn().equals(Optional.of(it.timeline())))
@@ -125,37 +125,37 @@ final class CandidateRules {
 
   /** Starts a forced failover: an operator wants this node even if others have more WAL. */
   static void onForce(Transition turn, String reason) {
-    if (turn.hasLeader() || !turn.local.able()) {
+    if (turn.hasLeader() || !turn.local.promotable()) {
       return;
     }
-    turn.idle(turn.now, "an operator forced an election"); // answers pending requests
+    turn.becomeFollower(turn.now, "an operator forced an election"); // answers pending requests
     prepare(turn, new ElectionRole.Purpose.Lead(reason, true), Optional.empty());
   }
 
   static void prepare(
-      Transition turn, ElectionRole.Purpose purpose, Optional<ElectionRole.Held> held) {
-    prepare(turn, purpose, turn.isSynchronous(), held);
+      Transition turn, ElectionRole.Purpose purpose, Optional<ElectionRole.PreviousLease> previousLease) {
+    prepare(turn, purpose, turn.isSynchronous(), previousLease);
   }
 
   static void prepare(
       Transition turn,
       ElectionRole.Purpose purpose,
       boolean fence,
-      Optional<ElectionRole.Held> held) {
+      Optional<ElectionRole.PreviousLease> previousLease) {
     if (missedRecovery(turn)) {
       var reason =
           "the cluster was recovered without this member, which is waiting for the new cluster"
               + " record";
-      if (purpose instanceof ElectionRole.Purpose.Care(var request)) {
+      if (purpose instanceof ElectionRole.Purpose.Caretaker(var request)) {
         turn.decided(request.id(), new ElectionEffect.Verdict.Refused(reason));
       }
-      turn.idle(turn.now.plus(turn.timing().roundTimeout()).plus(turn.jitter), reason);
+      turn.becomeFollower(turn.now.plus(turn.timing().roundTimeout()).plus(turn.jitter), reason);
       return;
     }
     var ballot = nextBallot(turn);
-    turn.saw(ballot.term());
-    turn.standing =
-        new ElectionRole.Preparing(ballot, purpose, turn.now, Map.of(), Map.of(), fence, held);
+    turn.observeTerm(ballot.term());
+    turn.role =
+        new ElectionRole.Preparing(ballot, purpose, turn.now, Map.of(), Map.of(), fence, previousLease);
     turn.sendToAll(prepareMessage(turn, ballot, purpose, fence));
   }
 
@@ -165,7 +165,7 @@ final class CandidateRules {
         ballot,
         turn.local.primaryOn(),
         fence,
-        PauseRules.isOrdered(purpose),
+        PauseRules.isRequestedByOperator(purpose),
         ReplacementRules.isRequested(purpose));
   }
 
@@ -176,11 +176,11 @@ final class CandidateRules {
   }
 
   static void onPromise(Transition turn, ElectionMessage.Promise promise) {
-    if (turn.standing instanceof ElectionRole.Preparing preparing
+    if (turn.role instanceof ElectionRole.Preparing preparing
         && preparing.ballot().equals(promise.ballot())) {
       var promises = new HashMap<>(preparing.promises());
       promises.put(promise.from(), promise);
-      turn.standing =
+      turn.role =
           new ElectionRole.Preparing(
               preparing.ballot(),
               preparing.purpose(),
@@ -188,13 +188,13 @@ final class CandidateRules {
               OrderedCopy.map(promises),
               preparing.askAgainAt(),
               preparing.fence(),
-              preparing.held());
+              preparing.previousLease());
       WinRules.tryWin(turn);
     }
   }
 
   static void onRefused(Transition turn, ElectionMessage.Refused refused) {
-    if (!(turn.standing instanceof ElectionRole.Preparing preparing)
+    if (!(turn.role instanceof ElectionRole.Preparing preparing)
         || !preparing.ballot().equals(refused.refused())) {
       return;
     }
@@ -204,7 +204,7 @@ final class CandidateRules {
     }
     var askAgain = new HashMap<>(preparing.askAgainAt());
     askAgain.put(refused.from(), turn.now.plusMillis(refused.retryAfterMs()));
-    turn.standing =
+    turn.role =
         new ElectionRole.Preparing(
             preparing.ballot(),
             preparing.purpose(),
@@ -212,25 +212,25 @@ final class CandidateRules {
             preparing.promises(),
             OrderedCopy.map(askAgain),
             preparing.fence(),
-            preparing.held());
+            preparing.previousLease());
   }
 
   private static void whenPreparing(Transition turn, ElectionRole.Preparing preparing) {
     var round =
-        HandOverRules.hasSucceeded(turn)
-            ? HandOver.round(turn.timing())
+        SuccessionRules.isCampaigningSuccessor(turn)
+            ? Succession.prepareTimeout(turn.timing())
             : turn.timing().roundTimeout();
     var wait = round.multipliedBy(WinRules.fetch(turn).isPresent() ? 10 : 1);
     if (LatencyRules.isOver(turn, preparing.startedAt().plus(wait))) {
       LateAnswerRules.timeOut(
           turn,
           preparing.purpose(),
-          preparing.held(),
-          PauseRules.whyInVain(turn, preparing).orElse("a majority of the members did not vote"));
+          preparing.previousLease(),
+          PauseRules.whyResumeTimedOut(turn, preparing).orElse("a majority of the members did not vote"));
       return;
     }
     var askAgain = new HashMap<>(preparing.askAgainAt());
-    for (var node : turn.everybody()) {
+    for (var node : turn.allNodes()) {
       var at = askAgain.getOrDefault(node, preparing.startedAt().plus(turn.timing().resend()));
       if (!preparing.promises().containsKey(node) && turn.reached(at)) {
         askAgain.put(node, turn.now.plus(turn.timing().resend()));
@@ -238,7 +238,7 @@ final class CandidateRules {
             node, prepareMessage(turn, preparing.ballot(), preparing.purpose(), preparing.fence()));
       }
     }
-    turn.standing =
+    turn.role =
         new ElectionRole.Preparing(
             preparing.ballot(),
             preparing.purpose(),
@@ -246,7 +246,7 @@ final class CandidateRules {
             preparing.promises(),
             OrderedCopy.map(askAgain),
             preparing.fence(),
-            preparing.held());
+            preparing.previousLease());
   }
 
   /**
@@ -256,8 +256,8 @@ final class CandidateRules {
   static void backOff(Transition turn, String reason) {
     var step = turn.timing().rankStep();
     var delay =
-        goesOn(turn, turn.voter.record()) ? turn.jitter : step.plus(turn.jitter.multipliedBy(4));
-    turn.idle(turn.now.plus(delay), reason);
+        isIncumbent(turn, turn.voter.record()) ? turn.jitter : step.plus(turn.jitter.multipliedBy(4));
+    turn.becomeFollower(turn.now.plus(delay), reason);
   }
 
   /**
@@ -266,9 +266,9 @@ final class CandidateRules {
    */
   static void onYield(Transition turn, ElectionMessage.Yield it) {
     if (turn.voter.promised().equals(it.ballot())
-        && turn.standing instanceof ElectionRole.Idle
+        && turn.role instanceof ElectionRole.Idle
         && !turn.hasLeader()
-        && canStand(turn)) {
+        && canCampaign(turn)) {
       prepare(
           turn,
           ElectionRole.Purpose.Lead.because("the leader is lost, and a candidate has less WAL"),

@@ -132,7 +132,7 @@ final class ChangeRules {
   }
 
   private static boolean reachesMajority(Transition turn, VoterSet voters) {
-    return turn.standing instanceof ElectionRole.Leading leading
-        && voters.hasMajority(LeaderRules.present(turn, leading));
+    return turn.role instanceof ElectionRole.Leading leading
+        && voters.hasMajority(LeaderRules.reachableVoters(turn, leading));
   }
 }

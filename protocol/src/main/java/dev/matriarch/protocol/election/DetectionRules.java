@@ -35,7 +35,7 @@ final class DetectionRules {
   }
 
   private static boolean isLost(Transition turn) {
-    if (turn.hearing.released() || turn.suspicion.evidence() == Evidence.PROCESSES_GONE) {
+    if (turn.leaderContact.released() || turn.suspicion.evidence() == Evidence.PROCESSES_GONE) {
       return true;
     }
     var silence = silence(turn);
@@ -89,12 +89,12 @@ final class DetectionRules {
   }
 
   private static Duration silence(Transition turn) {
-    return turn.now.minus(turn.hearing.lastAt());
+    return turn.now.minus(turn.leaderContact.lastAt());
   }
 
   private static Duration leaderTimeout(Transition turn) {
     var suspicion = turn.timing().suspicion();
-    return longer(turn.hearing.patience(suspicion), cautious(turn, suspicion));
+    return longer(turn.leaderContact.timeout(suspicion), cautious(turn, suspicion));
   }
 
   private static Duration cautious(Transition turn, Duration timeout) {
@@ -113,15 +113,15 @@ final class DetectionRules {
 
   /** When the last heartbeat arrived, if the next one is overdue. */
   static Optional<Duration> overdueSince(Transition turn) {
-    return silence(turn).compareTo(turn.timing().overdue()) >= 0 && !turn.hearing.released()
-        ? leader(turn).map(_ -> turn.hearing.lastAt())
+    return silence(turn).compareTo(turn.timing().overdue()) >= 0 && !turn.leaderContact.released()
+        ? leader(turn).map(_ -> turn.leaderContact.lastAt())
         : Optional.empty();
   }
 
   /** While a heartbeat is overdue, a member finds out whether it is cut off itself. */
   static void tick(Transition turn) {
     var isBystander =
-        turn.standing instanceof ElectionRole.Idle || turn.standing instanceof ElectionRole.Waiting;
+        turn.role instanceof ElectionRole.Idle || turn.role instanceof ElectionRole.Waiting;
     if (isBystander
         && overdueSince(turn).isPresent()
         && turn.reached(turn.suspicion.askAt())
@@ -134,7 +134,7 @@ final class DetectionRules {
   static void inquire(Transition turn) {
     var inquiry =
         new ElectionMessage.PreVote(turn.self(), ElectionMessage.PreVote.INQUIRY, turn.highestTerm);
-    turn.everybody().stream()
+    turn.allNodes().stream()
         .filter(it -> !it.equals(turn.self()))
         .forEach(it -> turn.send(it, inquiry));
   }
@@ -177,7 +177,7 @@ final class DetectionRules {
    */
   static void onProbe(Transition turn, NodeId host, Duration startedAt, Evidence found) {
     if (leader(turn).equals(Optional.of(host))
-        && startedAt.compareTo(turn.hearing.lastAt()) >= 0
+        && startedAt.compareTo(turn.leaderContact.lastAt()) >= 0
         && found.compareTo(turn.suspicion.evidence()) >= 0) {
       turn.suspicion = turn.suspicion.with(found, turn.now);
     }
@@ -192,7 +192,7 @@ final class DetectionRules {
     var onSilence =
         previous.isPresent()
             && !previous.equals(next.elected())
-            && !turn.hearing.released()
+            && !turn.leaderContact.released()
             && turn.suspicion.evidence() != Evidence.PROCESSES_GONE;
     if (onSilence) {
       turn.suspicion = turn.suspicion.cautiousUntil(turn.now.plus(CAUTION));

@@ -49,10 +49,10 @@ import java.util.stream.Collectors;
  * </ul>
  *
  * @param members all configured members, including this node
- * @param founding the content of a new cluster's first record
+ * @param bootstrap the content of a new cluster's first record
  */
 public record ElectionMachine(
-    NodeId self, SortedSet<NodeId> members, ElectionTiming timing, BootstrapConfig founding) {
+    NodeId self, SortedSet<NodeId> members, ElectionTiming timing, BootstrapConfig bootstrap) {
 
   /**
    * @throws IllegalArgumentException if {@code members} lacks {@code self}
@@ -75,7 +75,7 @@ public record ElectionMachine(
         stored,
         new Grant(holder, now),
         now.plusMillis(stored.longestTtlMs()),
-        LocalPostgres.NOTHING,
+        LocalPostgres.UNKNOWN,
         LeaderContact.since(now),
         Suspicion.since(now),
         Optional.empty(),
@@ -127,7 +127,7 @@ public record ElectionMachine(
         // This call comes first, because it stores the observation that the others read.
         FenceRules.onLocal(turn, local);
         LeaderRules.onLocal(turn, state.local());
-        HandOverRules.onLocal(turn);
+        SuccessionRules.onLocal(turn);
         yield turn.end();
       }
       case ElectionInput.Propose(var now, var id, var change) -> {
@@ -140,9 +140,9 @@ public record ElectionMachine(
         CandidateRules.onForce(turn, reason);
         yield turn.end();
       }
-      case ElectionInput.GiveUp stepDown -> {
+      case ElectionInput.StepDown stepDown -> {
         var turn = new Transition(this, state, stepDown.now(), stepDown.jitter());
-        LeaderRules.onGiveUp(turn, stepDown);
+        LeaderRules.onStepDown(turn, stepDown);
         yield turn.end();
       }
       case ElectionInput.Resign(var now) -> {
@@ -156,23 +156,23 @@ public record ElectionMachine(
   void deliver(Transition turn, ElectionMessage message) {
     switch (message) {
       case ElectionMessage.Beat heartbeat -> {
-        turn.saw(heartbeat.version().ballot().term());
-        VoterRules.onBeat(turn, heartbeat);
+        turn.observeTerm(heartbeat.version().ballot().term());
+        VoterRules.onHeartbeat(turn, heartbeat);
       }
       case ElectionMessage.Granted granted -> LeaderRules.onGranted(turn, granted);
       case ElectionMessage.PreVote preVote -> {
-        turn.saw(preVote.knownTerm());
+        turn.observeTerm(preVote.knownTerm());
         VoterRules.onPreVote(turn, preVote);
         PreVoteRules.onPreVote(turn, preVote);
-        HandOverRules.onPreVote(turn, preVote);
+        SuccessionRules.onPreVote(turn, preVote);
       }
       case ElectionMessage.Opinion opinion -> {
-        turn.saw(opinion.highestTerm());
+        turn.observeTerm(opinion.highestTerm());
         DetectionRules.onOpinion(turn, opinion);
         PreVoteRules.onOpinion(turn, opinion);
       }
       case ElectionMessage.Prepare prepare -> {
-        turn.saw(prepare.ballot().term());
+        turn.observeTerm(prepare.ballot().term());
         ReplacementRules.onPrepare(turn, prepare);
         VoterRules.onPrepare(turn, prepare);
       }
@@ -180,16 +180,16 @@ public record ElectionMachine(
           LateAnswerRules.onAnswer(
               turn, promise.ballot(), () -> CandidateRules.onPromise(turn, promise));
       case ElectionMessage.Refused refused -> {
-        turn.saw(refused.highestTerm());
+        turn.observeTerm(refused.highestTerm());
         LeaderRules.onRefused(turn, refused);
         CandidateRules.onRefused(turn, refused);
       }
       case ElectionMessage.Accept(var value) -> {
-        turn.saw(value.version().ballot().term());
+        turn.observeTerm(value.version().ballot().term());
         VoterRules.onAccept(turn, value);
       }
       case ElectionMessage.Inherit(var value) -> {
-        turn.saw(value.version().ballot().term());
+        turn.observeTerm(value.version().ballot().term());
         VoterRules.onInherit(turn, value);
       }
       case ElectionMessage.Accepted accepted -> {
@@ -203,21 +203,21 @@ public record ElectionMachine(
   }
 
   /** Everything that the rest of the agent needs to know about {@code state}. */
-  public ElectionView outlook(ElectionState state, Duration now) {
+  public ElectionView view(ElectionState state, Duration now) {
     var turn = new Transition(this, state, now, Duration.ZERO);
     var present =
-        state.standing() instanceof ElectionRole.Leading leading
-            ? LeaderRules.present(turn, leading)
+        state.role() instanceof ElectionRole.Leading leading
+            ? LeaderRules.reachableVoters(turn, leading)
             : Set.<Voter>of();
-    var lease = view(state, now);
+    var lease = leaseView(state, now);
     return new ElectionView(
         lease,
         orders(state, now),
         state.local().replication().incarnation(),
         present.stream().map(Voter::node).collect(Collectors.toSet()),
         needsPosition(state, now),
-        HandOverRules.awaitsWal(turn),
-        state.hearing().leaderPosition().filter(_ -> lease instanceof LeaseView.Vacant),
+        SuccessionRules.awaitsWal(turn),
+        state.leaderContact().leaderPosition().filter(_ -> lease instanceof LeaseView.Vacant),
         DetectionRules.overdueSince(turn),
         lease instanceof LeaseView.Vacant ? departure(state, now) : Optional.empty(),
         false,
@@ -226,8 +226,8 @@ public record ElectionMachine(
   }
 
   private Optional<Departure> departure(ElectionState state, Duration now) {
-    return state.hearing().released()
-        ? Optional.of(new Departure(true, state.hearing().because()))
+    return state.leaderContact().released()
+        ? Optional.of(new Departure(true, state.leaderContact().releaseReason()))
         : evidence(state, now).map(it -> new Departure(false, Optional.of(it.text())));
   }
 
@@ -236,16 +236,16 @@ public record ElectionMachine(
     return state
         .voter()
         .leader()
-        .filter(it -> !it.equals(self) && !state.hearing().released())
+        .filter(it -> !it.equals(self) && !state.leaderContact().released())
         .map(_ -> DetectionRules.evidence(new Transition(this, state, now, Duration.ZERO)));
   }
 
   private boolean needsPosition(ElectionState state, Duration now) {
-    if (state.standing() instanceof ElectionRole.Preparing
+    if (state.role() instanceof ElectionRole.Preparing
         && state.local().primaryOn().isPresent()) {
       return true;
     }
-    var silence = now.minus(state.hearing().lastAt());
+    var silence = now.minus(state.leaderContact().lastAt());
     return state.voter().leader().filter(it -> !it.equals(self)).isPresent()
         && silence.compareTo(timing.suspicion().dividedBy(2)) >= 0;
   }
@@ -256,7 +256,7 @@ public record ElectionMachine(
     return new ElectionOrders(
         FenceRules.fenceFor(turn),
         WinRules.fetch(turn),
-        IncarnationRules.ordered(turn),
+        IncarnationRules.numberToWrite(turn),
         PauseRules.guardFor(turn),
         FenceRules.awaitsTimeline(turn));
   }
@@ -264,19 +264,19 @@ public record ElectionMachine(
   /**
    * Whether this voter has data but no record, and may have lost one with an earlier state file.
    */
-  public boolean isForgetful(ElectionState state) {
+  public boolean mayHaveLostRecord(ElectionState state) {
     return state.local().hasData().orElse(false)
-        && IncarnationRules.isForgetful(new Transition(this, state, Duration.ZERO, Duration.ZERO));
+        && IncarnationRules.mayHaveLostRecord(new Transition(this, state, Duration.ZERO, Duration.ZERO));
   }
 
   /** Leadership as this node knows it at {@code now}. */
-  public LeaseView view(ElectionState state, Duration now) {
-    return switch (state.standing()) {
+  public LeaseView leaseView(ElectionState state, Duration now) {
+    return switch (state.role()) {
       case ElectionRole.Leading leading when leading.lease().isLive(now) ->
           new LeaseView.Mine(
               leading.lease().ballot(), leading.lease().until(), leading.chosen().record());
-      case ElectionRole.Preparing preparing -> duringReelection(state, preparing.held(), now);
-      case ElectionRole.Accepting accepting -> duringReelection(state, accepting.held(), now);
+      case ElectionRole.Preparing preparing -> duringReelection(state, preparing.previousLease(), now);
+      case ElectionRole.Accepting accepting -> duringReelection(state, accepting.previousLease(), now);
       case ElectionRole.Leading _ -> new LeaseView.Vacant(state.voter().record());
       case ElectionRole.Idle _, ElectionRole.PreVoting _, ElectionRole.Waiting _ ->
           follower(state, now);
@@ -289,9 +289,9 @@ public record ElectionMachine(
    * synchronous setting that the next winner may know nothing about.
    */
   private LeaseView duringReelection(
-      ElectionState state, Optional<ElectionRole.Held> held, Duration now) {
+      ElectionState state, Optional<ElectionRole.PreviousLease> previousLease, Duration now) {
     var runsOn = state.local().primaryOn();
-    return held.filter(it -> it.lease().isLive(now))
+    return previousLease.filter(it -> it.lease().isLive(now))
         .filter(it -> runsOn.equals(Optional.of(it.chosen().record().timeline())))
         .<LeaseView>map(
             it -> new LeaseView.Mine(it.lease().ballot(), it.lease().until(), it.chosen().record()))

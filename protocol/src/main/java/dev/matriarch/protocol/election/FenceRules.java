@@ -44,7 +44,7 @@ final class FenceRules {
   }
 
   /** Whether this node gets WAL from no node other than the candidate of the promised ballot. */
-  static boolean isCovered(Transition turn, Ballot promised) {
+  static boolean hasNoOtherWalSource(Transition turn, Ballot promised) {
     var candidate = promised.candidate();
     return turn.voter.fenced()
         || (candidate.equals(turn.self()) && turn.local.primaryOn().isPresent())
@@ -73,7 +73,7 @@ final class FenceRules {
   static boolean awaitsTimeline(Transition turn) {
     return turn.isSynchronous()
         && turn.voter.leader().filter(it -> !it.equals(turn.self())).isPresent()
-        && !turn.hearing
+        && !turn.leaderContact
             .leaderPosition()
             .map(Position::timeline)
             .equals(turn.voter.record().map(ClusterRecord::timeline));
@@ -89,7 +89,7 @@ final class FenceRules {
         .filter(it -> isFencedFor(turn, it))
         .ifPresent(it -> VoterRules.promiseFenced(turn, it));
     if (!turn.position().equals(before) && turn.position().isPresent() && mustUpdatePromise(turn)) {
-      VoterRules.answerPromise(turn, turn.voter.promised());
+      VoterRules.sendPromise(turn, turn.voter.promised());
     }
   }
 
@@ -102,7 +102,7 @@ final class FenceRules {
     var promised = turn.voter.promised();
     return turn.voter.fenced()
         ? isFencedFor(turn, promised)
-        : turn.standing instanceof ElectionRole.Preparing preparing
+        : turn.role instanceof ElectionRole.Preparing preparing
             && preparing.ballot().equals(promised)
             && turn.local.primaryOn().isPresent();
   }
@@ -111,7 +111,7 @@ final class FenceRules {
    * Lifts the fence, because the stored record has an active leader. If that cancels a pending
    * fence request, its term is never promised: see {@link VoterRules#onPrepare}.
    */
-  static void released(Transition turn) {
+  static void unfence(Transition turn) {
     turn.fencing.ifPresent(it -> turn.unfencedTerm = it.ballot().term());
     turn.fencing = Optional.empty();
     if (turn.voter.fenced()) {

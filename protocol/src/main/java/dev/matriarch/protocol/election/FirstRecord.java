@@ -30,14 +30,14 @@ final class FirstRecord {
   private record Lag(ElectionMessage.Promise other, long bytes) {}
 
   /** The record to start from if no voter has one. The configured members are its voters. */
-  static ClusterRecord virgin(Transition turn, Set<Voter> answered) {
+  static ClusterRecord initial(Transition turn, Set<Voter> answered) {
     var electorate = VoterSet.ofUnheard(turn.machine.members());
     for (var voter : answered) {
       if (turn.machine.members().contains(voter.node())) {
         electorate = electorate.with(voter);
       }
     }
-    var origin = turn.machine.founding().origin();
+    var origin = turn.machine.bootstrap().origin();
     if (origin.isPresent()) {
       return origin.get().withVoters(electorate, Optional.empty());
     }
@@ -50,9 +50,9 @@ final class FirstRecord {
         Optional.empty(),
         Optional.empty(),
         List.of(),
-        turn.machine.founding().ttlMs(),
+        turn.machine.bootstrap().ttlMs(),
         Optional.empty(),
-        turn.machine.founding().config());
+        turn.machine.bootstrap().config());
   }
 
   /** Evaluates the promises of a quorum; {@code adopted} is the newest record among them. */
@@ -62,22 +62,22 @@ final class FirstRecord {
       Collection<ElectionMessage.Promise> promises,
       Ballot ballot,
       ElectionRole.Purpose.Lead purpose) {
-    var isIncumbent = CandidateRules.goesOn(turn, Optional.of(adopted));
+    var isIncumbent = CandidateRules.isIncumbent(turn, Optional.of(adopted));
     if (!isIncumbent
         && turn.local.primaryOn().isPresent()
         && (adopted.elected().isPresent() || adopted.awaitsFirstLeader())) {
       // A deposed primary, for example after a freeze. Winning now would resume a timeline that the
       // cluster has left.
-      return new WinCheck.Unfit("another node was elected meanwhile; PostgreSQL stops first");
+      return new WinCheck.Ineligible("another node was elected meanwhile; PostgreSQL stops first");
     }
     if (purpose.acceptsLoss() && adopted.systemIdentifier().isEmpty()) {
-      return new WinCheck.Unfit("there is no cluster yet that could have lost anything");
+      return new WinCheck.Ineligible("there is no cluster yet that could have lost anything");
     }
     // New data has no commits yet that a winner could lack.
     var skipsComparison = purpose.acceptsLoss() || adopted.awaitsFirstLeader();
     var sync = adopted.sync().filter(_ -> !skipsComparison);
     if (sync.isPresent()) {
-      var obstacle = SynchronousWinRules.missing(turn, adopted, sync.get(), promises);
+      var obstacle = SynchronousWinRules.obstacle(turn, adopted, sync.get(), promises);
       if (obstacle.isPresent()) {
         // An incumbent wrote all WAL that its standbys have. If it seems to be behind, its own
         // position is stale, and it waits for the next observation.
@@ -86,8 +86,8 @@ final class FirstRecord {
             : obstacle.get();
       }
     } else if (!isIncumbent && !isEligibleByLag(turn, adopted, promises, skipsComparison)) {
-      return new WinCheck.Unfit("another node holds WAL that would be lost");
-    } else if (!isIncumbent && !skipsComparison && !turn.hearing.hasLetGo()) {
+      return new WinCheck.Ineligible("another node holds WAL that would be lost");
+    } else if (!isIncumbent && !skipsComparison && !turn.leaderContact.hasYielded()) {
       var better = betterCandidate(turn, adopted, promises);
       if (better.isPresent()) {
         return new WinCheck.Behind(better.get());
@@ -132,11 +132,11 @@ final class FirstRecord {
                 && local.position().filter(it -> isOfCluster(it, adopted)).isPresent()
             : local.position().isPresent() || others(turn, adopted, promises).findAny().isEmpty();
     var lags = lags(turn, adopted, promises).stream();
-    return local.able()
+    return local.promotable()
         && hasUsableData
         && (acceptsLoss
             || (lags.allMatch(it -> it.bytes() <= local.lagMaxBytes())
-                && CandidateRules.isNearLeader(turn, adopted)));
+                && CandidateRules.isWithinMaximumLag(turn, adopted)));
   }
 
   /**

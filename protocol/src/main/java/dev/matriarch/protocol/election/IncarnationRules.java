@@ -38,7 +38,7 @@ final class IncarnationRules {
   }
 
   /** The number to write into the data directory; empty if none has to be written. */
-  static Optional<Long> ordered(Transition turn) {
+  static Optional<Long> numberToWrite(Transition turn) {
     var known = turn.voter.incarnation().number();
     return turn.local.replication().incarnation().filter(it -> it != known).map(_ -> known);
   }
@@ -48,7 +48,7 @@ final class IncarnationRules {
    * the data has not been inspected yet. A majority of such voters could bootstrap a second
    * cluster.
    */
-  static boolean isForgetful(Transition turn) {
+  static boolean mayHaveLostRecord(Transition turn) {
     var isInspected =
         turn.local
             .hasData()

@@ -19,11 +19,11 @@ final class LateAnswerRules {
   static void timeOut(
       Transition turn,
       ElectionRole.Purpose purpose,
-      Optional<ElectionRole.Held> held,
+      Optional<ElectionRole.PreviousLease> previousLease,
       String reason) {
     var staysOpen =
-        purpose instanceof ElectionRole.Purpose.Lead lead && !lead.acceptsLoss() && held.isEmpty();
-    turn.latency = turn.latency.withTimedOut(Optional.of(turn.standing).filter(_ -> staysOpen));
+        purpose instanceof ElectionRole.Purpose.Lead lead && !lead.acceptsLoss() && previousLease.isEmpty();
+    turn.latency = turn.latency.withTimedOut(Optional.of(turn.role).filter(_ -> staysOpen));
     CandidateRules.backOff(turn, reason);
   }
 
@@ -38,14 +38,14 @@ final class LateAnswerRules {
     if (!isStillOpen(turn, ballot)) {
       return;
     }
-    var meanwhile = turn.standing;
-    turn.standing = timedOut.get();
+    var meanwhile = turn.role;
+    turn.role = timedOut.get();
     count.run();
-    if (turn.standing.getClass() == timedOut.get().getClass()
-        && ballotOf(turn.standing).equals(Optional.of(ballot))) {
+    if (turn.role.getClass() == timedOut.get().getClass()
+        && ballotOf(turn.role).equals(Optional.of(ballot))) {
       // The round is still incomplete, and must not delay the next one.
-      turn.latency = turn.latency.withTimedOut(Optional.of(turn.standing));
-      turn.standing = meanwhile;
+      turn.latency = turn.latency.withTimedOut(Optional.of(turn.role));
+      turn.role = meanwhile;
     }
   }
 
@@ -53,7 +53,7 @@ final class LateAnswerRules {
     return turn.highestTerm == ballot.term()
         && FenceRules.fenceFor(turn).orElse(turn.voter.promised()).equals(ballot)
         && !turn.hasLeader()
-        && CandidateRules.canStand(turn);
+        && CandidateRules.canCampaign(turn);
   }
 
   private static Optional<Ballot> ballotOf(ElectionRole role) {

@@ -58,7 +58,7 @@ final class LatencyRules {
   static void onMessage(Transition turn, ElectionMessage message) {
     switch (message) {
       case ElectionMessage.Opinion it -> {
-        if (!(turn.standing instanceof ElectionRole.PreVoting own && own.round() == it.round())) {
+        if (!(turn.role instanceof ElectionRole.PreVoting own && own.round() == it.round())) {
           late(turn, Latency.Kind.PRE_VOTE, it.round());
         }
       }
@@ -81,7 +81,7 @@ final class LatencyRules {
 
   private static void onAnswer(Transition turn, Ballot ballot) {
     var isAbandoned =
-        switch (turn.standing) {
+        switch (turn.role) {
           case ElectionRole.Preparing it -> !it.ballot().equals(ballot);
           case ElectionRole.Accepting it ->
               !it.proposal().value().version().ballot().equals(ballot);

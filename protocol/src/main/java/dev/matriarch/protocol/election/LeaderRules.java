@@ -23,15 +23,15 @@ final class LeaderRules {
   private LeaderRules() {}
 
   static void tick(Transition turn) {
-    if (!(turn.standing instanceof ElectionRole.Leading leading)) {
+    if (!(turn.role instanceof ElectionRole.Leading leading)) {
       return;
     }
     if (!leading.lease().isLive(turn.now) && !awaitsFirstLease(turn, leading)) {
-      turn.idle(turn.now.plus(turn.jitter), "the leader lease has expired");
+      turn.becomeFollower(turn.now.plus(turn.jitter), "the leader lease has expired");
       return;
     }
-    if (turn.reached(leading.nextBeatAt())) {
-      turn.standing = sendHeartbeat(turn, leading);
+    if (turn.reached(leading.nextHeartbeatAt())) {
+      turn.role = sendHeartbeat(turn, leading);
     }
     ProposalRules.tick(turn);
   }
@@ -41,19 +41,19 @@ final class LeaderRules {
    * one.
    */
   private static boolean awaitsFirstLease(Transition turn, ElectionRole.Leading leading) {
-    var first = leading.beats().get(1L);
+    var first = leading.heartbeats().get(1L);
     return leading.lease().until().equals(ElectionRole.Lease.AWAITED)
-        && (leading.beats().isEmpty()
+        && (leading.heartbeats().isEmpty()
             || (first != null && !turn.reached(first.sentAt().plus(turn.lease(first.ttlMs())))));
   }
 
   /** Fenced standbys follow only after this heartbeat, so it is sent at once. */
   static void onLocal(Transition turn, LocalPostgres before) {
-    if (turn.standing instanceof ElectionRole.Leading leading
+    if (turn.role instanceof ElectionRole.Leading leading
         && leading.lease().isLive(turn.now)
         && isOnTimeline(leading, turn.local)
         && !isOnTimeline(leading, before)) {
-      turn.standing = sendHeartbeat(turn, leading);
+      turn.role = sendHeartbeat(turn, leading);
     }
   }
 
@@ -83,8 +83,8 @@ final class LeaderRules {
    * delay the election until its lease and then those grants have expired.
    */
   private static long requestedTtlMs(ElectionRole.Leading leading) {
-    if (isUnheard(leading)) {
-      return ElectionMessage.Beat.NOTHING;
+    if (hasLostQuorum(leading)) {
+      return ElectionMessage.Beat.NO_LEASE;
     }
     // A longer ttl applies only once its record is chosen. A shorter one applies at once, because a
     // voter that has stored the proposal grants no more than that.
@@ -96,15 +96,15 @@ final class LeaderRules {
    * Whether several heartbeats in a row got no quorum of replies. The leader then requests no lease
    * and sends no proposal, since either would make it look healthy.
    */
-  static boolean isUnheard(ElectionRole.Leading leading) {
-    return leading.inVain() >= UNANSWERED_MAX;
+  static boolean hasLostQuorum(ElectionRole.Leading leading) {
+    return leading.unanswered() >= UNANSWERED_MAX;
   }
 
   private static ElectionRole.Leading sendHeartbeat(Transition turn, ElectionRole.Leading leading) {
     var chosen = leading.chosen().record();
     var ttlMs = requestedTtlMs(leading);
-    var heartbeats = new TreeMap<>(leading.beats());
-    heartbeats.put(leading.nextNumber(), new ElectionRole.SentBeat(turn.now, ttlMs, Set.of()));
+    var heartbeats = new TreeMap<>(leading.heartbeats());
+    heartbeats.put(leading.nextNumber(), new ElectionRole.SentHeartbeat(turn.now, ttlMs, Set.of()));
     if (heartbeats.size() > HEARTBEATS_MAX) {
       heartbeats.pollFirstEntry();
     }
@@ -122,18 +122,18 @@ final class LeaderRules {
         heartbeats,
         leading.nextNumber() + 1,
         turn.now.plus(turn.timing().heartbeat()),
-        Math.min(leading.inVain() + 1, UNANSWERED_MAX),
+        Math.min(leading.unanswered() + 1, UNANSWERED_MAX),
         leading.proposal(),
         leading.queue());
   }
 
   static void onGranted(Transition turn, ElectionMessage.Granted granted) {
-    if (!(turn.standing instanceof ElectionRole.Leading leading)
+    if (!(turn.role instanceof ElectionRole.Leading leading)
         || !leading.lease().ballot().equals(granted.ballot())) {
       return;
     }
     var voter = new Voter(granted.from(), granted.store());
-    AddressLeaseRules.granted(turn, leading, granted, voter);
+    AddressLeaseRules.onGranted(turn, leading, granted, voter);
     var answered =
         countReply(
             turn,
@@ -141,14 +141,14 @@ final class LeaderRules {
             granted.number(),
             voter);
     // The voters have been treating this leader as silent. Renew at once, before they time out.
-    var regainedQuorum = isUnheard(leading) && !isUnheard(answered);
-    turn.standing = regainedQuorum ? sendHeartbeat(turn, answered) : answered;
+    var regainedQuorum = hasLostQuorum(leading) && !hasLostQuorum(answered);
+    turn.role = regainedQuorum ? sendHeartbeat(turn, answered) : answered;
     if (granted.version().compareTo(turn.voter.version()) < 0) {
       turn.voter
           .accepted()
           .ifPresent(it -> turn.send(granted.from(), new ElectionMessage.Accept(it)));
     }
-    ProposalRules.enfranchise(turn, voter, granted.number());
+    ProposalRules.maybeAddVoter(turn, voter, granted.number());
   }
 
   /** An agent of release 0.2.0 gets heartbeats as often as it expects them. */
@@ -158,23 +158,23 @@ final class LeaderRules {
     return new ElectionRole.Leading(
         leading.chosen(),
         leading.lease(),
-        leading.beats(),
+        leading.heartbeats(),
         leading.nextNumber(),
-        due.compareTo(leading.nextBeatAt()) < 0 ? due : leading.nextBeatAt(),
-        leading.inVain(),
+        due.compareTo(leading.nextHeartbeatAt()) < 0 ? due : leading.nextHeartbeatAt(),
+        leading.unanswered(),
         leading.proposal(),
         leading.queue());
   }
 
   private static ElectionRole.Leading countReply(
       Transition turn, ElectionRole.Leading leading, long number, Voter voter) {
-    var sent = leading.beats().get(number);
+    var sent = leading.heartbeats().get(number);
     if (sent == null) {
       return leading;
     }
     var answeredBy = new HashSet<>(sent.answeredBy());
     answeredBy.add(voter);
-    var heartbeats = new TreeMap<>(leading.beats());
+    var heartbeats = new TreeMap<>(leading.heartbeats());
     var lease = leading.lease();
     var hasQuorum = leading.chosen().record().isQuorum(answeredBy);
     if (hasQuorum) {
@@ -189,14 +189,14 @@ final class LeaderRules {
     // Keep the entry after the quorum too: late replies show which voters are reachable.
     heartbeats.put(
         number,
-        new ElectionRole.SentBeat(sent.sentAt(), sent.ttlMs(), OrderedCopy.set(answeredBy)));
+        new ElectionRole.SentHeartbeat(sent.sentAt(), sent.ttlMs(), OrderedCopy.set(answeredBy)));
     return new ElectionRole.Leading(
         leading.chosen(),
         lease,
         heartbeats,
         leading.nextNumber(),
-        leading.nextBeatAt(),
-        hasQuorum ? 0 : leading.inVain(),
+        leading.nextHeartbeatAt(),
+        hasQuorum ? 0 : leading.unanswered(),
         leading.proposal(),
         leading.queue());
   }
@@ -207,14 +207,14 @@ final class LeaderRules {
    * still higher ballot regains the vote and lifts the voter's fence.
    */
   static void onRefused(Transition turn, ElectionMessage.Refused refused) {
-    if (turn.standing instanceof ElectionRole.Leading leading
+    if (turn.role instanceof ElectionRole.Leading leading
         && leading.lease().ballot().equals(refused.refused())
         && refused.retryAfterMs() == 0
         && !isPromoting(turn, leading)) {
-      var held = Optional.of(new ElectionRole.Held(leading.lease(), leading.chosen()));
-      turn.idle(turn.now, "a member has voted in a newer election");
+      var previousLease = Optional.of(new ElectionRole.PreviousLease(leading.lease(), leading.chosen()));
+      turn.becomeFollower(turn.now, "a member has voted in a newer election");
       CandidateRules.prepare(
-          turn, ElectionRole.Purpose.Lead.because("a voter had promised another"), held);
+          turn, ElectionRole.Purpose.Lead.because("a voter had promised another"), previousLease);
     }
   }
 
@@ -227,47 +227,47 @@ final class LeaderRules {
     var isPrimary =
         turn.local.primaryOn().equals(Optional.of(timeline))
             && turn.local.position().filter(it -> it.timeline() == timeline).isPresent();
-    return leading.inVain() <= 1 && !isPrimary && !leading.chosen().record().followsSource();
+    return leading.unanswered() <= 1 && !isPrimary && !leading.chosen().record().followsSource();
   }
 
   /**
    * The voters that have replied to a recent heartbeat. An older reply may come from a state file
    * that has been lost since.
    */
-  static Set<Voter> present(Transition turn, ElectionRole.Leading leading) {
+  static Set<Voter> reachableVoters(Transition turn, ElectionRole.Leading leading) {
     var present = new HashSet<Voter>();
-    leading.beats().values().stream()
+    leading.heartbeats().values().stream()
         .filter(it -> isRecent(turn, it))
         .forEach(it -> present.addAll(it.answeredBy()));
     return present;
   }
 
-  private static boolean isRecent(Transition turn, ElectionRole.SentBeat heartbeat) {
+  private static boolean isRecent(Transition turn, ElectionRole.SentHeartbeat heartbeat) {
     return heartbeat.sentAt().compareTo(turn.now.minus(turn.timing().standbyTimeout())) >= 0;
   }
 
-  static void onGiveUp(Transition turn, ElectionInput.GiveUp stepDown) {
+  static void onStepDown(Transition turn, ElectionInput.StepDown stepDown) {
     // Never release the lease while the primary is running: a successor would be promoted beside
     // it.
-    if (!(turn.standing instanceof ElectionRole.Leading leading)
+    if (!(turn.role instanceof ElectionRole.Leading leading)
         || turn.local.primaryOn().isPresent()) {
       return;
     }
     var backOff =
         stepDown.successor().isEmpty()
             ? turn.timing().roundTimeout()
-            : stepDown.because().isEmpty()
+            : stepDown.failure().isEmpty()
                 ? Duration.ZERO // the order of the switchover applies instead
                 : turn.timing().roundTimeout().multipliedBy(3);
-    turn.idle(turn.now.plus(backOff).plus(turn.jitter), "the leader has stepped down");
-    AddressLeaseRules.givenUp(turn);
+    turn.becomeFollower(turn.now.plus(backOff).plus(turn.jitter), "the leader has stepped down");
+    AddressLeaseRules.onStepDown(turn);
     turn.sendToAll(
         new ElectionMessage.Release(
             leading.lease().ballot(),
             stepDown.successor(),
-            stepDown.upTo(),
-            stepDown.because(),
-            stepDown.occasion(),
+            stepDown.walEnd(),
+            stepDown.failure(),
+            stepDown.plannedReason(),
             stepDown.stopTook().map(Duration::toMillis),
             Optional.of(leading.chosen().version()).filter(_ -> leading.proposal().isEmpty())));
   }
@@ -277,17 +277,17 @@ final class LeaderRules {
    * still be running under it.
    */
   static void onResign(Transition turn) {
-    switch (turn.standing) {
+    switch (turn.role) {
       case ElectionRole.Leading leading -> {
         var backOff = Duration.ofMillis(leading.chosen().record().ttlMs());
-        turn.idle(turn.now.plus(backOff), "the leader is letting its lease expire");
+        turn.becomeFollower(turn.now.plus(backOff), "the leader is letting its lease expire");
         // The port of a PostgreSQL that hangs stays open; the others must not wait because of it.
         turn.sendToAll(
             new ElectionMessage.Beat(
                 turn.self(),
                 turn.voter.version(),
                 leading.nextNumber(),
-                ElectionMessage.Beat.NOTHING,
+                ElectionMessage.Beat.NO_LEASE,
                 Optional.empty(),
                 false));
       }

@@ -28,23 +28,23 @@ final class PauseRules {
    * Whether a node without a primary may campaign. In a pause it may only after a lease release,
    * which shows that the old primary has stopped.
    */
-  static boolean mayStand(Transition turn) {
-    return paused(turn).isEmpty() || turn.hearing.released();
+  static boolean mayCampaign(Transition turn) {
+    return paused(turn).isEmpty() || turn.leaderContact.released();
   }
 
   /**
    * Whether this node is the incumbent of a paused cluster, which is re-elected even if it is not
    * promotable.
    */
-  static boolean goesOn(Transition turn) {
-    return CandidateRules.goesOn(turn, paused(turn));
+  static boolean isIncumbent(Transition turn) {
+    return CandidateRules.isIncumbent(turn, paused(turn));
   }
 
   /** Whether an operator has requested the campaign. */
-  static boolean isOrdered(ElectionRole.Purpose purpose) {
+  static boolean isRequestedByOperator(ElectionRole.Purpose purpose) {
     return switch (purpose) {
       case ElectionRole.Purpose.Lead(_, var acceptsLoss) -> acceptsLoss;
-      case ElectionRole.Purpose.Care _, ElectionRole.Purpose.Inherit _ -> true;
+      case ElectionRole.Purpose.Caretaker _, ElectionRole.Purpose.Inherit _ -> true;
     };
   }
 
@@ -56,24 +56,24 @@ final class PauseRules {
    */
   static boolean refuses(Transition turn, ElectionMessage.Prepare prepare) {
     var record = paused(turn);
-    if (record.isEmpty() || goesOn(record.get(), prepare)) {
+    if (record.isEmpty() || isIncumbent(record.get(), prepare)) {
       return false;
     }
     var isUninspected = turn.local.hasData().isEmpty();
-    var isAllowed = prepare.ordered() || turn.hearing.released();
-    return !isAllowed || isUninspected || goesOn(turn);
+    var isAllowed = prepare.ordered() || turn.leaderContact.released();
+    return !isAllowed || isUninspected || isIncumbent(turn);
   }
 
   /**
    * Whether the incumbent of a paused cluster gets this vote despite a manually promoted local
    * primary.
    */
-  static boolean letsGoOn(Transition turn, ElectionMessage.Prepare prepare) {
-    return !goesOn(turn) && paused(turn).filter(it -> goesOn(it, prepare)).isPresent();
+  static boolean admitsIncumbent(Transition turn, ElectionMessage.Prepare prepare) {
+    return !isIncumbent(turn) && paused(turn).filter(it -> isIncumbent(it, prepare)).isPresent();
   }
 
   /** Whether the candidate is the incumbent, possibly of a later record than {@code record}. */
-  private static boolean goesOn(ClusterRecord record, ElectionMessage.Prepare prepare) {
+  private static boolean isIncumbent(ClusterRecord record, ElectionMessage.Prepare prepare) {
     var isElected = record.elected().equals(Optional.of(prepare.ballot().candidate()));
     var least = isElected ? record.timeline() : record.timeline() + 1;
     return prepare.primaryOn().filter(it -> it >= least).isPresent();
@@ -95,7 +95,7 @@ final class PauseRules {
    * during a re-election too, because the leader may adopt its own last proposal.
    */
   static Optional<Long> guardFor(Transition turn) {
-    return switch (turn.standing) {
+    return switch (turn.role) {
       case ElectionRole.Leading leading ->
           leading
               .proposal()
@@ -119,15 +119,15 @@ final class PauseRules {
     if (!isEndedBy(record.get(), change)) {
       return Optional.of("the cluster is paused and has no leader. Resume it first.");
     }
-    return goesOn(turn)
+    return isIncumbent(turn)
         ? Optional.of(
             "this member is running as primary and is about to become the leader. Try again.")
         : Optional.empty();
   }
 
   /** Explains to the operator that a resume timed out for lack of the last leader's promise. */
-  static Optional<String> whyInVain(Transition turn, ElectionRole.Preparing preparing) {
-    return preparing.purpose() instanceof ElectionRole.Purpose.Care(var request)
+  static Optional<String> whyResumeTimedOut(Transition turn, ElectionRole.Preparing preparing) {
+    return preparing.purpose() instanceof ElectionRole.Purpose.Caretaker(var request)
         ? paused(turn)
             .filter(it -> isEndedBy(it, request.change()))
             .flatMap(ClusterRecord::elected)
@@ -142,7 +142,7 @@ final class PauseRules {
   static boolean awaitsLastLeader(
       Transition turn, ClusterRecord adopted, RecordChange change, Set<NodeId> promised) {
     return isEndedBy(adopted, change)
-        && (CandidateRules.goesOn(turn, Optional.of(adopted))
+        && (CandidateRules.isIncumbent(turn, Optional.of(adopted))
             || adopted.elected().filter(it -> !promised.contains(it)).isPresent());
   }
 }

@@ -29,21 +29,21 @@ final class PreVoteRules {
   static void begin(Transition turn) {
     turn.rounds++;
     turn.latency = turn.latency.began(Latency.Kind.PRE_VOTE, turn.rounds, turn.now);
-    turn.standing =
+    turn.role =
         new ElectionRole.PreVoting(
             turn.rounds, turn.now, Map.of(), turn.now.plus(turn.timing().resend()));
     turn.sendToAll(new ElectionMessage.PreVote(turn.self(), turn.rounds, turn.highestTerm));
   }
 
   static void onOpinion(Transition turn, ElectionMessage.Opinion opinion) {
-    if (turn.standing
+    if (turn.role
             instanceof ElectionRole.PreVoting(var round, var startedAt, var replies, var askAgainAt)
         && round == opinion.round()) {
       var more = new HashMap<>(replies);
       more.put(opinion.from(), opinion);
       var preVoting =
           new ElectionRole.PreVoting(round, startedAt, OrderedCopy.map(more), askAgainAt);
-      turn.standing = preVoting;
+      turn.role = preVoting;
       whenPreVoting(turn, preVoting);
     }
   }
@@ -54,8 +54,8 @@ final class PreVoteRules {
    */
   static void onPreVote(Transition turn, ElectionMessage.PreVote theirs) {
     if (theirs.round() != ElectionMessage.PreVote.INQUIRY
-        && turn.standing instanceof ElectionRole.PreVoting own
-        && Optional.ofNullable(own.opinions().get(theirs.from()))
+        && turn.role instanceof ElectionRole.PreVoting own
+        && Optional.ofNullable(own.replies().get(theirs.from()))
             .filter(it -> !it.lost())
             .isPresent()) {
       turn.send(
@@ -64,7 +64,7 @@ final class PreVoteRules {
   }
 
   static void whenPreVoting(Transition turn, ElectionRole.PreVoting preVoting) {
-    var replies = preVoting.opinions();
+    var replies = preVoting.replies();
     var unanswered = unanswered(turn, replies);
     var awaited = new HashSet<>(unanswered);
     if (majorityHasLost(turn, replies.values())) {
@@ -75,11 +75,11 @@ final class PreVoteRules {
         preVoting.startedAt().plus(turn.timing().roundTimeout()).compareTo(repliesDueAt) > 0
             ? preVoting.startedAt().plus(turn.timing().roundTimeout())
             : repliesDueAt;
-    if (turn.hasLeader() || !CandidateRules.canStand(turn)) {
-      turn.idle(turn.now, "the leader is reachable");
+    if (turn.hasLeader() || !CandidateRules.canCampaign(turn)) {
+      turn.becomeFollower(turn.now, "the leader is reachable");
     } else if (wouldExcludeData(turn, replies.values())) {
       var rest = turn.timing().roundTimeout().plus(turn.jitter);
-      turn.idle(turn.now.plus(rest), "another member has the data of the new cluster");
+      turn.becomeFollower(turn.now.plus(rest), "another member has the data of the new cluster");
     } else if (!awaited.isEmpty() && !turn.reached(repliesDueAt)) {
       askAgain(
           turn,
@@ -88,7 +88,7 @@ final class PreVoteRules {
     } else if (majorityHasLost(turn, replies.values())) {
       rank(turn, replies);
     } else if (unanswered.isEmpty() || LatencyRules.isOver(turn, roundEndsAt)) {
-      turn.idle(turn.now.plus(turn.timing().rankStep()).plus(turn.jitter), "no quorum");
+      turn.becomeFollower(turn.now.plus(turn.timing().rankStep()).plus(turn.jitter), "no quorum");
     } else {
       askAgain(turn, preVoting, withFollowers(unanswered, replies));
     }
@@ -114,7 +114,7 @@ final class PreVoteRules {
    */
   private static Duration replyTimeout(Transition turn) {
     if (wouldBootstrap(turn)) {
-      return Duration.ofMillis(turn.machine.founding().ttlMs());
+      return Duration.ofMillis(turn.machine.bootstrap().ttlMs());
     }
     return turn.voter.record().isPresent()
         ? Collections.max(List.of(LATE_REPLIES, turn.timing().heartbeat()))
@@ -123,7 +123,7 @@ final class PreVoteRules {
 
   private static Set<NodeId> unanswered(
       Transition turn, Map<NodeId, ElectionMessage.Opinion> replies) {
-    var unanswered = new HashSet<NodeId>(turn.everybody());
+    var unanswered = new HashSet<NodeId>(turn.allNodes());
     var bootstraps = wouldBootstrap(turn);
     replies.values().stream()
         .filter(it -> !bootstraps || it.standing().hasData().isPresent())
@@ -137,11 +137,11 @@ final class PreVoteRules {
     if (!turn.reached(preVoting.askAgainAt())) {
       return;
     }
-    turn.standing =
+    turn.role =
         new ElectionRole.PreVoting(
             preVoting.round(),
             preVoting.startedAt(),
-            preVoting.opinions(),
+            preVoting.replies(),
             turn.now.plus(turn.timing().resend()));
     var preVote = new ElectionMessage.PreVote(turn.self(), preVoting.round(), turn.highestTerm);
     unanswered.forEach(it -> turn.send(it, preVote));
@@ -186,19 +186,19 @@ final class PreVoteRules {
     var better =
         replies.values().stream()
             .map(ElectionMessage.Opinion::standing)
-            .filter(it -> it.able() && HandOverRules.goesBefore(turn, it, mine))
+            .filter(it -> it.able() && SuccessionRules.outranks(turn, it, mine))
             .count();
     var blocked = turn.blockedFor(turn.self());
     var rankDelay = turn.timing().rankStep().plus(LatencyRules.extra(turn)).multipliedBy(better);
     var until =
         turn.now.plus(blocked).plus(rankDelay).plus(better > 0 ? turn.jitter : Duration.ZERO);
     var lost =
-        HandOverRules.hasHandedOver(turn)
+        SuccessionRules.isOldLeader(turn)
             ? "the successor did not win"
-            : turn.hearing.whyGone("the leader is lost")
+            : turn.leaderContact.appendReleaseReason("the leader is lost")
                 + (better > 0 ? ", better candidates did not win" : "");
     var reason = turn.voter.record().isEmpty() ? "no leader is known here" : lost;
-    turn.standing = new ElectionRole.Waiting(until, reason);
+    turn.role = new ElectionRole.Waiting(until, reason);
     CandidateRules.tick(turn);
   }
 }

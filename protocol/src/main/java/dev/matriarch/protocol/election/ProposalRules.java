@@ -21,14 +21,14 @@ final class ProposalRules {
   private ProposalRules() {}
 
   static void tick(Transition turn) {
-    if (turn.standing instanceof ElectionRole.Leading now
-        && !LeaderRules.isUnheard(now)
+    if (turn.role instanceof ElectionRole.Leading now
+        && !LeaderRules.hasLostQuorum(now)
         && now.proposal().filter(it -> turn.reached(it.sendAgainAt())).isPresent()) {
       var again =
-          now.proposal().map(it -> sentAgain(turn, it, new ElectionMessage.Accept(it.value())));
-      turn.standing = with(now, again, now.queue());
-    } else if (turn.standing instanceof ElectionRole.Leading now && now.proposal().isEmpty()) {
-      turn.standing = leaveJointOrNext(turn, now); // may finish an adopted membership change
+          now.proposal().map(it -> resend(turn, it, new ElectionMessage.Accept(it.value())));
+      turn.role = with(now, again, now.queue());
+    } else if (turn.role instanceof ElectionRole.Leading now && now.proposal().isEmpty()) {
+      turn.role = leaveJointOrNext(turn, now); // may finish an adopted membership change
     }
   }
 
@@ -42,14 +42,14 @@ final class ProposalRules {
       ReplacementRules.onUpgrade(turn, request);
       return;
     }
-    switch (turn.standing) {
+    switch (turn.role) {
       case ElectionRole.Leading leading when leading.queue().size() >= QUEUE_MAX ->
           turn.decided(
               request.id(), new ElectionEffect.Verdict.Refused("too many concurrent changes"));
       case ElectionRole.Leading leading -> {
         var queue = new ArrayList<>(leading.queue());
         queue.add(request);
-        turn.standing = next(turn, with(leading, leading.proposal(), List.copyOf(queue)));
+        turn.role = next(turn, with(leading, leading.proposal(), List.copyOf(queue)));
       }
       case ElectionRole.Idle _ when !turn.hasLeader() ->
           ChangeRules.whyOnlyALeader(turn, request.change())
@@ -57,7 +57,7 @@ final class ProposalRules {
                   why -> turn.decided(request.id(), new ElectionEffect.Verdict.Refused(why)),
                   () ->
                       CandidateRules.prepare(
-                          turn, new ElectionRole.Purpose.Care(request), Optional.empty()));
+                          turn, new ElectionRole.Purpose.Caretaker(request), Optional.empty()));
       case ElectionRole.Idle _,
           ElectionRole.PreVoting _,
           ElectionRole.Waiting _,
@@ -90,7 +90,7 @@ final class ProposalRules {
       turn.decided(request.id(), new ElectionEffect.Verdict.Chosen(leading.chosen().version()));
       return next(turn, with(leading, Optional.empty(), List.copyOf(rest)));
     }
-    if (LeaderRules.isUnheard(leading)) {
+    if (LeaderRules.hasLostQuorum(leading)) {
       return leading;
     }
     return with(
@@ -109,7 +109,7 @@ final class ProposalRules {
   }
 
   static void onAccepted(Transition turn, ElectionMessage.Accepted accepted) {
-    if (!(turn.standing instanceof ElectionRole.Leading leading)
+    if (!(turn.role instanceof ElectionRole.Leading leading)
         || leading
             .proposal()
             .filter(it -> it.value().version().equals(accepted.version()))
@@ -121,7 +121,7 @@ final class ProposalRules {
     stored.add(new Voter(accepted.from(), accepted.store()));
     var more = storedBy(proposal, stored);
     if (!more.value().record().isQuorum(stored)) {
-      turn.standing = with(leading, Optional.of(more), leading.queue());
+      turn.role = with(leading, Optional.of(more), leading.queue());
       return;
     }
     more.request()
@@ -131,13 +131,13 @@ final class ProposalRules {
         new ElectionRole.Leading(
             more.value(),
             leading.lease(),
-            leading.beats(),
+            leading.heartbeats(),
             leading.nextNumber(),
-            leading.nextBeatAt(),
-            leading.inVain(),
+            leading.nextHeartbeatAt(),
+            leading.unanswered(),
             Optional.empty(),
             leading.queue());
-    turn.standing = leaveJointOrNext(turn, chosen);
+    turn.role = leaveJointOrNext(turn, chosen);
   }
 
   private static ElectionRole.Leading leaveJointOrNext(
@@ -145,7 +145,7 @@ final class ProposalRules {
     if (leading.chosen().record().outgoing().isEmpty()) {
       return next(turn, leading);
     }
-    if (LeaderRules.isUnheard(leading)) {
+    if (LeaderRules.hasLostQuorum(leading)) {
       return leading;
     }
     var settled = new RecordChange.Settle().apply(leading.chosen().record());
@@ -161,8 +161,8 @@ final class ProposalRules {
    * that is gone again. That reply must have granted the lease; otherwise the new voter could help
    * to elect another leader while the current lease lasts.
    */
-  static void enfranchise(Transition turn, Voter voter, long number) {
-    if (!(turn.standing instanceof ElectionRole.Leading leading)
+  static void maybeAddVoter(Transition turn, Voter voter, long number) {
+    if (!(turn.role instanceof ElectionRole.Leading leading)
         || leading.proposal().isPresent()
         || leading.chosen().record().outgoing().isPresent()
         || leading.chosen().record().voters().counts(voter)
@@ -172,18 +172,18 @@ final class ProposalRules {
       return;
     }
     var changed = new RecordChange.Enfranchise(voter).apply(leading.chosen().record());
-    if (changed.voters().hasMajority(LeaderRules.present(turn, leading))) {
+    if (changed.voters().hasMajority(LeaderRules.reachableVoters(turn, leading))) {
       var proposal = propose(turn, Optional.empty(), leading.chosen(), changed);
-      turn.standing = with(leading, Optional.of(proposal), leading.queue());
+      turn.role = with(leading, Optional.of(proposal), leading.queue());
     }
   }
 
   /** Whether that heartbeat requested a lease, and no later one has a quorum of replies. */
   private static boolean grantedByNewest(ElectionRole.Leading leading, long number) {
-    var sent = leading.beats().get(number);
+    var sent = leading.heartbeats().get(number);
     return sent != null
-        && sent.ttlMs() != ElectionMessage.Beat.NOTHING
-        && leading.beats().tailMap(number + 1).values().stream()
+        && sent.ttlMs() != ElectionMessage.Beat.NO_LEASE
+        && leading.heartbeats().tailMap(number + 1).values().stream()
             .noneMatch(it -> leading.chosen().record().isQuorum(it.answeredBy()));
   }
 
@@ -196,11 +196,11 @@ final class ProposalRules {
     return leading.lease().until().compareTo(granted) > 0;
   }
 
-  static ElectionRole.Proposal sentAgain(
+  static ElectionRole.Proposal resend(
       Transition turn, ElectionRole.Proposal proposal, ElectionMessage request) {
     var has = new HashSet<>();
     proposal.storedBy().forEach(it -> has.add(it.node()));
-    for (var node : turn.everybody()) {
+    for (var node : turn.allNodes()) {
       if (!has.contains(node)) {
         turn.send(node, request);
       }
@@ -229,10 +229,10 @@ final class ProposalRules {
     return new ElectionRole.Leading(
         leading.chosen(),
         leading.lease(),
-        leading.beats(),
+        leading.heartbeats(),
         leading.nextNumber(),
-        leading.nextBeatAt(),
-        leading.inVain(),
+        leading.nextHeartbeatAt(),
+        leading.unanswered(),
         proposal,
         queue);
   }

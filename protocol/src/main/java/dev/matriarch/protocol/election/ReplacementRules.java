@@ -27,8 +27,8 @@ final class ReplacementRules {
       turn.decided(request.id(), new ElectionEffect.Verdict.Refused(obstacle.get()));
       return;
     }
-    turn.idle(turn.now, "the cluster's data is being replaced");
-    CandidateRules.prepare(turn, new ElectionRole.Purpose.Care(request), Optional.empty());
+    turn.becomeFollower(turn.now, "the cluster's data is being replaced");
+    CandidateRules.prepare(turn, new ElectionRole.Purpose.Caretaker(request), Optional.empty());
   }
 
   /**
@@ -36,15 +36,15 @@ final class ReplacementRules {
    * therefore start again only after an election, which settles the outcome.
    */
   static void onUpgrade(Transition turn, ElectionRole.Request request) {
-    var isLeader = turn.standing instanceof ElectionRole.Leading;
+    var isLeader = turn.role instanceof ElectionRole.Leading;
     if (!isLeader || turn.local.primaryOn().isPresent()) {
       var reason = isLeader ? "PostgreSQL is running as primary" : "the leader lease was lost";
       turn.decided(request.id(), new ElectionEffect.Verdict.Refused(reason));
       LeaderRules.onResign(turn);
       return;
     }
-    turn.idle(turn.now, "the cluster is being upgraded");
-    CandidateRules.prepare(turn, new ElectionRole.Purpose.Care(request), Optional.empty());
+    turn.becomeFollower(turn.now, "the cluster is being upgraded");
+    CandidateRules.prepare(turn, new ElectionRole.Purpose.Caretaker(request), Optional.empty());
   }
 
   private static Optional<String> localObstacle(Transition turn, RecordChange.Replace change) {
@@ -58,7 +58,7 @@ final class ReplacementRules {
   }
 
   static boolean isRequested(ElectionRole.Purpose purpose) {
-    return purpose instanceof ElectionRole.Purpose.Care(var request)
+    return purpose instanceof ElectionRole.Purpose.Caretaker(var request)
         && request.change() instanceof RecordChange.Replace;
   }
 
@@ -68,7 +68,7 @@ final class ReplacementRules {
    */
   static void onPrepare(Transition turn, ElectionMessage.Prepare prepare) {
     if (prepare.replaces()
-        && turn.standing instanceof ElectionRole.Leading leading
+        && turn.role instanceof ElectionRole.Leading leading
         && leading.chosen().record().isPaused()
         && turn.local.primaryOn().isEmpty()) {
       LeaderRules.onResign(turn);

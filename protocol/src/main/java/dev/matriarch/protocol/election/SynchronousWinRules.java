@@ -26,14 +26,14 @@ final class SynchronousWinRules {
   private SynchronousWinRules() {}
 
   /** Why the candidate cannot win with these promises; empty if it can. */
-  static Optional<WinCheck> missing(
+  static Optional<WinCheck> obstacle(
       Transition turn,
       ClusterRecord adopted,
       SyncSet sync,
       Collection<ElectionMessage.Promise> promises) {
     var mine = ownPosition(turn, promises);
     if (!turn.local.hasDataOf(adopted) || !mayLead(turn)) {
-      return Optional.of(new WinCheck.Unfit("this node may not lead"));
+      return Optional.of(new WinCheck.Ineligible("this node may not lead"));
     }
     var counted = promises.stream().filter(it -> counts(it, sync, adopted)).toList();
     if (mine.isEmpty() || counted.size() < sync.readQuorum()) {
@@ -47,7 +47,7 @@ final class SynchronousWinRules {
 
   /** A running primary may be re-elected even if it is not promotable. */
   private static boolean mayLead(Transition turn) {
-    return turn.local.able() || turn.local.primaryOn().isPresent();
+    return turn.local.promotable() || turn.local.primaryOn().isPresent();
   }
 
   private static Optional<Position> ownPosition(

@@ -38,13 +38,13 @@ final class Transition {
   VoterState voter;
   Grant grant;
   LocalPostgres local;
-  LeaderContact hearing;
+  LeaderContact leaderContact;
   Suspicion suspicion;
   Optional<ElectionState.Fencing> fencing;
   long unfencedTerm;
   long highestTerm;
   long rounds;
-  ElectionRole standing;
+  ElectionRole role;
   AddressLease address;
   Latency latency;
 
@@ -60,13 +60,13 @@ final class Transition {
     voter = before.voter();
     grant = before.grant();
     local = before.local();
-    hearing = before.hearing();
+    leaderContact = before.leaderContact();
     suspicion = before.suspicion();
     fencing = before.fencing();
     unfencedTerm = before.unfencedTerm();
     highestTerm = before.highestTerm();
     rounds = before.rounds();
-    standing = before.standing();
+    role = before.role();
     address = before.address();
     latency = before.latency();
   }
@@ -89,11 +89,11 @@ final class Transition {
   }
 
   void sendToAll(ElectionMessage message) {
-    everybody().forEach(node -> send(node, message));
+    allNodes().forEach(node -> send(node, message));
   }
 
   /** All nodes that may have a vote: the configured members and the voters of the stored record. */
-  SortedSet<NodeId> everybody() {
+  SortedSet<NodeId> allNodes() {
     var voters = voter.record().map(ClusterRecord::voterNodes).orElse(Set.of());
     if (machine.members().containsAll(voters)) {
       return machine.members();
@@ -107,7 +107,7 @@ final class Transition {
     effects.add(new ElectionEffect.Decided(id, verdict));
   }
 
-  void saw(long term) {
+  void observeTerm(long term) {
     if (term > highestTerm) {
       highestTerm = term;
       latency = latency.began(Latency.Kind.TERM, term, now);
@@ -118,8 +118,8 @@ final class Transition {
     return now.compareTo(deadline) >= 0;
   }
 
-  Duration silentUntil() {
-    return before.silentUntil();
+  Duration quietUntil() {
+    return before.quietUntil();
   }
 
   /**
@@ -135,7 +135,7 @@ final class Transition {
     }
     var byGrant = grant.blocks(candidate, now) ? grant.until().minus(now) : Duration.ZERO;
     var exempt = voter.leader().equals(Optional.of(candidate));
-    var byQuietPeriod = exempt || reached(silentUntil()) ? Duration.ZERO : silentUntil().minus(now);
+    var byQuietPeriod = exempt || reached(quietUntil()) ? Duration.ZERO : quietUntil().minus(now);
     return byGrant.compareTo(byQuietPeriod) > 0 ? byGrant : byQuietPeriod;
   }
 
@@ -166,7 +166,7 @@ final class Transition {
 
   /** Whether this node holds the lease, or does not consider the leader of its record lost. */
   boolean hasLeader() {
-    return switch (standing) {
+    return switch (role) {
       case ElectionRole.Leading(_, var lease, _, _, _, _, _, _) -> lease.isLive(now);
       case ElectionRole.Idle _,
           ElectionRole.PreVoting _,
@@ -182,17 +182,17 @@ final class Transition {
    * refused, except one that was already proposed: a later winner may adopt it, so its outcome is
    * unknown.
    */
-  void idle(Duration tryAfter, String reason) {
-    switch (standing) {
+  void becomeFollower(Duration tryAfter, String reason) {
+    switch (role) {
       case ElectionRole.Leading(_, _, _, _, _, _, var proposal, var queue) -> {
         proposal
             .flatMap(ElectionRole.Proposal::request)
             .ifPresent(it -> decided(it.id(), new ElectionEffect.Verdict.Unknown(reason)));
         queue.forEach(it -> decided(it.id(), new ElectionEffect.Verdict.Refused(reason)));
       }
-      case ElectionRole.Preparing(_, ElectionRole.Purpose.Care(var request), _, _, _, _, _) ->
+      case ElectionRole.Preparing(_, ElectionRole.Purpose.Caretaker(var request), _, _, _, _, _) ->
           decided(request.id(), new ElectionEffect.Verdict.Refused(reason));
-      case ElectionRole.Accepting(_, ElectionRole.Purpose.Care(var request), _) ->
+      case ElectionRole.Accepting(_, ElectionRole.Purpose.Caretaker(var request), _) ->
           decided(request.id(), new ElectionEffect.Verdict.Unknown(reason));
       case ElectionRole.Preparing _,
           ElectionRole.Accepting _,
@@ -200,13 +200,13 @@ final class Transition {
           ElectionRole.PreVoting _,
           ElectionRole.Waiting _ -> {}
     }
-    standing = new ElectionRole.Idle(tryAfter);
+    role = new ElectionRole.Idle(tryAfter);
   }
 
   Candidacy candidacy() {
     return new Candidacy(
         self(),
-        CandidateRules.canStand(this),
+        CandidateRules.canCampaign(this),
         local.hasData(),
         local.primaryOn().isPresent(),
         local.position(),
@@ -224,15 +224,15 @@ final class Transition {
         new ElectionState(
             voter,
             grant,
-            silentUntil(),
+            quietUntil(),
             local,
-            hearing,
+            leaderContact,
             suspicion,
             fencing,
             unfencedTerm,
             highestTerm,
             rounds,
-            standing,
+            role,
             address,
             latency);
     var save = voter.equals(before.voter()) ? Optional.<VoterState>empty() : Optional.of(voter);

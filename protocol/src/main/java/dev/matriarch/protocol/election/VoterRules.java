@@ -5,7 +5,7 @@ import dev.matriarch.protocol.election.state.ElectionRole;
 import dev.matriarch.protocol.election.state.ElectionState;
 import dev.matriarch.protocol.election.state.Evidence;
 import dev.matriarch.protocol.election.state.Grant;
-import dev.matriarch.protocol.election.state.HandOver;
+import dev.matriarch.protocol.election.state.Succession;
 import dev.matriarch.protocol.election.state.LeaderContact;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
@@ -43,7 +43,7 @@ final class VoterRules {
     if (ballot.equals(turn.voter.promised())) {
       // A repeated request: the first reply may have been lost. This test comes first, because the
       // next one would refuse the ballot that this voter has promised.
-      answerPromise(turn, ballot);
+      sendPromise(turn, ballot);
     } else if (ballot.term() <= Math.max(turn.voter.promised().term(), turn.unfencedTerm)) {
       // One promise per term, or two candidates could both win it. A term whose fence request was
       // withdrawn is used up too. Suppose that this voter began to fence for it, the old leader's
@@ -65,7 +65,7 @@ final class VoterRules {
     } else if (!isOwnBallot
         && turn.local.primaryOn().isPresent()
         && !hasForeignData(turn)
-        && !PauseRules.letsGoOn(turn, prepare)) {
+        && !PauseRules.admitsIncumbent(turn, prepare)) {
       // The local primary may still be accepting writes. It is stopped once it has no lease, so the
       // candidate retries shortly. The agent never stops the primary of another cluster, or one
       // that was promoted manually during a pause; waiting for those would withhold this vote
@@ -98,7 +98,7 @@ final class VoterRules {
       // This voter still has a leader, and a fence could block that leader's commits. The leader's
       // own re-election is exempt.
       refuse(turn, ballot, turn.timing().resend());
-    } else if (turn.local.hasNothing()) {
+    } else if (turn.local.hasNoData()) {
       // There is no server to stop. The fence is still recorded, so that this node does not clone
       // from a deposed leader.
       promiseFenced(turn, ballot);
@@ -121,10 +121,10 @@ final class VoterRules {
    * Keeps a node that is about to promise from disrupting that ballot with a campaign of its own.
    */
   private static void waitForFence(Transition turn, Ballot ballot) {
-    switch (turn.standing) {
+    switch (turn.role) {
       case ElectionRole.Idle _, ElectionRole.PreVoting _, ElectionRole.Waiting _ ->
           backOff(
-              turn, HandOverRules.patience(turn, ballot, turn.timing().rankStep().multipliedBy(3)));
+              turn, SuccessionRules.voterBackOff(turn, ballot, turn.timing().rankStep().multipliedBy(3)));
       case ElectionRole.Preparing _, ElectionRole.Accepting _, ElectionRole.Leading _ -> {}
     }
   }
@@ -133,8 +133,8 @@ final class VoterRules {
   private static void backOff(Transition turn, Duration atLeast) {
     var until = turn.now.plus(atLeast).plus(turn.jitter);
     var later =
-        turn.standing instanceof ElectionRole.Idle(var tryAfter) && tryAfter.compareTo(until) > 0;
-    turn.standing = later ? turn.standing : new ElectionRole.Idle(until);
+        turn.role instanceof ElectionRole.Idle(var tryAfter) && tryAfter.compareTo(until) > 0;
+    turn.role = later ? turn.role : new ElectionRole.Idle(until);
   }
 
   private static boolean isStoredLeader(Transition turn, NodeId candidate) {
@@ -158,9 +158,9 @@ final class VoterRules {
   private static void promise(Transition turn, Ballot ballot) {
     turn.voter = turn.voter.promising(ballot).reporting(turn.position());
     if (!ballot.candidate().equals(turn.self())) {
-      stepAside(turn, HandOverRules.patience(turn, ballot, turn.timing().rankStep()));
+      stepAside(turn, SuccessionRules.voterBackOff(turn, ballot, turn.timing().rankStep()));
     }
-    answerPromise(turn, ballot);
+    sendPromise(turn, ballot);
   }
 
   /**
@@ -203,8 +203,8 @@ final class VoterRules {
     }
     if (!candidate.equals(turn.self())) {
       stepAside(turn);
-      turn.hearing =
-          isNewBallot ? turn.hearing.begun(turn.now) : renewedContact(turn, Optional.empty());
+      turn.leaderContact =
+          isNewBallot ? turn.leaderContact.withNewLeader(turn.now) : renewedContact(turn, Optional.empty());
       var primary = !isNewBallot && turn.suspicion.evidence() != Evidence.NO_PRIMARY;
       turn.suspicion = turn.suspicion.cleared(turn.now, primary);
     }
@@ -218,7 +218,7 @@ final class VoterRules {
   }
 
   /** Renews the grant, unless a higher ballot has been promised. */
-  static void onBeat(Transition turn, ElectionMessage.Beat heartbeat) {
+  static void onHeartbeat(Transition turn, ElectionMessage.Beat heartbeat) {
     var ballot = heartbeat.version().ballot();
     if (turn.voter.promised().isAbove(ballot)) {
       refuse(turn, ballot, Duration.ZERO);
@@ -230,17 +230,17 @@ final class VoterRules {
     var hasRecord =
         ballot.equals(turn.voter.version().ballot())
             && turn.voter.record().filter(it -> heartbeat.ttlMs() <= it.ttlMs()).isPresent();
-    if (hasRecord && heartbeat.ttlMs() != ElectionMessage.Beat.NOTHING) {
+    if (hasRecord && heartbeat.ttlMs() != ElectionMessage.Beat.NO_LEASE) {
       grant(turn, heartbeat.from(), heartbeat.ttlMs());
       LatencyRules.onHeartbeat(turn);
       if (!heartbeat.from().equals(turn.self())) {
         // This node backed off so that another could win. One has, so the back-off ends.
-        turn.idle(turn.now, "another member is the leader");
-        turn.hearing = renewedContact(turn, heartbeat.position());
+        turn.becomeFollower(turn.now, "another member is the leader");
+        turn.leaderContact = renewedContact(turn, heartbeat.position());
         turn.suspicion = turn.suspicion.cleared(turn.now, heartbeat.primary());
         if (isPrimaryAsRecorded(turn, heartbeat)
             || turn.voter.record().orElseThrow().followsSource()) {
-          FenceRules.released(turn);
+          FenceRules.unfence(turn);
         }
       }
     } else if (hasRecord && !heartbeat.primary()) {
@@ -254,13 +254,13 @@ final class VoterRules {
             turn.self(),
             turn.voter.store(),
             ballot,
-            hasRecord ? heartbeat.number() : ElectionMessage.Granted.NOTHING,
+            hasRecord ? heartbeat.number() : ElectionMessage.Granted.NOT_GRANTED,
             turn.voter.version(),
             hasRecord && AddressLeaseRules.grant(turn, heartbeat.from())));
   }
 
   private static LeaderContact renewedContact(Transition turn, Optional<Position> position) {
-    return turn.hearing.heard(turn.now, position, turn.timing().suspicion());
+    return turn.leaderContact.heard(turn.now, position, turn.timing().suspicion());
   }
 
   private static boolean isPrimaryAsRecorded(Transition turn, ElectionMessage.Beat heartbeat) {
@@ -281,31 +281,31 @@ final class VoterRules {
       return;
     }
     turn.grant = new Grant(turn.grant.holder(), turn.now);
-    AddressLeaseRules.released(turn, release.from());
+    AddressLeaseRules.onRelease(turn, release.from());
     var switchover =
         release
             .successor()
             .map(it ->
-                new HandOver(release.from(), it, release.upTo(), release.last(), turn.now, false))
+                new Succession(release.from(), it, release.upTo(), release.last(), turn.now, false))
             .filter(it ->
                 release.because().isEmpty() // a failing leader is not preferred as the fallback
                     || it.successor().equals(turn.self()));
-    turn.hearing =
-        turn.hearing
+    turn.leaderContact =
+        turn.leaderContact
             .releasedBy(switchover)
-            .endedAt(release.upTo())
-            .goneFor(release.because().or(release::occasion));
+            .withWalEnd(release.upTo())
+            .withReleaseReason(release.because().or(release::occasion));
     if (release.successor().equals(Optional.of(turn.self()))
-        && turn.standing instanceof ElectionRole.Idle) {
+        && turn.role instanceof ElectionRole.Idle) {
       // Forward the release first: a voter that has not received it would refuse the successor.
-      turn.everybody().stream()
+      turn.allNodes().stream()
           .filter(it -> !it.equals(turn.self()) && !it.equals(release.from()))
           .forEach(it -> turn.send(it, release));
-      turn.standing = new ElectionRole.Idle(turn.now);
+      turn.role = new ElectionRole.Idle(turn.now);
       CandidateRules.tick(turn); // at once, because clients are waiting
     } else if (release.successor().isPresent()
         && switchover.isEmpty()
-        && turn.standing instanceof ElectionRole.Idle) {
+        && turn.role instanceof ElectionRole.Idle) {
       backOff(turn, turn.timing().rankStep()); // a head start for the successor avoids a split vote
     }
   }
@@ -327,17 +327,17 @@ final class VoterRules {
 
   /** Ends this node's campaign or leadership in favor of another node's ballot, and backs off. */
   private static void stepAside(Transition turn, Duration atLeast) {
-    switch (turn.standing) {
+    switch (turn.role) {
       case ElectionRole.Idle _, ElectionRole.PreVoting _, ElectionRole.Waiting _ ->
           backOff(turn, atLeast);
       case ElectionRole.Preparing _, ElectionRole.Accepting _, ElectionRole.Leading _ -> {
         var until = turn.now.plus(turn.timing().roundTimeout()).plus(turn.jitter);
-        turn.idle(until, "another member started an election");
+        turn.becomeFollower(until, "another member started an election");
       }
     }
   }
 
-  static void answerPromise(Transition turn, Ballot ballot) {
+  static void sendPromise(Transition turn, Ballot ballot) {
     turn.send(
         ballot.candidate(),
         new ElectionMessage.Promise(
@@ -347,9 +347,9 @@ final class VoterRules {
             turn.voter.incarnation(),
             turn.voter.accepted(),
             turn.position().filter(_ -> !hasForeignData(turn)),
-            CandidateRules.canStand(turn),
-            FenceRules.isCovered(turn, ballot),
-            IncarnationRules.isForgetful(turn)));
+            CandidateRules.canCampaign(turn),
+            FenceRules.hasNoOtherWalSource(turn, ballot),
+            IncarnationRules.mayHaveLostRecord(turn)));
   }
 
   private static void refuse(Transition turn, Ballot ballot, Duration retryAfter) {

@@ -99,11 +99,11 @@ public final class WarmUp {
    * @return the final term, after three elections
    * @throws IllegalStateException if a phase does not finish, which is a bug
    */
-  public static long play(UnaryOperator<ElectionMessage> wire) {
-    return new WarmUp(wire).play();
+  public static long run(UnaryOperator<ElectionMessage> wire) {
+    return new WarmUp(wire).run();
   }
 
-  private long play() {
+  private long run() {
     until("founding", () -> leader().isPresent());
     propose(new RecordChange.Identify(DATABASE), record -> record.systemIdentifier().isPresent());
     enableSynchronousMode(2);
@@ -134,7 +134,7 @@ public final class WarmUp {
     var to = cluster.keySet().stream().filter(it -> !it.equals(from)).findFirst();
     step(
         member,
-        new ElectionInput.GiveUp(
+        new ElectionInput.StepDown(
             now,
             to,
             Optional.of(member.position),
@@ -174,7 +174,7 @@ public final class WarmUp {
   }
 
   private LocalPostgres local(Member member) {
-    var outlook = member.machine.outlook(member.state, now);
+    var outlook = member.machine.view(member.state, now);
     var fence = outlook.orders().fenceFor();
     return switch (fence.isPresent() ? new LeaseView.Vacant(Optional.empty()) : outlook.lease()) {
       case LeaseView.Mine(_, _, var record) -> {
@@ -246,7 +246,7 @@ public final class WarmUp {
     return cluster.entrySet().stream()
         .filter(it -> !it.getValue().down)
         .filter(
-            it -> it.getValue().machine.view(it.getValue().state, now) instanceof LeaseView.Mine)
+            it -> it.getValue().machine.leaseView(it.getValue().state, now) instanceof LeaseView.Mine)
         .map(Map.Entry::getKey)
         .findFirst();
   }

@@ -19,5 +19,5 @@ sealed interface WinCheck {
   record Behind(ElectionMessage.Promise better) implements WinCheck {}
 
   /** The candidate must not become the leader with its current data. */
-  record Unfit(String reason) implements WinCheck {}
+  record Ineligible(String reason) implements WinCheck {}
 }

@@ -48,7 +48,7 @@ final class WinRules {
             .map(VersionedRecord::record);
     var answered =
         voters(promises.values(), newest.isPresent() || allMembersPromised(turn, promises));
-    return Optional.of(newest.orElseGet(() -> FirstRecord.virgin(turn, answered)))
+    return Optional.of(newest.orElseGet(() -> FirstRecord.initial(turn, answered)))
         .filter(it -> it.isQuorum(answered));
   }
 
@@ -71,7 +71,7 @@ final class WinRules {
   }
 
   static void tryWin(Transition turn) {
-    var preparing = (ElectionRole.Preparing) turn.standing;
+    var preparing = (ElectionRole.Preparing) turn.role;
     var found = adopted(turn, preparing);
     if (found.isEmpty()) {
       return;
@@ -81,16 +81,16 @@ final class WinRules {
     if (adopted.sync().isPresent() && !preparing.fence()) {
       // This node had missed the record that enabled synchronous mode. Unfenced promises do not
       // count, so it starts again with a new ballot that requires fences.
-      CandidateRules.prepare(turn, preparing.purpose(), true, preparing.held());
+      CandidateRules.prepare(turn, preparing.purpose(), true, preparing.previousLease());
       return;
     }
     switch (preparing.purpose()) {
-      case ElectionRole.Purpose.Care(var request)
+      case ElectionRole.Purpose.Caretaker(var request)
           when PauseRules.awaitsLastLeader(turn, adopted, request.change(), promises.keySet()) -> {}
-      case ElectionRole.Purpose.Care(var request) ->
+      case ElectionRole.Purpose.Caretaker(var request) ->
           ChangeRules.outdated(adopted, request.change())
               .ifPresentOrElse(
-                  reason -> turn.idle(turn.now, reason),
+                  reason -> turn.becomeFollower(turn.now, reason),
                   () ->
                       propose(
                           turn, request.change().apply(adopted.inCare(preparing.ballot().term()))));
@@ -101,7 +101,7 @@ final class WinRules {
           case WinCheck.Behind(var better) when shouldYieldTo(turn, better) ->
               yieldTo(turn, preparing, better);
           case WinCheck.Behind _ -> {} // the voter cannot win or did not: see fetch
-          case WinCheck.Unfit _ -> withdraw(turn);
+          case WinCheck.Ineligible _ -> withdraw(turn);
         }
       }
       case ElectionRole.Purpose.Inherit _ ->
@@ -120,12 +120,12 @@ final class WinRules {
               .multipliedBy(3)
               .plus(LatencyRules.extra(turn).multipliedBy(2))
               .plus(turn.jitter);
-      turn.idle(turn.now.plus(delay), "another member has WAL that would be lost");
+      turn.becomeFollower(turn.now.plus(delay), "another member has WAL that would be lost");
     }
   }
 
   private static boolean shouldYieldTo(Transition turn, ElectionMessage.Promise better) {
-    return better.able() && !turn.hearing.hasLetGo();
+    return better.able() && !turn.leaderContact.hasYielded();
   }
 
   /**
@@ -141,18 +141,18 @@ final class WinRules {
             .filter(it -> isAhead(it.position(), turn.position()))
             .max(SynchronousWinRules.BY_POSITION)
             .orElse(better); // its extra WAL is on an older timeline
-    if (!turn.hearing.released()) { // a switchover has its own order
+    if (!turn.leaderContact.released()) { // a switchover has its own order
       turn.send(most.from(), new ElectionMessage.Yield(preparing.ballot()));
     }
-    turn.hearing = turn.hearing.lettingGo();
+    turn.leaderContact = turn.leaderContact.yielded();
     var delay =
         turn.timing()
             .roundTimeout()
-            .multipliedBy(HandOverRules.hasSucceeded(turn) ? 2 : 1) // voters wait longer too
+            .multipliedBy(SuccessionRules.isCampaigningSuccessor(turn) ? 2 : 1) // voters wait longer too
             .plus(turn.timing().rankStep().multipliedBy(3))
             .plus(LatencyRules.extra(turn))
             .plus(turn.jitter);
-    turn.idle(turn.now.plus(delay), "a better candidate is available");
+    turn.becomeFollower(turn.now.plus(delay), "a better candidate is available");
   }
 
   private static boolean isAhead(Optional<Position> other, Optional<Position> mine) {
@@ -164,7 +164,7 @@ final class WinRules {
    * is still for this ballot, because receiving WAL would break the fence of a newer promise.
    */
   static Optional<ElectionOrders.Fetch> fetch(Transition turn) {
-    return turn.standing instanceof ElectionRole.Preparing preparing
+    return turn.role instanceof ElectionRole.Preparing preparing
             && preparing.purpose() instanceof ElectionRole.Purpose.Lead lead
             && turn.voter.promised().equals(preparing.ballot())
             && turn.local.primaryOn().isEmpty()
@@ -180,15 +180,15 @@ final class WinRules {
   }
 
   private static void propose(Transition turn, ClusterRecord record) {
-    var preparing = (ElectionRole.Preparing) turn.standing;
-    var value = propose(turn, preparing.ballot(), record, preparing.purpose(), preparing.held());
+    var preparing = (ElectionRole.Preparing) turn.role;
+    var value = propose(turn, preparing.ballot(), record, preparing.purpose(), preparing.previousLease());
     turn.sendToAll(new ElectionMessage.Accept(value));
   }
 
   /** Proposes the first record of the next term as the named successor, without a prepare phase. */
   static void inherit(Transition turn, NodeId from, String reason) {
     var ballot = CandidateRules.nextBallot(turn).asHeirOf(from);
-    turn.saw(ballot.term());
+    turn.observeTerm(ballot.term());
     var record = FirstRecord.inherited(turn, ballot, reason);
     var value =
         propose(turn, ballot, record, new ElectionRole.Purpose.Inherit(reason), Optional.empty());
@@ -200,12 +200,12 @@ final class WinRules {
       Ballot ballot,
       ClusterRecord record,
       ElectionRole.Purpose purpose,
-      Optional<ElectionRole.Held> held) {
+      Optional<ElectionRole.PreviousLease> previousLease) {
     var value = new VersionedRecord(new Version(ballot, 1), record);
     var proposal =
         new ElectionRole.Proposal(
             Optional.empty(), value, Set.of(), turn.now, turn.now.plus(turn.timing().resend()));
-    turn.standing = new ElectionRole.Accepting(proposal, purpose, held);
+    turn.role = new ElectionRole.Accepting(proposal, purpose, previousLease);
     return value;
   }
 
@@ -219,7 +219,7 @@ final class WinRules {
       LateAnswerRules.timeOut(
           turn,
           accepting.purpose(),
-          accepting.held(),
+          accepting.previousLease(),
           "a majority of the members did not store the cluster record");
     } else if (turn.reached(proposal.sendAgainAt())) {
       ElectionMessage request = new ElectionMessage.Accept(proposal.value());
@@ -227,55 +227,55 @@ final class WinRules {
         request = new ElectionMessage.Inherit(proposal.value());
         DetectionRules.inquire(turn); // does not wait for the disk; see HandOverRules.onPreVote
       }
-      turn.standing =
+      turn.role =
           new ElectionRole.Accepting(
-              ProposalRules.sentAgain(turn, proposal, request),
+              ProposalRules.resend(turn, proposal, request),
               accepting.purpose(),
-              accepting.held());
+              accepting.previousLease());
     }
   }
 
   static void onAccepted(Transition turn, ElectionMessage.Accepted accepted) {
-    if (!(turn.standing instanceof ElectionRole.Accepting(var proposal, var purpose, var held))
+    if (!(turn.role instanceof ElectionRole.Accepting(var proposal, var purpose, var previousLease))
         || !proposal.value().version().equals(accepted.version())) {
       return;
     }
     var storedBy = new HashSet<>(proposal.storedBy());
     storedBy.add(new Voter(accepted.from(), accepted.store()));
     var more = ProposalRules.storedBy(proposal, storedBy);
-    turn.standing = new ElectionRole.Accepting(more, purpose, held);
+    turn.role = new ElectionRole.Accepting(more, purpose, previousLease);
     if (!more.value().record().isQuorum(storedBy)) {
       return;
     }
     if (!turn.voter.promised().equals(accepted.version().ballot())) {
       // The record is chosen, but this node has since promised a higher ballot, whose candidate
       // relies on that promise.
-      turn.idle(turn.now, "this member has voted in a newer election");
+      turn.becomeFollower(turn.now, "this member has voted in a newer election");
       return;
     }
     switch (purpose) {
-      case ElectionRole.Purpose.Care(var request) -> {
-        turn.standing = new ElectionRole.Idle(turn.now);
+      case ElectionRole.Purpose.Caretaker(var request) -> {
+        turn.role = new ElectionRole.Idle(turn.now);
         turn.decided(request.id(), new ElectionEffect.Verdict.Chosen(accepted.version()));
       }
       case ElectionRole.Purpose.Lead _, ElectionRole.Purpose.Inherit _ ->
-          becomeLeader(turn, more, held);
+          becomeLeader(turn, more, previousLease);
     }
   }
 
   private static void becomeLeader(
-      Transition turn, ElectionRole.Proposal chosen, Optional<ElectionRole.Held> held) {
-    FenceRules.released(turn);
+      Transition turn, ElectionRole.Proposal chosen, Optional<ElectionRole.PreviousLease> previousLease) {
+    FenceRules.unfence(turn);
     var value = chosen.value();
     var until = chosen.sentAt().plus(turn.lease(value.record().ttlMs()));
     var latest =
-        held.map(it -> it.lease().until()).filter(it -> it.compareTo(until) > 0).orElse(until);
+        previousLease.map(it -> it.lease().until()).filter(it -> it.compareTo(until) > 0).orElse(until);
     // Slow saves may have used the lease up. The first heartbeat needs no save, and gets a whole
     // one.
     var isUsedUp =
         turn.reached(latest.minus(turn.lease(value.record().ttlMs()).dividedBy(2)))
-            && held.filter(it -> it.lease().isLive(turn.now)).isEmpty();
-    turn.standing =
+            && previousLease.filter(it -> it.lease().isLive(turn.now)).isEmpty();
+    turn.role =
         new ElectionRole.Leading(
             value,
             new ElectionRole.Lease(

@@ -23,7 +23,7 @@ import java.util.Optional;
 record ElectionReport(NodeState node, Instance instance, LocalPostgres before, Duration now) {
   static LocalPostgres of(NodeState node, Duration now) {
     return new ElectionReport(
-            node, node.instance(now), node.reported().local().orElse(LocalPostgres.NOTHING), now)
+            node, node.instance(now), node.reported().local().orElse(LocalPostgres.UNKNOWN), now)
         .local();
   }
 

@@ -61,9 +61,9 @@ final class LeadershipRules {
     // An election may follow, and needs a recent position. A named successor is told of WAL as it
     // arrives.
     var was = before.election().view();
-    if (!was.quiet()
-        && !was.heir()
-        && (view.quiet() || (view.heir() && !node.isNamedSuccessor()))) {
+    if (!was.needsPosition()
+        && !was.successorAwaitsWal()
+        && (view.needsPosition() || (view.successorAwaitsWal() && !node.isNamedSuccessor()))) {
       turn.observe();
     }
     return true;

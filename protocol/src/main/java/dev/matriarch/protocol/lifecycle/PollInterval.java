@@ -22,7 +22,7 @@ final class PollInterval {
 
   static Duration next(NodeTurn turn, Decision decision) {
     var node = turn.node();
-    if (node.election().view().heir()) {
+    if (node.election().view().successorAwaitsWal()) {
       return node.isNamedSuccessor() ? AS_NAMED_SUCCESSOR : AS_SUCCESSOR;
     }
     var interval =

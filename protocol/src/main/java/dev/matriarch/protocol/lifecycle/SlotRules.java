@@ -41,7 +41,7 @@ final class SlotRules {
             ? Optional.<Duration>empty()
             : watch.yieldsUntil().or(() -> Optional.of(endOfHeadStart(turn, node)));
     // During an election the members are fenced, and report no slots for a moment.
-    var isCalm = node.leader().isPresent() && !node.election().view().quiet();
+    var isCalm = node.leader().isPresent() && !node.election().view().needsPosition();
     turn.slots =
         new SlotWatch(
             copies, copying, isCalm ? lacksSlots(node, copies) : watch.lacksSlots(), yieldsUntil);
@@ -92,7 +92,7 @@ final class SlotRules {
         && !node.holdsLease()
         && node.slots().yieldsUntil().filter(it -> now.compareTo(it) >= 0).isEmpty()
         && view.departure().filter(Departure::released).isEmpty()
-        && !view.heir()
+        && !view.successorAwaitsWal()
         && !node.isNamedSuccessor();
   }
 

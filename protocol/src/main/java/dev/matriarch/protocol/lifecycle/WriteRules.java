@@ -127,7 +127,7 @@ public final class WriteRules {
   /** While etcd is full, no member could take over a released lease. */
   private static Optional<NodeId> successor(
       NodeState node, Writes.Tenure tenure, boolean needsRoom) {
-    if (node.election().view().storeFull()) {
+    if (node.election().view().dcsFull()) {
       return Optional.empty();
     }
     return WritePathRules.successor(

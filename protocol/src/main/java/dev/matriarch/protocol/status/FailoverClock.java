@@ -54,25 +54,25 @@ public record FailoverClock(Duration lastSign, Optional<Attempt> attempt, Option
   public FailoverClock seen(
       ElectionMachine machine, ElectionState before, ElectionInput input, ElectionState after) {
     var now = input.now();
-    var view = machine.view(after, now);
-    var heard = after.hearing().lastAt().compareTo(before.hearing().lastAt()) > 0;
-    var ledBefore = before.standing() instanceof ElectionRole.Leading;
-    var leads = after.standing() instanceof ElectionRole.Leading;
-    var released = after.hearing().released() && !before.hearing().released();
+    var view = machine.leaseView(after, now);
+    var heard = after.leaderContact().lastAt().compareTo(before.leaderContact().lastAt()) > 0;
+    var ledBefore = before.role() instanceof ElectionRole.Leading;
+    var leads = after.role() instanceof ElectionRole.Leading;
+    var released = after.leaderContact().released() && !before.leaderContact().released();
     var sign = heard || (ledBefore && !leads) || released ? now : lastSign;
     if (ledBefore && leads) {
       return new FailoverClock(sign, Optional.empty(), Optional.empty());
     }
     // Evidence can end a suspicion without a heartbeat.
     var soFar = attempt.filter(_ -> !heard && !ledBefore && !(view instanceof LeaseView.Theirs));
-    if (soFar.isEmpty() && !isSuspecting(view) && ballot(after.standing()).isEmpty()) {
+    if (soFar.isEmpty() && !isSuspecting(view) && ballot(after.role()).isEmpty()) {
       return new FailoverClock(sign, Optional.empty(), Optional.empty());
     }
     var begun =
         soFar.orElseGet(() ->
             new Attempt(
                 sign,
-                after.hearing().released(),
+                after.leaderContact().released(),
                 machine.evidence(after, now),
                 stopTook(input).filter(_ -> released),
                 now,
@@ -92,7 +92,7 @@ public record FailoverClock(Duration lastSign, Optional<Attempt> attempt, Option
     return switch (input) {
       case ElectionInput.Received(_, ElectionMessage.Release release, _) ->
           release.stopMs().map(Duration::ofMillis);
-      case ElectionInput.GiveUp giveUp -> giveUp.stopTook();
+      case ElectionInput.StepDown stepDown -> stepDown.stopTook();
       case ElectionInput.Received _,
           ElectionInput.Tick _,
           ElectionInput.Probed _,
@@ -117,8 +117,8 @@ public record FailoverClock(Duration lastSign, Optional<Attempt> attempt, Option
     var since = after.rounds() > before.rounds() ? Optional.of(now) : it.canvassingSince();
     var ended =
         since.isPresent()
-            && (after.standing() instanceof ElectionRole.Waiting
-                || ballot(after.standing()).isPresent());
+            && (after.role() instanceof ElectionRole.Waiting
+                || ballot(after.role()).isPresent());
     return new Attempt(
         it.since(),
         it.released(),
@@ -134,11 +134,11 @@ public record FailoverClock(Duration lastSign, Optional<Attempt> attempt, Option
 
   private static Attempt timeBallots(
       Attempt it, ElectionState before, ElectionState after, Duration now) {
-    var old = ballot(before.standing());
-    var own = ballot(after.standing());
+    var old = ballot(before.role());
+    var own = ballot(after.role());
     var begins = own.isPresent() && (old.isEmpty() || it.ballots() == 0);
     var another = own.isPresent() && (begins || !own.equals(old));
-    var fenced = hasMajority(after.standing()) && !hasMajority(before.standing());
+    var fenced = hasMajority(after.role()) && !hasMajority(before.role());
     return new Attempt(
         it.since(),
         it.released(),
@@ -153,17 +153,17 @@ public record FailoverClock(Duration lastSign, Optional<Attempt> attempt, Option
   }
 
   /** Whether a majority has promised. */
-  private static boolean hasMajority(ElectionRole standing) {
-    return ballot(standing).isPresent() && !(standing instanceof ElectionRole.Preparing);
+  private static boolean hasMajority(ElectionRole role) {
+    return ballot(role).isPresent() && !(role instanceof ElectionRole.Preparing);
   }
 
   /** The ballot with which this node campaigns for leadership, or leads. */
-  private static Optional<Ballot> ballot(ElectionRole standing) {
-    return switch (standing) {
+  private static Optional<Ballot> ballot(ElectionRole role) {
+    return switch (role) {
       case ElectionRole.Preparing(var ballot, ElectionRole.Purpose.Lead _, _, _, _, _, _) ->
           Optional.of(ballot);
       case ElectionRole.Accepting(var proposal, var purpose, _)
-          when !(purpose instanceof ElectionRole.Purpose.Care) ->
+          when !(purpose instanceof ElectionRole.Purpose.Caretaker) ->
           Optional.of(proposal.value().version().ballot());
       case ElectionRole.Leading leading -> Optional.of(leading.lease().ballot());
       case ElectionRole.Preparing _,

@@ -160,12 +160,12 @@ final class CandidateCheck {
               : "this member has no data of this cluster");
     }
     if (identifier.isEmpty()
-        && view.local().hasNothing()
+        && view.local().hasNoData()
         && anotherMemberHasData()
         && !isRequested(view.self())) {
       return Optional.of("another member has data, from which the cluster will be bootstrapped");
     }
-    if (view.local().hasData().isEmpty() || (!view.local().able() && !runsAsPrimary())) {
+    if (view.local().hasData().isEmpty() || (!view.local().promotable() && !runsAsPrimary())) {
       return Optional.of("this member cannot be promoted at the moment");
     }
     return Leaderships.isOutdated(view.local(), view.memory())
@@ -191,7 +191,7 @@ final class CandidateCheck {
    * member without data waits, so that one with data bootstraps the cluster.
    */
   private boolean mustWait() {
-    return hadLeader() ? !view.memory().released() : view.local().hasNothing();
+    return hadLeader() ? !view.memory().released() : view.local().hasNoData();
   }
 
   /** Includes a leader that wrote WAL and failed before it stored the system identifier. */

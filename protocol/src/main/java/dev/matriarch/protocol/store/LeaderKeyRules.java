@@ -118,7 +118,7 @@ final class LeaderKeyRules {
     // A standby claims the sync key before it is promoted. A running primary keeps its set.
     turn.keys()
         .flatMap(it -> it.sync().value())
-        .filter(_ -> turn.local.primaryOn().isEmpty() && !turn.local.hasNothing())
+        .filter(_ -> turn.local.primaryOn().isEmpty() && !turn.local.hasNoData())
         .map(it -> SyncKeys.ledBy(turn.self(), it, turn.timing().mode()))
         .ifPresent(it -> changes.add(new StoreChange.Synchronise(it)));
     turn.write(StoreCall.LEAD, new StoreWrite(write.conditions(), changes));
@@ -164,7 +164,7 @@ final class LeaderKeyRules {
     var changes = new ArrayList<StoreChange>();
     changes.add(new StoreChange.Lead(turn.self().value(), reign.lease()));
     changes.add(new StoreChange.Report(StoreRecord.reportOfHeir(turn, reign)));
-    if (turn.local.hasNothing()) {
+    if (turn.local.hasNoData()) {
       // A new cluster must not inherit these keys from an abandoned one.
       changes.add(new StoreChange.Delete(StoreKey.HISTORY));
       changes.add(new StoreChange.Delete(StoreKey.SYNC));

@@ -37,7 +37,7 @@ final class Leaderships {
       return new StoreRole.Reign(
           0, lease, TimelineReservation.next(memory.timeline(), own), Optional.empty());
     }
-    var timeline = turn.local.hasNothing() ? 1 : Math.max(memory.timeline(), own) + 1;
+    var timeline = turn.local.hasNoData() ? 1 : Math.max(memory.timeline(), own) + 1;
     var entry =
         new HistoryEntry(
             0,

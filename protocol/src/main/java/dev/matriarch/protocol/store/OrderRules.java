@@ -55,7 +55,7 @@ final class OrderRules {
             && SyncKeys.set(keys.sync()).isPresent()
             && !isPaused(keys)
             && state.local().primaryOn().isEmpty()
-            && !state.local().hasNothing()
+            && !state.local().hasNoData()
             && !CandidateCheck.backsOff(memory, state.local(), machine.timing(), now);
     return mustFence
         ? Optional.of(

@@ -158,7 +158,7 @@ record StoreRecord(StoreMachine machine, StoreMemory memory) {
             .equals(Optional.of(turn.self()));
     var own = turn.local.position().map(Position::lsn).orElse(Lsn.ZERO);
     return report(
-        turn, reign, Optional.of(isRequested || turn.local.hasNothing() ? own : before.end()));
+        turn, reign, Optional.of(isRequested || turn.local.hasNoData() ? own : before.end()));
   }
 
   /** The status of a leader that steps down. A lease of zero tells the others not to wait. */

@@ -109,15 +109,15 @@ public final class Bench {
 
   /** Advances time and answers each pre-vote with "leader lost", until the node sends Prepare. */
   Bench stands() {
-    for (var i = 0; i < 100 && !(state.standing() instanceof ElectionRole.Preparing); i++) {
+    for (var i = 0; i < 100 && !(state.role() instanceof ElectionRole.Preparing); i++) {
       ticksAfter(100);
-      if (state.standing() instanceof ElectionRole.Idle
+      if (state.role() instanceof ElectionRole.Idle
           && !sent(C, ElectionMessage.PreVote.class).isEmpty()) {
         hears(opinion(C, ElectionMessage.PreVote.INQUIRY, false, nothing(C)));
       }
-      if (state.standing() instanceof ElectionRole.PreVoting it) {
+      if (state.role() instanceof ElectionRole.PreVoting it) {
         hears(opinion(B, it.round(), true, nothing(B)));
-        if (state.standing() instanceof ElectionRole.PreVoting) {
+        if (state.role() instanceof ElectionRole.PreVoting) {
           hears(opinion(C, it.round(), true, nothing(C)));
         }
       }
@@ -145,21 +145,21 @@ public final class Bench {
 
   /** The ballot of this node's candidacy or leadership. */
   Ballot ballot() {
-    return switch (state.standing()) {
+    return switch (state.role()) {
       case ElectionRole.Preparing it -> it.ballot();
       case ElectionRole.Accepting it -> it.proposal().value().version().ballot();
       case ElectionRole.Leading it -> it.lease().ballot();
       case ElectionRole.Idle _, ElectionRole.PreVoting _, ElectionRole.Waiting _ ->
-          throw new IllegalStateException("neither candidate nor leader: " + state.standing());
+          throw new IllegalStateException("neither candidate nor leader: " + state.role());
     };
   }
 
   ElectionRole.Leading leader() {
-    return (ElectionRole.Leading) state.standing();
+    return (ElectionRole.Leading) state.role();
   }
 
   LeaseView view() {
-    return machine.view(state, now);
+    return machine.leaseView(state, now);
   }
 
   public static StoreId store(NodeId node) {
@@ -222,7 +222,7 @@ public final class Bench {
 
   static LocalPostgres with(LocalPostgres it, LocalPostgres.Replication replication) {
     return new LocalPostgres(
-        it.able(),
+        it.promotable(),
         it.hasData(),
         it.primaryOn(),
         it.position(),

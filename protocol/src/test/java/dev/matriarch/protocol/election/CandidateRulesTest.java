@@ -41,19 +41,19 @@ class CandidateRulesTest {
   @Test
   void aNodeThatAloneHasLostTheLeaderDisturbsNobody() {
     node.ticksAfter(100);
-    var round = ((ElectionRole.PreVoting) node.state.standing()).round();
+    var round = ((ElectionRole.PreVoting) node.state.role()).round();
     node.hears(opinion(B, round, false, able(B, 100, 1)));
     node.hears(opinion(C, round, false, able(C, 100, 1)));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
     assertThat(node.state.voter().promised()).isEqualTo(ballot(5, B));
   }
 
   @Test
   void anAnswerToAnEarlierCanvassDoesNotCount() {
     node.ticksAfter(100);
-    var round = ((ElectionRole.PreVoting) node.state.standing()).round();
+    var round = ((ElectionRole.PreVoting) node.state.role()).round();
     node.hears(opinion(C, round - 1, true, Bench.nothing(C)));
-    assertThat(((ElectionRole.PreVoting) node.state.standing()).opinions()).containsOnlyKeys(A);
+    assertThat(((ElectionRole.PreVoting) node.state.role()).replies()).containsOnlyKeys(A);
   }
 
   @Test
@@ -88,11 +88,11 @@ class CandidateRulesTest {
   @Test
   void theAnswerOfTheLostLeaderIsNotWaitedForOnceTheOthersHaveLostIt() {
     node.ticksAfter(100);
-    var round = ((ElectionRole.PreVoting) node.state.standing()).round();
+    var round = ((ElectionRole.PreVoting) node.state.role()).round();
     node.hears(Bench.opinion(A, round, true, Bench.nothing(A)));
-    assertThat(node.state.standing()).as("no majority").isInstanceOf(ElectionRole.PreVoting.class);
+    assertThat(node.state.role()).as("no majority").isInstanceOf(ElectionRole.PreVoting.class);
     node.hears(Bench.opinion(C, round, true, Bench.nothing(C)));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
   }
 
   @Test
@@ -102,7 +102,7 @@ class CandidateRulesTest {
             new ElectionMessage.Release(
                 ballot(5, B), Optional.of(A), Optional.empty(), Optional.empty(), Optional.empty()))
         .ticksAfter(200);
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
     assertThat(node.sent(C, ElectionMessage.Prepare.class)).hasSize(1);
   }
 
@@ -127,7 +127,7 @@ class CandidateRulesTest {
   }
 
   private void assertStandsFor(String reason) {
-    assertThat(node.state.standing())
+    assertThat(node.state.role())
         .isInstanceOfSatisfying(
             ElectionRole.Preparing.class,
             it -> assertThat(it.purpose()).isEqualTo(new ElectionRole.Purpose.Lead(reason, false)));
@@ -136,7 +136,7 @@ class CandidateRulesTest {
   @Test
   void withoutAMajorityOfPromisesNothingIsProposed() {
     node.stands();
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
     node.hears(
         new ElectionMessage.Promise(
             C,
@@ -147,14 +147,14 @@ class CandidateRulesTest {
             Optional.empty(),
             true,
             true));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
   }
 
   @Test
   void theNewestRecordAmongThePromisesIsAdoptedAndItsTimelineFollowed() {
     var newest = value(ballot(6, C), 2, record(6, C, 7).withConfig(Map.of("n", 1), 2_000));
     node.stands().hears(promise(B, node.ballot(), Optional.of(newest)));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Accepting.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Accepting.class);
     var proposed = node.state.voter().record().orElseThrow();
     assertThat(proposed.timeline()).isEqualTo(8);
     assertThat(proposed.config()).isEqualTo(Map.of("n", 1));
@@ -166,7 +166,7 @@ class CandidateRulesTest {
   @Test
   void anOldRecordInItsStoreDoesNotKeepANodeFromStanding() {
     node.reports(Bench.local(Optional.empty(), at(4, 500))).stands();
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
     var newer = value(ballot(6, B), 1, record(6, B, 4));
     node.hears(promise(C, node.ballot(), Optional.of(newer)));
     assertThat(node.state.voter().record().orElseThrow().timeline()).isEqualTo(5);
@@ -176,7 +176,7 @@ class CandidateRulesTest {
   void dataOnATimelineOfNobodyDoNotLead() {
     node.reports(Bench.local(Optional.empty(), at(9, 500))).stands();
     node.hears(promise(C, node.ballot(), Optional.empty()));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
   }
 
   @Test
@@ -192,7 +192,7 @@ class CandidateRulesTest {
             at(3, 1_101),
             true,
             true));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
   }
 
   @Test
@@ -201,13 +201,13 @@ class CandidateRulesTest {
         new ElectionMessage.Beat(
             B, new Version(ballot(5, B), 1), 1, Bench.TTL_MS, at(3, 1_101), true));
     node.ticksAfter(Bench.TTL_MS).ticksAfter(5_000);
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
   }
 
   @Test
   void anIncumbentGoesOnWithoutANewTimeline() {
     var incumbent = Bench.following(A).reports(Bench.primary(3)).ticksAfter(100);
-    assertThat(incumbent.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(incumbent.state.role()).isInstanceOf(ElectionRole.Preparing.class);
     incumbent.hears(promise(C, incumbent.ballot(), Optional.empty()));
     assertThat(incumbent.state.voter().record().orElseThrow().timeline()).isEqualTo(3);
   }
@@ -219,7 +219,7 @@ class CandidateRulesTest {
       var identifier = founded ? Optional.of(Bench.SYSTEM) : Optional.<String>empty();
       var other = withIdentifier(record(5, C, 4), identifier);
       incumbent.hears(promise(C, incumbent.ballot(), Optional.of(value(ballot(5, C), 1, other))));
-      assertThat(incumbent.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+      assertThat(incumbent.state.role()).isInstanceOf(ElectionRole.Idle.class);
       assertThat(incumbent.view()).isInstanceOf(LeaseView.Vacant.class);
     }
   }
@@ -229,7 +229,7 @@ class CandidateRulesTest {
     node.stands();
     var before = node.ballot();
     node.hears(new ElectionMessage.Refused(C, before, before.term() + 3, 0));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
     node.stands();
     assertThat(node.ballot().term()).isEqualTo(before.term() + 4);
   }
@@ -290,10 +290,10 @@ class CandidateRulesTest {
 
   private static Duration waitsFor(Candidacy other, LocalPostgres local) {
     var bench = Bench.following(B).reports(local).ticksAfter(100);
-    var round = ((ElectionRole.PreVoting) bench.state.standing()).round();
+    var round = ((ElectionRole.PreVoting) bench.state.role()).round();
     bench.hears(opinion(B, round, true, Bench.nothing(B)));
     bench.hears(opinion(C, round, true, other));
-    return bench.state.standing() instanceof ElectionRole.Waiting(var until, _)
+    return bench.state.role() instanceof ElectionRole.Waiting(var until, _)
         ? until.minus(bench.now)
         : Duration.ZERO;
   }

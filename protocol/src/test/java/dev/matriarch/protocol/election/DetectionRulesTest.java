@@ -86,7 +86,7 @@ class DetectionRulesTest {
   void anElectionStartsAtOnceWhenAgentAndPostgresRefuseConnections() {
     probes(Evidence.PROCESSES_GONE);
 
-    assertThat(node.ticksAfter(1).state.standing()).isInstanceOf(ElectionRole.PreVoting.class);
+    assertThat(node.ticksAfter(1).state.role()).isInstanceOf(ElectionRole.PreVoting.class);
     assertThat(node.machine.evidence(node.state, node.now)).contains(Evidence.PROCESSES_GONE);
   }
 
@@ -124,7 +124,7 @@ class DetectionRulesTest {
 
   @Test
   void anOpenPortIsNoReasonToWaitForALeaderThatRunsNoPrimary() {
-    node.hears(heartbeat(B, 5, ElectionMessage.Beat.NOTHING, false));
+    node.hears(heartbeat(B, 5, ElectionMessage.Beat.NO_LEASE, false));
     assertThat(lostAfterWhileThePrimaryAnswers()).isEqualTo(2_000);
 
     node = following(15_000);
@@ -223,9 +223,9 @@ class DetectionRulesTest {
     leader.hears(new ElectionMessage.Accepted(B, store(B), version)).ticksAfter(1);
 
     leader.hears(Bench.granted(B, store(B), version, 1));
-    assertThat(leader.leader().nextBeatAt().minus(leader.now)).isEqualTo(Duration.ofMillis(400));
+    assertThat(leader.leader().nextHeartbeatAt().minus(leader.now)).isEqualTo(Duration.ofMillis(400));
     leader.hears(
         new ElectionMessage.Granted(C, store(C), version.ballot(), 1, version, false, false));
-    assertThat(leader.leader().nextBeatAt().minus(leader.now)).isEqualTo(Duration.ofMillis(100));
+    assertThat(leader.leader().nextHeartbeatAt().minus(leader.now)).isEqualTo(Duration.ofMillis(100));
   }
 }

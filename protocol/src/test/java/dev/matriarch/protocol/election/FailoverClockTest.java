@@ -78,13 +78,13 @@ class FailoverClockTest {
   @Test
   void aCanvassLastsUntilTheLastOpinionThatIsWaitedFor() {
     var bench = followingB();
-    while (!(bench.state.standing() instanceof ElectionRole.PreVoting)) {
+    while (!(bench.state.role() instanceof ElectionRole.PreVoting)) {
       bench.ticksAfter(50);
     }
-    var round = ((ElectionRole.PreVoting) bench.state.standing()).round();
+    var round = ((ElectionRole.PreVoting) bench.state.role()).round();
     later(bench, 30).hears(opinion(B, round, true, nothing(B)));
     later(bench, 40).hears(opinion(C, round, true, nothing(C)));
-    assertThat(bench.state.standing()).isInstanceOf(ElectionRole.Waiting.class);
+    assertThat(bench.state.role()).isInstanceOf(ElectionRole.Waiting.class);
     bench.stands();
     assertThat(wins(bench).phases().get(FailoverPhase.CANVASSED)).isEqualTo(Duration.ofMillis(70));
   }
@@ -102,7 +102,7 @@ class FailoverClockTest {
                 Optional.empty(),
                 Optional.of(140L),
                 Optional.empty()));
-    assertThat(bench.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(bench.state.role()).isInstanceOf(ElectionRole.Preparing.class);
     var won = wins(bench);
     assertThat(won.kind()).isEqualTo("hand-over");
     assertThat(won.phases())
@@ -134,7 +134,7 @@ class FailoverClockTest {
     bench.stands();
     var first = bench.ballot();
     later(bench, 5).hears(new ElectionMessage.Refused(B, first, 9, 0));
-    assertThat(bench.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(bench.state.role()).isInstanceOf(ElectionRole.Idle.class);
     bench.stands();
     assertThat(bench.ballot()).isNotEqualTo(first);
     var won = wins(bench);
@@ -159,13 +159,13 @@ class FailoverClockTest {
     bench.won = Optional.empty();
     var first = bench.ballot();
     bench.hears(new ElectionMessage.Refused(C, first, 9, 0));
-    for (var i = 0; i < 100 && !(bench.state.standing() instanceof ElectionRole.Preparing); i++) {
+    for (var i = 0; i < 100 && !(bench.state.role() instanceof ElectionRole.Preparing); i++) {
       bench.ticksAfter(50);
     }
     assertThat(bench.ballot().isAbove(first)).isTrue();
     bench.hears(promise(B, bench.ballot(), bench.state.voter().accepted()));
     bench.hears(new ElectionMessage.Accepted(B, store(B), new Version(bench.ballot(), 1)));
-    assertThat(bench.state.standing()).isInstanceOf(ElectionRole.Leading.class);
+    assertThat(bench.state.role()).isInstanceOf(ElectionRole.Leading.class);
     assertThat(bench.won).isEmpty();
   }
 
@@ -193,7 +193,7 @@ class FailoverClockTest {
     bench.hears(promise(B, bench.ballot(), Optional.empty()));
     bench.hears(new ElectionMessage.Accepted(B, store(B), new Version(bench.ballot(), 1)));
 
-    assertThat(bench.state.standing()).isInstanceOf(ElectionRole.Leading.class);
+    assertThat(bench.state.role()).isInstanceOf(ElectionRole.Leading.class);
     assertThat(bench.won).isEmpty();
   }
 

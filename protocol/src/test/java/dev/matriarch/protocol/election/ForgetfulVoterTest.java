@@ -29,7 +29,7 @@ class ForgetfulVoterTest {
   void aStoreThatIsNewBesideNumberedDataSaysSo() {
     node.reports(held(Optional.of(EARLIER)));
     assertThat(promised().forgetful()).isTrue();
-    assertThat(node.machine.isForgetful(node.state)).isTrue();
+    assertThat(node.machine.mayHaveLostRecord(node.state)).isTrue();
     var number = node.machine.orders(node.state, node.now).incarnation();
     assertThat(number).isPresent();
     node.reports(held(number));
@@ -60,7 +60,7 @@ class ForgetfulVoterTest {
     var knows = new Bench(Bench.stored(value(ballot(5, B), 1, record(5, B, 3))));
     knows.reports(held(Optional.of(EARLIER)));
     assertThat(knows.state.voter().predecessor()).isEmpty();
-    assertThat(knows.machine.isForgetful(knows.state)).isFalse();
+    assertThat(knows.machine.mayHaveLostRecord(knows.state)).isFalse();
     assertThat(knows.machine.orders(knows.state, knows.now).incarnation()).isPresent();
   }
 
@@ -68,9 +68,9 @@ class ForgetfulVoterTest {
   void aMajorityThatMayHaveForgottenFoundsNothing() {
     node.reports(held(Optional.of(0L)));
     node.stands().hears(forgetful(C));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
     node.hears(forgetful(B));
-    assertThat(node.state.standing())
+    assertThat(node.state.role())
         .as("nobody is missing")
         .isInstanceOf(ElectionRole.Accepting.class);
   }
@@ -79,7 +79,7 @@ class ForgetfulVoterTest {
   void whoMayHaveForgottenFoundsNothingWithAMajority() {
     node.reports(held(Optional.of(EARLIER)));
     node.stands().hears(Bench.promise(C, node.ballot(), Optional.empty()));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
   }
 
   @Test
@@ -89,7 +89,7 @@ class ForgetfulVoterTest {
     var known = value(ballot(5, B), 1, record(5, B, 3));
     node.hears(Bench.promise(B, node.ballot(), Optional.of(known)));
     node.hears(Bench.promise(C, node.ballot(), Optional.of(known)));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Accepting.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Accepting.class);
     assertThat(node.state.voter().predecessor()).as("it knows it now").isEmpty();
   }
 

@@ -65,7 +65,7 @@ class FoundingTest {
             at(1, 9),
             true,
             true));
-    assertThat(empty.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(empty.state.role()).isInstanceOf(ElectionRole.Idle.class);
   }
 
   @Test
@@ -73,12 +73,12 @@ class FoundingTest {
     var empty = canvassingEmpty();
     var began = empty.now;
     empty.hears(opinion(B, round(empty), true, Bench.nothing(B)));
-    while (empty.state.standing() instanceof ElectionRole.PreVoting) {
+    while (empty.state.role() instanceof ElectionRole.PreVoting) {
       empty.ticksAfter(100);
     }
     assertThat(empty.now.minus(began))
         .isBetween(Duration.ofMillis(Bench.TTL_MS), Duration.ofMillis(Bench.TTL_MS + 200));
-    assertThat(empty.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(empty.state.role()).isInstanceOf(ElectionRole.Preparing.class);
   }
 
   @Test
@@ -86,7 +86,7 @@ class FoundingTest {
     var empty = canvassingEmpty();
     empty.hears(opinion(B, round(empty), true, Bench.nothing(B)));
     empty.hears(opinion(C, round(empty), true, Bench.nothing(C)));
-    assertThat(empty.ticksAfter(1).state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(empty.ticksAfter(1).state.role()).isInstanceOf(ElectionRole.Preparing.class);
   }
 
   @Test
@@ -96,11 +96,11 @@ class FoundingTest {
     empty.hears(opinion(B, round(empty), true, Bench.nothing(B)));
     empty.hears(opinion(C, round(empty), true, blind));
     empty.ticksAfter(300);
-    assertThat(empty.state.standing()).isInstanceOf(ElectionRole.PreVoting.class);
+    assertThat(empty.state.role()).isInstanceOf(ElectionRole.PreVoting.class);
     assertThat(empty.sent(C, ElectionMessage.PreVote.class)).hasSize(1);
     assertThat(empty.sent(B, ElectionMessage.PreVote.class)).isEmpty();
     empty.hears(opinion(C, round(empty), true, able(C, 9, 1)));
-    assertThat(empty.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(empty.state.role()).isInstanceOf(ElectionRole.Idle.class);
   }
 
   @Test
@@ -108,7 +108,7 @@ class FoundingTest {
     var empty = canvassingEmpty();
     var stopped = new Candidacy(C, false, Optional.of(true), false, Optional.empty(), 1, false);
     empty.hears(opinion(C, round(empty), true, stopped));
-    assertThat(empty.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(empty.state.role()).isInstanceOf(ElectionRole.Idle.class);
   }
 
   @Test
@@ -117,25 +117,25 @@ class FoundingTest {
     var primary = new Candidacy(C, true, Optional.of(true), true, at(3, 100), 1, false);
     standby.hears(opinion(B, round(standby), true, Bench.nothing(B)));
     standby.hears(opinion(C, round(standby), true, primary));
-    assertThat(standby.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(standby.state.role()).isInstanceOf(ElectionRole.Idle.class);
   }
 
   @Test
   void aStandbyOfNoClusterFoundsNoneWhileAMemberWithoutAgentSendsItWal() {
     var standby = new Bench(VoterState.fresh(A, Bench.store(A), 1));
     standby.reports(streamingFrom(C)).stands();
-    assertThat(standby.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(standby.state.role()).isInstanceOf(ElectionRole.Idle.class);
     standby.reports(standby(100)).stands();
-    assertThat(standby.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(standby.state.role()).isInstanceOf(ElectionRole.Preparing.class);
   }
 
   @Test
   void aStandbyOfNoClusterWaitsAWholeTtlForAnUnheardMember() {
     var standby = canvassing(standby(100));
     standby.hears(opinion(B, round(standby), true, Bench.nothing(B))).ticksAfter(5_000);
-    assertThat(standby.state.standing()).isInstanceOf(ElectionRole.PreVoting.class);
+    assertThat(standby.state.role()).isInstanceOf(ElectionRole.PreVoting.class);
     standby.ticksAfter(Bench.TTL_MS - 5_000);
-    assertThat(standby.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(standby.state.role()).isInstanceOf(ElectionRole.Preparing.class);
   }
 
   private static Bench canvassingEmpty() {
@@ -146,7 +146,7 @@ class FoundingTest {
   private static Bench canvassing(LocalPostgres local) {
     var node = new Bench(VoterState.fresh(A, Bench.store(A), 1));
     node.reports(local);
-    while (!(node.state.standing() instanceof ElectionRole.PreVoting)) {
+    while (!(node.state.role() instanceof ElectionRole.PreVoting)) {
       node.ticksAfter(100);
     }
     return node;
@@ -165,7 +165,7 @@ class FoundingTest {
   }
 
   private static long round(Bench bench) {
-    return ((ElectionRole.PreVoting) bench.state.standing()).round();
+    return ((ElectionRole.PreVoting) bench.state.role()).round();
   }
 
   @Test
@@ -174,7 +174,7 @@ class FoundingTest {
     var round = round(empty);
     empty.hears(opinion(B, round, true, Bench.nothing(B)));
     empty.hears(opinion(C, round, true, able(C, 9, 1)));
-    assertThat(empty.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(empty.state.role()).isInstanceOf(ElectionRole.Idle.class);
   }
 
   private static Candidacy able(NodeId node, long lsn, int priority) {

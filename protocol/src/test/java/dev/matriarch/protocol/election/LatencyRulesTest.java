@@ -22,20 +22,20 @@ class LatencyRulesTest {
     var first = node.ballot();
     node.ticksAfter(1_500).stands().hears(promise(B, first, Optional.empty()));
 
-    assertThat(node.ticksAfter(1_500).state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(node.ticksAfter(1_500).state.role()).isInstanceOf(ElectionRole.Preparing.class);
   }
 
   @Test
   void lateAnswersCompleteTheirRounds() {
     var node = Bench.following(C).stands();
     var ballot = node.ballot();
-    assertThat(node.ticksAfter(1_500).state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(node.ticksAfter(1_500).state.role()).isInstanceOf(ElectionRole.Idle.class);
     node.hears(promise(B, ballot, Optional.empty()));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Accepting.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Accepting.class);
 
-    assertThat(node.ticksAfter(10_000).state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(node.ticksAfter(10_000).state.role()).isInstanceOf(ElectionRole.Idle.class);
     node.hears(new ElectionMessage.Accepted(B, store(B), new Version(ballot, 1)));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Leading.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Leading.class);
     assertThat(node.view()).as("the grant has expired").isInstanceOf(LeaseView.Vacant.class);
   }
 
@@ -46,7 +46,7 @@ class LatencyRulesTest {
     node.ticksAfter(1_500)
         .hears(new ElectionMessage.Prepare(Bench.ballot(9, C), Optional.empty(), false));
 
-    assertThat(node.hears(promise(B, ballot, Optional.empty())).state.standing())
+    assertThat(node.hears(promise(B, ballot, Optional.empty())).state.role())
         .isInstanceOf(ElectionRole.Idle.class);
   }
 
@@ -56,16 +56,16 @@ class LatencyRulesTest {
     var ballot = Bench.ballot(6, B);
     node.state = node.state.withSaveTime(Duration.ofSeconds(4));
     node.hears(new ElectionMessage.Prepare(ballot, Optional.empty(), false));
-    assertThat(node.ticksAfter(5_000).state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(node.ticksAfter(5_000).state.role()).isInstanceOf(ElectionRole.Idle.class);
 
     node.hears(new ElectionMessage.Accept(Bench.value(ballot, 1, Bench.record(5, C, 3).inCare(6))));
-    assertThat(node.ticksAfter(1_000).state.standing()).isInstanceOf(ElectionRole.PreVoting.class);
+    assertThat(node.ticksAfter(1_000).state.role()).isInstanceOf(ElectionRole.PreVoting.class);
   }
 
   @Test
   void aRoundWithoutAnyAnswerDoesNot() {
     var node = Bench.following(C).stands().ticksAfter(1_000).stands().ticksAfter(1_000);
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
   }
 
   @Test
@@ -78,7 +78,7 @@ class LatencyRulesTest {
 
   @Test
   void suchAWinnerGivesUpIfItsHeartbeatIsNotAnswered() {
-    assertThat(slowWinner().ticksAfter(Bench.TTL_MS).state.standing())
+    assertThat(slowWinner().ticksAfter(Bench.TTL_MS).state.role())
         .isNotInstanceOf(ElectionRole.Leading.class);
   }
 

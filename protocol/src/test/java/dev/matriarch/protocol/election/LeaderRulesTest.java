@@ -89,7 +89,7 @@ class LeaderRulesTest {
   @Test
   void whoseLeaseHasEndedNoLongerLeads() {
     leader.ticksAfter(TTL_MS * 99 / 100);
-    assertThat(leader.state.standing()).isNotInstanceOf(ElectionRole.Leading.class);
+    assertThat(leader.state.role()).isNotInstanceOf(ElectionRole.Leading.class);
     assertThat(leader.view()).isInstanceOf(LeaseView.Vacant.class);
   }
 
@@ -123,7 +123,7 @@ class LeaderRulesTest {
     bench.ticksAfter(0);
     var refused = new ElectionMessage.Refused(C, ballot, ballot.term(), 0);
     bench.hears(refused);
-    assertThat(bench.state.standing()).isInstanceOf(ElectionRole.Leading.class);
+    assertThat(bench.state.role()).isInstanceOf(ElectionRole.Leading.class);
     bench.ticksAfter(100).hears(refused);
     assertThat(bench.ballot().term()).as("nobody else follows either").isEqualTo(ballot.term() + 1);
     var other = Bench.following(A).reports(Bench.standby(100)).stands();
@@ -159,7 +159,7 @@ class LeaderRulesTest {
             leader.now, 2, new RecordChange.Configure(Map.of("n", 2), TTL_MS)));
     leader.now = leader.leader().lease().until(); // no tick has noticed the expiry yet
     leader.takes(new ElectionInput.Force(leader.now, "by hand"));
-    assertThat(leader.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(leader.state.role()).isInstanceOf(ElectionRole.Preparing.class);
     assertThat(leader.decided())
         .satisfiesExactly(
             it -> assertThat(it.verdict()).isInstanceOf(ElectionEffect.Verdict.Unknown.class),
@@ -169,19 +169,19 @@ class LeaderRulesTest {
   @Test
   void aGrantRefusedForATimeIsNoReasonToStandAgain() {
     leader.hears(new ElectionMessage.Refused(C, leader.ballot(), 99, 500));
-    assertThat(leader.state.standing()).isInstanceOf(ElectionRole.Leading.class);
+    assertThat(leader.state.role()).isInstanceOf(ElectionRole.Leading.class);
   }
 
   @Test
   void aMemberWithoutTheRecordGetsIt() {
     var beat = beats();
-    leader.hears(granted(C, store(C), Version.NONE, ElectionMessage.Granted.NOTHING));
+    leader.hears(granted(C, store(C), Version.NONE, ElectionMessage.Granted.NOT_GRANTED));
     leader.hears(
         new ElectionMessage.Granted(
             C,
             store(C),
             beat.version().ballot(),
-            ElectionMessage.Granted.NOTHING,
+            ElectionMessage.Granted.NOT_GRANTED,
             Version.NONE,
             true));
     assertThat(leader.sent(C, ElectionMessage.Accept.class)).hasSize(1);
@@ -262,7 +262,7 @@ class LeaderRulesTest {
   }
 
   private Set<NodeId> present() {
-    return leader.machine.outlook(leader.state, leader.now).present();
+    return leader.machine.view(leader.state, leader.now).reachableVoters();
   }
 
   @Test
@@ -332,8 +332,8 @@ class LeaderRulesTest {
   @Test
   void theLeaseIsGivenUpOnlyAfterPostgresqlHasStopped() {
     var end = Optional.of(new Position(4, new Lsn(200)));
-    var giveUp =
-        new ElectionInput.GiveUp(
+    var stepDown =
+        new ElectionInput.StepDown(
             leader.now,
             Optional.of(C),
             end,
@@ -341,10 +341,10 @@ class LeaderRulesTest {
             Optional.empty(),
             Optional.of(Duration.ofMillis(140)),
             Duration.ZERO);
-    leader.takes(giveUp);
-    assertThat(leader.state.standing()).isInstanceOf(ElectionRole.Leading.class);
+    leader.takes(stepDown);
+    assertThat(leader.state.role()).isInstanceOf(ElectionRole.Leading.class);
     var chosen = leader.leader().chosen().version();
-    leader.reports(Bench.local(Optional.empty(), Optional.empty())).takes(giveUp);
+    leader.reports(Bench.local(Optional.empty(), Optional.empty())).takes(stepDown);
     assertThat(leader.sent(B, ElectionMessage.Release.class))
         .singleElement()
         .isEqualTo(
@@ -367,7 +367,7 @@ class LeaderRulesTest {
     assertThat(leader.view()).isInstanceOf(LeaseView.Vacant.class);
     assertThat(leader.sent(B, ElectionMessage.Beat.class))
         .singleElement()
-        .matches(it -> it.ttlMs() == ElectionMessage.Beat.NOTHING && !it.primary());
+        .matches(it -> it.ttlMs() == ElectionMessage.Beat.NO_LEASE && !it.primary());
     for (var tick = 0; tick < 10; tick++) {
       leader.ticksAfter(TTL_MS / 11);
     }

@@ -26,9 +26,9 @@ class LettingGoFirstTest {
   @Test
   void whoLacksALittleThatAnAbleVoterHoldsLetsItGoFirstOnce() {
     node.stands().hears(promise(101, true));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
     node.stands().hears(promise(101, true));
-    assertThat(node.state.standing())
+    assertThat(node.state.role())
         .as("it did not win")
         .isInstanceOf(ElectionRole.Accepting.class);
   }
@@ -46,9 +46,9 @@ class LettingGoFirstTest {
   @Test
   void whoIsAskedToStandDoesSoAtOnce() {
     node.hears(new ElectionMessage.Prepare(ballot(6, C), Optional.empty(), false));
-    assertThat(node.state.standing()).as("it rests").isInstanceOf(ElectionRole.Idle.class);
+    assertThat(node.state.role()).as("it rests").isInstanceOf(ElectionRole.Idle.class);
     node.hears(new ElectionMessage.Yield(ballot(6, C)));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
     assertThat(node.ballot().term()).isEqualTo(7);
   }
 
@@ -56,10 +56,10 @@ class LettingGoFirstTest {
   void nobodyStandsForAnotherCandidateThanThePromisedOrBesideALeader() {
     node.hears(new ElectionMessage.Prepare(ballot(6, C), Optional.empty(), false));
     node.hears(new ElectionMessage.Yield(ballot(5, C)));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
     node.hears(new ElectionMessage.Accept(Bench.value(ballot(6, C), 1, Bench.record(6, C, 4))));
     node.hears(new ElectionMessage.Yield(ballot(6, C)));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
   }
 
   @Test
@@ -68,22 +68,22 @@ class LettingGoFirstTest {
     var again = Bench.value(ballot(9, B), 1, Bench.record(9, B, 3));
     node.hears(new ElectionMessage.Accept(again));
     node.stands().hears(promise(101, true));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
   }
 
   @Test
   void nobodyIsLetGoFirstWhoCannotLeadOrHoldsNoMore() {
     node.stands().hears(promise(101, false));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Accepting.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Accepting.class);
     var level = Bench.following(B).stands();
     level.hears(promise(level, 100, true));
-    assertThat(level.state.standing()).isInstanceOf(ElectionRole.Accepting.class);
+    assertThat(level.state.role()).isInstanceOf(ElectionRole.Accepting.class);
   }
 
   @Test
   void anOperatorsNodeLetsNobodyGoFirst() {
     node.takes(new ElectionInput.Force(node.now, "by hand")).hears(promise(101, true));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Accepting.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Accepting.class);
   }
 
   @Test
@@ -92,30 +92,30 @@ class LettingGoFirstTest {
     voter.hears(new ElectionMessage.Prepare(ballot(6, C), Optional.empty(), true));
     var step = ElectionTiming.FAST.rankStep();
     voter.ticksAfter(step.multipliedBy(3).toMillis() - 1);
-    assertThat(voter.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(voter.state.role()).isInstanceOf(ElectionRole.Idle.class);
     voter.ticksAfter(1);
-    assertThat(voter.state.standing()).isInstanceOf(ElectionRole.PreVoting.class);
+    assertThat(voter.state.role()).isInstanceOf(ElectionRole.PreVoting.class);
   }
 
   @Test
   void whoOnlyAskedAroundRestsNoLongerThanWhoDidNothing() {
     node.ticksAfter(100);
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.PreVoting.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.PreVoting.class);
     node.hears(new ElectionMessage.Prepare(ballot(6, C), Optional.empty(), false));
-    assertThat(node.state.standing())
+    assertThat(node.state.role())
         .isEqualTo(new ElectionRole.Idle(node.now.plus(ElectionTiming.FAST.rankStep())));
   }
 
   @Test
   void whoHadALeaderAMomentAgoIsAskedAgain() {
     node.ticksAfter(100);
-    var round = ((ElectionRole.PreVoting) node.state.standing()).round();
+    var round = ((ElectionRole.PreVoting) node.state.role()).round();
     node.hears(opinion(C, round, false, Bench.nothing(C)));
     node.ticksAfter(ElectionTiming.FAST.resend().toMillis());
     assertThat(node.sent(B, ElectionMessage.PreVote.class)).hasSize(1);
     assertThat(node.sent(C, ElectionMessage.PreVote.class)).hasSize(1);
     node.hears(opinion(C, round, true, Bench.nothing(C)));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
   }
 
   @Test
@@ -123,7 +123,7 @@ class LettingGoFirstTest {
     var stored = Bench.stored(Bench.value(Bench.ballot(5, B), 1, Bench.record(5, B, 3)));
     var asking = new Bench(stored, ElectionTiming.DEFAULT).reports(Bench.standby(100));
     asking.ticksAfter(60_000);
-    var round = ((ElectionRole.PreVoting) asking.state.standing()).round();
+    var round = ((ElectionRole.PreVoting) asking.state.role()).round();
     asking.hears(opinion(C, round, false, Bench.nothing(C)));
     asking.ticksAfter(ElectionTiming.DEFAULT.resend().toMillis());
     assertThat(asking.sent(C, ElectionMessage.PreVote.class)).hasSize(1);

@@ -43,10 +43,10 @@ class PauseRulesTest {
     var node = paused(B);
     for (var i = 0; i < 100; i++) {
       node.ticksAfter(100);
-      assertThat(node.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+      assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
     }
     node.takes(new ElectionInput.Force(node.now, "an operator"));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
     assertThat(node.sent(B, ElectionMessage.Prepare.class)).allMatch(it -> it.ordered());
   }
 
@@ -87,7 +87,7 @@ class PauseRulesTest {
         new ElectionInput.Propose(leader.now, 7, new RecordChange.Configure(Map.of(), TTL_MS)));
     leader.reports(guarded(primary(3), 7)).ticksAfter(10);
     leader.hears(new ElectionMessage.Refused(C, ballot, ballot.term() + 1, 0));
-    assertThat(leader.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(leader.state.role()).isInstanceOf(ElectionRole.Preparing.class);
     assertThat(leader.orders().guardFor()).contains(7L);
   }
 
@@ -101,7 +101,7 @@ class PauseRulesTest {
 
   private static LocalPostgres guarded(LocalPostgres it, long change) {
     return new LocalPostgres(
-        it.able(),
+        it.promotable(),
         it.hasData(),
         it.primaryOn(),
         it.position(),
@@ -121,7 +121,7 @@ class PauseRulesTest {
     node.takes(new ElectionInput.Propose(node.now, 7, resume));
     var ballot = node.ballot();
     node.hears(promise(C, ballot, Optional.empty()));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
     node.ticksAfter(2_000);
     assertThat(node.decided().getFirst().verdict().toString()).contains("b was the last leader");
 

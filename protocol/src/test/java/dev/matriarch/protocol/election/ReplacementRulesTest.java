@@ -164,7 +164,7 @@ class ReplacementRulesTest {
     var node = knowing(record(5, B, 3), data(SYSTEM, Generation.NONE, 3)).stands();
     var newer = value(ballot(5, C), 2, RESTORE.apply(paused(B)));
     node.hears(promise(C, node.ballot(), Optional.of(newer)));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
   }
 
   @Test

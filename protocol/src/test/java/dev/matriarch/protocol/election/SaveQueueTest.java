@@ -37,7 +37,7 @@ class SaveQueueTest {
               SaveQueue.of(node.state.voter(), SaveQueue.STALLS_AFTER),
               Optional.empty(),
               List.of(),
-              node.machine.outlook(node.state, node.now));
+              node.machine.view(node.state, node.now));
     }
 
     List<ElectionMessage> sendsAfter(Consumer<Bench> step) {
@@ -45,7 +45,7 @@ class SaveQueueTest {
       last =
           last.queue()
               .stepped(
-                  node.last, last.view(), node.machine.outlook(node.state, node.now), node.now);
+                  node.last, last.view(), node.machine.view(node.state, node.now), node.now);
       return sent();
     }
 

@@ -38,19 +38,19 @@ class SynchronousWinRulesTest {
   @Test
   void aMajorityWithoutAReadQuorumWaits() {
     stands(100).hears(promise(C, 2, 90, true));
-    assertThat(node.state.standing())
+    assertThat(node.state.role())
         .as("another incarnation")
         .isInstanceOf(ElectionRole.Preparing.class);
     node.hears(unknownPosition(C));
-    assertThat(node.state.standing()).as("no position").isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(node.state.role()).as("no position").isInstanceOf(ElectionRole.Preparing.class);
     node.hears(promise(C, 1, 90, true));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Accepting.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Accepting.class);
   }
 
   @Test
   void aBetterNodeThatCanLeadGoesFirst() {
     stands(100).hears(promise(C, 1, 101, true));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
     assertThat(node.orders().fetch()).isEmpty();
   }
 
@@ -86,7 +86,7 @@ class SynchronousWinRulesTest {
   void aWinnerThatIsNoMemberJoins() {
     var outside = Bench.synchronous(set(2, B, C));
     stands(outside, 100).hears(promise(outside, C, 1, 90, true));
-    var won = ((ElectionRole.Accepting) outside.state.standing()).proposal().value().record();
+    var won = ((ElectionRole.Accepting) outside.state.role()).proposal().value().record();
     assertThat(won.sync()).contains(set(2, A, B, C));
   }
 
@@ -94,7 +94,7 @@ class SynchronousWinRulesTest {
   void whoHasWhatOneNodeAloneAcknowledgedTakesItsPlace() {
     var outside = Bench.synchronous(set(1, C));
     stands(outside, 100).hears(promise(outside, C, 1, 100, false));
-    var won = ((ElectionRole.Accepting) outside.state.standing()).proposal().value().record();
+    var won = ((ElectionRole.Accepting) outside.state.role()).proposal().value().record();
     assertThat(won.sync()).contains(set(1, A));
   }
 
@@ -116,7 +116,7 @@ class SynchronousWinRulesTest {
     node.reports(leaderAt(200));
     var ballot = node.leader().lease().ballot();
     node.hears(new ElectionMessage.Refused(B, ballot, 9, 0));
-    assertThat(node.machine.outlook(node.state, node.now).quiet()).as("a look is due").isTrue();
+    assertThat(node.machine.view(node.state, node.now).needsPosition()).as("a look is due").isTrue();
     node.hears(
         new ElectionMessage.Promise(
             C,
@@ -127,7 +127,7 @@ class SynchronousWinRulesTest {
             Optional.of(new Position(4, new Lsn(201))),
             true,
             true));
-    assertThat(node.state.standing()).as("waits").isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(node.state.role()).as("waits").isInstanceOf(ElectionRole.Preparing.class);
     assertThat(node.view()).isInstanceOf(LeaseView.Mine.class);
     node.reports(leaderAt(205));
     assertThat(accepting().leader()).contains(A);
@@ -206,7 +206,7 @@ class SynchronousWinRulesTest {
   }
 
   private ClusterRecord accepting() {
-    return ((ElectionRole.Accepting) node.state.standing()).proposal().value().record();
+    return ((ElectionRole.Accepting) node.state.role()).proposal().value().record();
   }
 
   private ElectionMessage.Promise promise(NodeId from, long incarnation, long lsn, boolean able) {

@@ -48,7 +48,7 @@ class VoterRulesTest {
   void aLeaderThatAsksForNothingIsAnsweredAndCountsAsSilent() {
     voter.hears(beat(ballot(5, B), 1));
     var grant = voter.state.grant();
-    var heard = voter.state.hearing();
+    var heard = voter.state.leaderContact();
     voter.ticksAfter(100);
     voter.hears(
         new ElectionMessage.Beat(B, new Version(ballot(5, B), 1), 2, 0, Optional.empty(), true));
@@ -56,7 +56,7 @@ class VoterRulesTest {
         .singleElement()
         .satisfies(it -> assertThat(it.number()).isEqualTo(2));
     assertThat(voter.state.grant()).isEqualTo(grant);
-    assertThat(voter.state.hearing()).isEqualTo(heard);
+    assertThat(voter.state.leaderContact()).isEqualTo(heard);
   }
 
   @Test
@@ -132,7 +132,7 @@ class VoterRulesTest {
     voter.hears(beat(ballot(6, C), 9));
     assertThat(voter.sent(C, ElectionMessage.Granted.class))
         .singleElement()
-        .satisfies(it -> assertThat(it.number()).isEqualTo(ElectionMessage.Granted.NOTHING));
+        .satisfies(it -> assertThat(it.number()).isEqualTo(ElectionMessage.Granted.NOT_GRANTED));
     assertThat(voter.state.grant().blocks(A, voter.now)).isFalse();
   }
 
@@ -144,7 +144,7 @@ class VoterRulesTest {
     voter.hears(longer);
     assertThat(voter.sent(B, ElectionMessage.Granted.class))
         .singleElement()
-        .satisfies(it -> assertThat(it.number()).isEqualTo(ElectionMessage.Granted.NOTHING));
+        .satisfies(it -> assertThat(it.number()).isEqualTo(ElectionMessage.Granted.NOT_GRANTED));
   }
 
   @Test

@@ -9,14 +9,14 @@ import org.junit.jupiter.api.Test;
 class WarmUpTest {
   @Test
   void itPlaysAFoundingAHandOverAndAFailOver() {
-    assertThat(WarmUp.play(message -> message)).isEqualTo(3);
+    assertThat(WarmUp.run(message -> message)).isEqualTo(3);
   }
 
   @Test
   void whatARealElectionSaysIsSaidInIt() {
     var said = new HashSet<Class<?>>();
     var _ =
-        WarmUp.play(message -> {
+        WarmUp.run(message -> {
           said.add(message.getClass());
           return message;
         });

@@ -71,7 +71,7 @@ class NodeMachineTest {
       node.see(primary());
       node.now = node.now.plus(SECOND);
     }
-    assertThat(node.report().able()).as("others go first").isFalse();
+    assertThat(node.report().promotable()).as("others go first").isFalse();
   }
 
   @Test
@@ -188,23 +188,23 @@ class NodeMachineTest {
     assertThat(node.report().primaryOn()).isEmpty();
     assertThat(node.report().position()).isEmpty();
     assertThat(node.report().hasData()).contains(true);
-    assertThat(node.report().able()).isFalse();
+    assertThat(node.report().promotable()).isFalse();
   }
 
   @Test
   void aStandbyThatLetsNobodyInAnyMoreDoesNotStand() {
     node.see(standby());
-    assertThat(node.report().able()).isTrue();
+    assertThat(node.report().promotable()).isTrue();
 
     node.see(standby(), true, true);
-    assertThat(node.report().able()).isFalse();
+    assertThat(node.report().promotable()).isFalse();
     assertThat(MemberReport.ability(node.state, node.now).hindrances())
         .containsExactly(Hindrance.STOPPING);
     node.see(standby());
-    assertThat(node.report().able()).isTrue();
+    assertThat(node.report().promotable()).isTrue();
     node.begin(new Decision.Fence("test"));
     node.see(standby(), true, true);
-    assertThat(node.report().able())
+    assertThat(node.report().promotable())
         .as("an operation of its own ends it and starts it again")
         .isTrue();
   }
@@ -227,11 +227,11 @@ class NodeMachineTest {
       assertThat(node.report().position()).isPresent();
       node.begin(decision);
       assertThat(node.report().position()).isEmpty();
-      assertThat(node.report().able()).isFalse();
+      assertThat(node.report().promotable()).isFalse();
       node.end();
       node.see(new Seen.Starting(Optional.empty(), false));
       assertThat(node.report().position()).as("not the one from before").isEmpty();
-      assertThat(node.report().able()).isFalse();
+      assertThat(node.report().promotable()).isFalse();
       node.see(standby());
       assertThat(node.report().position()).contains(new Position(TIMELINE, new Lsn(9)));
     }
@@ -240,24 +240,24 @@ class NodeMachineTest {
   @Test
   void aNodeWhoseGuardianReportsAnObstacleDoesNotStand() {
     node.see(standby());
-    assertThat(node.report().able()).isTrue();
+    assertThat(node.report().promotable()).isTrue();
     node.guardian =
         new Readings.Guardian(
             true, false, new HaView.GuardianDeadline.None(), Optional.of("no watchdog"));
     node.decide();
-    assertThat(node.report().able()).isFalse();
+    assertThat(node.report().promotable()).isFalse();
   }
 
   @Test
   void aNodeWhosePositionIsNotKnownDoesNotStand() {
     node.see(DOWN);
-    assertThat(node.report().able()).isFalse();
+    assertThat(node.report().promotable()).isFalse();
     node.see(new Seen.Starting(Optional.empty(), false));
-    assertThat(node.report().able()).isFalse();
+    assertThat(node.report().promotable()).isFalse();
     node.see(standby());
-    assertThat(node.report().able()).isTrue();
+    assertThat(node.report().promotable()).isTrue();
     node.see(new Seen.NoData(false));
-    assertThat(node.report().able()).as("it may make a new cluster").isTrue();
+    assertThat(node.report().promotable()).as("it may make a new cluster").isTrue();
   }
 
   /** The next leader need not wait for the old primary to restart. */
@@ -273,7 +273,7 @@ class NodeMachineTest {
       assertThat(node.report().position())
           .as("synchronous, %s", how)
           .isEqualTo(Optional.of(end).filter(_ -> how == Instance.Shutdown.PRIMARY_CLEAN));
-      assertThat(node.report().able()).isFalse();
+      assertThat(node.report().promotable()).isFalse();
     }
   }
 

@@ -44,14 +44,14 @@ final class Ambushes {
     if (!world.hostile) {
       return;
     }
-    var was = before.standing();
+    var was = before.role();
     if (was instanceof ElectionRole.Leading then
-        && step.state().standing() instanceof ElectionRole.Leading now
+        && step.state().role() instanceof ElectionRole.Leading now
         && !then.chosen().record().sync().equals(now.chosen().record().sync())
         && dice.hits(probability / 2)) {
       faults.soon(dice.between(1, 20_000), () -> faults.hangAndCutOff(host));
     }
-    switch (step.state().standing()) {
+    switch (step.state().role()) {
       case ElectionRole.Leading now
           when was instanceof ElectionRole.Accepting
               && dice.hits(

@@ -178,7 +178,7 @@ final class ElectionAgent extends Program implements Leadership {
   @Override
   public void release(NodeEffect.ReleaseLease it) {
     handle(now ->
-        new ElectionInput.GiveUp(
+        new ElectionInput.StepDown(
             now, it.successor(), it.upTo(), it.because(), it.occasion(), it.stopTook(), jitter()));
   }
 
@@ -240,7 +240,7 @@ final class ElectionAgent extends Program implements Leadership {
             && step.effects().isEmpty()
             && step.save().isEmpty()
             && !isSaving()
-            && before.standing().equals(state.standing())
+            && before.role().equals(state.role())
             && ++idleTicks % 3 != 0;
     var output =
         saves.stepped(
@@ -267,7 +267,7 @@ final class ElectionAgent extends Program implements Leadership {
     var timedOut = state.latency().timedOut();
     if (timedOut.isEmpty()
         || isElectedOrProposing(state)
-        || state.standing() instanceof ElectionRole.Preparing
+        || state.role() instanceof ElectionRole.Preparing
         || !isElectedOrProposing(after)
         || after.highestTerm() != state.highestTerm()) {
       return state;
@@ -277,8 +277,8 @@ final class ElectionAgent extends Program implements Leadership {
   }
 
   private static boolean isElectedOrProposing(ElectionState state) {
-    return state.standing() instanceof ElectionRole.Accepting
-        || state.standing() instanceof ElectionRole.Leading;
+    return state.role() instanceof ElectionRole.Accepting
+        || state.role() instanceof ElectionRole.Leading;
   }
 
   private void carryOut(SaveQueue.Output output) {

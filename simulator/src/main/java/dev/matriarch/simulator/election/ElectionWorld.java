@@ -246,7 +246,7 @@ public final class ElectionWorld extends World<ElectionHost> {
     trace.step(
         host.id,
         () -> input + " => " + StateText.of(after) + (step.save().isPresent() ? " saved" : ""));
-    marks.moved(before.standing(), after.standing());
+    marks.moved(before.role(), after.role());
     markReader.read(host.id, before, input, step);
     referee.observed(host, before, input, step);
     ambushes.observed(host, before, step);

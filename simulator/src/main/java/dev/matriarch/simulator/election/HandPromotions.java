@@ -53,7 +53,7 @@ final class HandPromotions {
         && !host.postgres.stopping
         && host.postgres.hasReplayed()
         && host.agent.isUp()
-        && host.agent.state.standing() instanceof ElectionRole.Idle
+        && host.agent.state.role() instanceof ElectionRole.Idle
         && !TimelineOwnership.isGiven(
             host.id, host.postgres.timeline() + 1, host.postgres.promotedTo, history)
         && world.remedies.mayLoseData(host);

@@ -2,7 +2,7 @@ package dev.matriarch.simulator.election;
 
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionRole;
-import dev.matriarch.protocol.election.state.HandOver;
+import dev.matriarch.protocol.election.state.Succession;
 import dev.matriarch.protocol.model.NodeId;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -66,7 +66,7 @@ final class LossLedger {
       ElectionRole.Accepting winner,
       ClusterRecord adopted,
       List<ElectionMessage.Promise> promises,
-      Optional<HandOver> switchover) {
+      Optional<Succession> switchover) {
     var timeline = winner.proposal().value().record().timeline();
     if (mayLose(winner.purpose())) {
       return;
@@ -76,7 +76,7 @@ final class LossLedger {
     }
     var reported = new ArrayList<Report>();
     promises.forEach(it -> addReport(it.from(), it.position(), adopted, reported));
-    switchover.ifPresent(it -> addReport(it.from(), it.upTo(), adopted, reported));
+    switchover.ifPresent(it -> addReport(it.from(), it.walEnd(), adopted, reported));
     wins.put(new Place(node, timeline), new Win(adopted, List.copyOf(reported)));
   }
 
@@ -84,7 +84,7 @@ final class LossLedger {
     return switch (purpose) {
       case ElectionRole.Purpose.Lead(_, var acceptsLoss) -> acceptsLoss;
       case ElectionRole.Purpose.Inherit _ -> false;
-      case ElectionRole.Purpose.Care _ -> true;
+      case ElectionRole.Purpose.Caretaker _ -> true;
     };
   }
 

@@ -49,7 +49,7 @@ public final class Narration {
     beganUs = world.time.nowUs();
     for (var host : world.hosts()) {
       aspects.put(host.id, aspects(host));
-      if (host.agent.state.standing() instanceof ElectionRole.Leading it) {
+      if (host.agent.state.role() instanceof ElectionRole.Leading it) {
         chosen.add(it.chosen());
         newest = Optional.of(it.chosen().record());
       }
@@ -95,7 +95,7 @@ public final class Narration {
     if (!own) {
       promised(who, before, input, after);
     }
-    roleChanged(host, input.now(), before.standing(), after.standing());
+    roleChanged(host, input.now(), before.role(), after.role());
     if (own) {
       promised(who, before, input, after);
     }
@@ -104,7 +104,7 @@ public final class Narration {
         case ElectionEffect.Send(var to, var message) -> sent(who, to, message);
         case ElectionEffect.Decided(var id, var verdict) -> {
           if (verdict instanceof ElectionEffect.Verdict.Chosen
-              && before.standing() instanceof ElectionRole.Accepting care) {
+              && before.role() instanceof ElectionRole.Accepting care) {
             chosen(who, care.proposal().value());
           }
           say(who, decided(id, verdict));
@@ -186,7 +186,7 @@ public final class Narration {
       case ElectionRole.Idle _, ElectionRole.PreVoting _ -> {}
       case ElectionRole.Waiting _ -> say(who, "need not stand any more");
       case ElectionRole.Preparing it -> say(who, "ends its candidacy " + it.ballot());
-      case ElectionRole.Accepting(_, ElectionRole.Purpose.Care _, _) -> {} // its change is decided
+      case ElectionRole.Accepting(_, ElectionRole.Purpose.Caretaker _, _) -> {} // its change is decided
       case ElectionRole.Accepting it ->
           say(who, "ends its candidacy with " + it.proposal().value().version());
       case ElectionRole.Leading it ->
@@ -199,7 +199,7 @@ public final class Narration {
       case ElectionRole.Purpose.Lead(var reason, var acceptsLoss) ->
           reason + (acceptsLoss ? ", whatever is lost" : "");
       case ElectionRole.Purpose.Inherit(var reason) -> reason;
-      case ElectionRole.Purpose.Care _ -> "to apply a change while nobody leads";
+      case ElectionRole.Purpose.Caretaker _ -> "to apply a change while nobody leads";
     };
   }
 

@@ -35,7 +35,7 @@ final class Probes {
   /** Probes the leader of the stored record if its heartbeat is overdue. */
   void tick() {
     var state = host.agent.state;
-    var silence = host.now().minus(state.hearing().lastAt());
+    var silence = host.now().minus(state.leaderContact().lastAt());
     if (silence.compareTo(world.setup.timing().overdue()) >= 0 && world.time.nowUs() >= nextUs) {
       nextUs = world.time.nowUs() + INTERVAL_US;
       if (host.agent.view() instanceof LeaseView.Theirs(var leader, _)) {

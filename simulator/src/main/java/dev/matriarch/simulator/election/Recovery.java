@@ -114,7 +114,7 @@ final class Recovery {
       return Optional.of("no leader");
     }
     if (!(leader.get().agent.view() instanceof LeaseView.Mine mine)
-        || !(leader.get().agent.state.standing() instanceof ElectionRole.Leading leading)) {
+        || !(leader.get().agent.state.role() instanceof ElectionRole.Leading leading)) {
       return Optional.of("the leader is seeking reelection");
     }
     var record = mine.record();

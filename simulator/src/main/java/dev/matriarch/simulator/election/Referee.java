@@ -95,7 +95,7 @@ final class Referee {
   }
 
   private static boolean mayHold(ElectionHost host) {
-    return switch (host.agent.state.standing()) {
+    return switch (host.agent.state.role()) {
       case ElectionRole.Leading _, ElectionRole.Preparing _, ElectionRole.Accepting _ -> true;
       case ElectionRole.Idle _, ElectionRole.PreVoting _, ElectionRole.Waiting _ ->
           host.agent.isSaving();
@@ -181,8 +181,8 @@ final class Referee {
    * the step ever being observed.
    */
   void decides(ElectionState before, ElectionStep step) {
-    if (step.state().standing() instanceof ElectionRole.Accepting it
-        && before.standing() instanceof ElectionRole.Preparing preparing
+    if (step.state().role() instanceof ElectionRole.Accepting it
+        && before.role() instanceof ElectionRole.Preparing preparing
         && preparing.purpose() instanceof ElectionRole.Purpose.Lead lead
         && lead.acceptsLoss()) {
       world.marks.reached(Mark.FORCED);
@@ -206,21 +206,21 @@ final class Referee {
         known(value);
       }
     }
-    var after = step.state().standing();
+    var after = step.state().role();
     notePreVoteReply(host, before, input);
     if (after instanceof ElectionRole.Accepting it
-        && !(before.standing() instanceof ElectionRole.Accepting)) {
+        && !(before.role() instanceof ElectionRole.Accepting)) {
       var promises = promises(before, input);
       var version = adopted(promises, before);
       won(it.proposal().value().version().ballot(), version);
-      var switchover = step.state().hearing().handOver();
+      var switchover = step.state().leaderContact().succession();
       Optional.ofNullable(records.get(version))
           .ifPresent(record -> world.ledger.won(host.id, it, record, promises, switchover));
     }
     if (after instanceof ElectionRole.Leading it) {
       var term = it.lease().ballot().term();
       var other = leaders.putIfAbsent(term, host.id);
-      if (!(before.standing() instanceof ElectionRole.Leading)) {
+      if (!(before.role() instanceof ElectionRole.Leading)) {
         var record = it.chosen().record();
         var setting = world.wish.configured().settingFor(record.sync());
         host.postgres.elected(record.timeline(), StandbyNames.of(setting, host.id));
@@ -245,7 +245,7 @@ final class Referee {
   }
 
   private void notePreVoteReply(ElectionHost host, ElectionState before, ElectionInput input) {
-    if (before.standing() instanceof ElectionRole.PreVoting preVoting
+    if (before.role() instanceof ElectionRole.PreVoting preVoting
         && input instanceof ElectionInput.Received(_, ElectionMessage.Opinion it, _)
         && preVoting.round() == it.round()) {
       var reported =
@@ -272,7 +272,7 @@ final class Referee {
   /** The winner's promises; none for a successor that inherits, or for a sole voter. */
   private static List<ElectionMessage.Promise> promises(ElectionState before, ElectionInput input) {
     var promises = new ArrayList<ElectionMessage.Promise>();
-    if (before.standing() instanceof ElectionRole.Preparing preparing) {
+    if (before.role() instanceof ElectionRole.Preparing preparing) {
       promises.addAll(preparing.promises().values());
     }
     if (input instanceof ElectionInput.Received(_, ElectionMessage.Promise promise, _)) {

@@ -155,7 +155,7 @@ final class OwnElection {
       }
     }
     var now = host.now();
-    take(new LeavingInput.MembersSay(now, election.orElseThrow().outlook(step.state(), now)));
+    take(new LeavingInput.MembersSay(now, election.orElseThrow().view(step.state(), now)));
   }
 
   void take(LeavingInput input) {
@@ -169,10 +169,10 @@ final class OwnElection {
         }
         case LeavingEffect.Write(var write) ->
             world.service.write(host, agent, write, _ -> agent.handle(StoreInput.Rang::new));
-        case LeavingEffect.Found(var founding) ->
+        case LeavingEffect.Found(var bootstrap) ->
             election =
                 election.map(
-                    it -> new ElectionMachine(it.self(), it.members(), it.timing(), founding));
+                    it -> new ElectionMachine(it.self(), it.members(), it.timing(), bootstrap));
         case LeavingEffect.Tell(var local) ->
             elect(new ElectionInput.LocalChanged(host.now(), local));
         case LeavingEffect.BeginAnew(var next, var because) -> {

@@ -207,7 +207,7 @@ final class StoreAgent extends StoreMember implements Leadership {
     ask(
         now -> new StoreInput.GiveUp(now, it.successor(), it.upTo(), it.because().or(it::occasion)),
         now ->
-            new ElectionInput.GiveUp(
+            new ElectionInput.StepDown(
                 now,
                 it.successor(),
                 it.upTo(),

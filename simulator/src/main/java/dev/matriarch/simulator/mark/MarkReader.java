@@ -27,36 +27,36 @@ public final class MarkReader {
 
   public void read(NodeId node, ElectionState before, ElectionInput input, ElectionStep step) {
     var after = step.state();
-    if (after.standing() instanceof ElectionRole.Preparing preparing) {
+    if (after.role() instanceof ElectionRole.Preparing preparing) {
       rounds.put(node, preparing);
     }
     if (input instanceof ElectionInput.Received(_, var message, _)) {
       received(message, before, after, step);
     }
-    if (input instanceof ElectionInput.GiveUp(_, var successor, _, _, _, _, _)
-        && before.standing() instanceof ElectionRole.Leading) {
+    if (input instanceof ElectionInput.StepDown(_, var successor, _, _, _, _, _)
+        && before.role() instanceof ElectionRole.Leading) {
       marks.reached(Mark.RELEASED);
       successor.ifPresent(handedOverTo::add);
     }
-    switch (before.standing()) {
+    switch (before.role()) {
       case ElectionRole.Accepting accepting
-          when after.standing() instanceof ElectionRole.Leading now ->
+          when after.role() instanceof ElectionRole.Leading now ->
           elected(node, before, accepting, now);
-      case ElectionRole.Leading was when after.standing() instanceof ElectionRole.Leading now ->
+      case ElectionRole.Leading was when after.role() instanceof ElectionRole.Leading now ->
           changed(was, now);
       case ElectionRole.Leading was -> ended(was, input, after);
-      case ElectionRole.PreVoting _ when after.standing() instanceof ElectionRole.Idle ->
+      case ElectionRole.PreVoting _ when after.role() instanceof ElectionRole.Idle ->
           marks.reached(Mark.CANVASS_FOUND_A_LEADER);
       default -> {}
     }
     for (var effect : step.effects()) {
       if (effect instanceof ElectionEffect.Decided(_, ElectionEffect.Verdict.Chosen _)
-          && before.standing() instanceof ElectionRole.Accepting) {
+          && before.role() instanceof ElectionRole.Accepting) {
         marks.reached(Mark.CARETAKER_CHANGE_CHOSEN);
       }
       if (effect instanceof ElectionEffect.Send(_, ElectionMessage.Refused refused)
           && refused.retryAfterMs() > 0) {
-        var silent = before.silentUntil().compareTo(input.now()) > 0;
+        var silent = before.quietUntil().compareTo(input.now()) > 0;
         var granted = before.grant().until().compareTo(input.now()) > 0;
         if (granted) {
           marks.reached(Mark.REFUSED_BY_RUNNING_LEASE);
@@ -76,12 +76,12 @@ public final class MarkReader {
               && value.version().ballot().isAbove(before.voter().promised()) ->
           marks.reached(Mark.ACCEPTED_WITHOUT_ITS_PREPARE);
       case ElectionMessage.Refused refused
-          when before.standing() instanceof ElectionRole.Preparing it
+          when before.role() instanceof ElectionRole.Preparing it
               && it.ballot().equals(refused.refused())
               && refused.retryAfterMs() == 0 ->
           marks.reached(Mark.REFUSED_BY_HIGHER_BALLOT);
       case ElectionMessage.Promise promise
-          when before.standing() instanceof ElectionRole.Preparing it
+          when before.role() instanceof ElectionRole.Preparing it
               && it.ballot().equals(promise.ballot())
               && promise.position().isPresent()
               && Optional.ofNullable(it.promises().get(promise.from()))
@@ -89,7 +89,7 @@ public final class MarkReader {
                   .isPresent() ->
           marks.reached(Mark.POSITION_TOLD_LATER);
       case ElectionMessage.Prepare(var ballot, _, _, _, _)
-          when before.standing() instanceof ElectionRole.Preparing it
+          when before.role() instanceof ElectionRole.Preparing it
               && !it.ballot().candidate().equals(ballot.candidate()) ->
           marks.reached(Mark.CANDIDATES_COLLIDED);
       default -> {}
@@ -124,7 +124,7 @@ public final class MarkReader {
     }
     if (!goesOn) {
       marks.reached(Mark.ELECTED);
-    } else if (accepting.held().isPresent()) {
+    } else if (accepting.previousLease().isPresent()) {
       marks.reached(Mark.GOES_ON_AFTER_REFUSAL);
     } else {
       marks.reached(Mark.GOES_ON_AFTER_AGENT_RESTART);
@@ -146,7 +146,7 @@ public final class MarkReader {
 
   private void ended(ElectionRole.Leading was, ElectionInput input, ElectionState after) {
     if (input instanceof ElectionInput.Tick(var now, _)
-        && after.standing() instanceof ElectionRole.Idle
+        && after.role() instanceof ElectionRole.Idle
         && was.lease().until().compareTo(now) <= 0) {
       marks.reached(Mark.LEASE_ENDED);
     }

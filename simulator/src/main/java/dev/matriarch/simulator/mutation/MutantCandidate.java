@@ -18,7 +18,7 @@ final class MutantCandidate {
   private MutantCandidate() {}
 
   static ElectionState before(Mutation mutation, ElectionState state) {
-    return switch (state.standing()) {
+    return switch (state.role()) {
       case ElectionRole.Preparing it when mutation == Mutation.PROMISE_WITHOUT_A_FENCE ->
           MutantState.with(state, state.voter(), fenced(it));
       case ElectionRole.Accepting it when mutation == Mutation.PROMOTED_UNDER_A_NEWER_PROMISE ->
@@ -31,18 +31,18 @@ final class MutantCandidate {
 
   private static ElectionRole.Preparing fenced(ElectionRole.Preparing it) {
     return new ElectionRole.Preparing(
-        it.ballot(), it.purpose(), it.startedAt(), it.promises(), it.askAgainAt(), true, it.held());
+        it.ballot(), it.purpose(), it.startedAt(), it.promises(), it.askAgainAt(), true, it.previousLease());
   }
 
   /** Keeps a candidate campaigning although it has promised another ballot. */
   static ElectionStep standsOn(ElectionState before, ElectionStep step) {
-    return before.standing() instanceof ElectionRole.Accepting accepting
+    return before.role() instanceof ElectionRole.Accepting accepting
             && accepting.purpose() instanceof ElectionRole.Purpose.Lead
-            && step.state().standing() instanceof ElectionRole.Idle
+            && step.state().role() instanceof ElectionRole.Idle
             && !before.voter().promised().equals(step.state().voter().promised())
             && before.voter().version().equals(step.state().voter().version())
         ? MutantState.with(
-            step, MutantState.with(step.state(), step.state().voter(), before.standing()))
+            step, MutantState.with(step.state(), step.state().voter(), before.role()))
         : step;
   }
 
@@ -51,8 +51,8 @@ final class MutantCandidate {
    * join it.
    */
   static ElectionStep staysOutside(ElectionState before, ElectionInput input, ElectionStep step) {
-    if (!(before.standing() instanceof ElectionRole.Preparing preparing)
-        || !(step.state().standing() instanceof ElectionRole.Accepting accepting)) {
+    if (!(before.role() instanceof ElectionRole.Preparing preparing)
+        || !(step.state().role() instanceof ElectionRole.Accepting accepting)) {
       return step;
     }
     var proposed = accepting.proposal().value();

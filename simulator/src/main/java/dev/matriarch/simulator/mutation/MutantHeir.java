@@ -4,7 +4,7 @@ import dev.matriarch.protocol.election.state.ElectionInput;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionState;
 import dev.matriarch.protocol.election.state.ElectionStep;
-import dev.matriarch.protocol.election.state.HandOver;
+import dev.matriarch.protocol.election.state.Succession;
 import dev.matriarch.protocol.election.state.LocalPostgres;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.ClusterRecord;
@@ -50,10 +50,10 @@ final class MutantHeir {
     return input instanceof ElectionInput.Received(_, ElectionMessage.Release release, _)
         ? release.upTo().filter(_ -> release.successor().equals(self))
         : state
-            .hearing()
-            .handOver()
-            .filter(it -> !it.taken() && Optional.of(it.successor()).equals(self))
-            .flatMap(HandOver::upTo);
+            .leaderContact()
+            .succession()
+            .filter(it -> !it.started() && Optional.of(it.successor()).equals(self))
+            .flatMap(Succession::walEnd);
   }
 
   static ElectionStep asItIs(ElectionState before, ElectionInput input, ElectionStep step) {
@@ -72,7 +72,7 @@ final class MutantHeir {
     return MutantState.with(
         state,
         new LocalPostgres(
-            local.able(),
+            local.promotable(),
             local.hasData(),
             local.primaryOn(),
             position,

@@ -47,16 +47,16 @@ public final class MutantRules {
   }
 
   public LeaseView view(ElectionState state, Duration now) {
-    var view = machine.view(state, now);
+    var view = machine.leaseView(state, now);
     return mutation == Mutation.STANDS_AGAIN_ON_AN_UNCHOSEN_RECORD
             && view instanceof LeaseView.Mine(var ballot, var until, _)
-            && !(state.standing() instanceof ElectionRole.Leading)
+            && !(state.role() instanceof ElectionRole.Leading)
         ? new LeaseView.Mine(ballot, until, state.voter().record().orElseThrow())
         : view;
   }
 
   public ElectionView outlook(ElectionState state, Duration now) {
-    var it = machine.outlook(state, now);
+    var it = machine.view(state, now);
     if (mutation == Mutation.ADDRESS_FOR_THE_WHOLE_LEASE
         && it.lease() instanceof LeaseView.Mine mine) {
       return it.withAddressUntil(Optional.of(mine.until()));
@@ -68,7 +68,7 @@ public final class MutantRules {
     var fetch = it.orders().fetch().filter(_ -> mutation != Mutation.BETTER_WAL_NOT_FETCHED);
     var orders = new ElectionOrders(it.orders().fenceFor(), fetch, it.orders().incarnation());
     return new ElectionView(
-        view(state, now), orders, it.incarnation(), it.present(), it.quiet(), it.heir(), it.lost());
+        view(state, now), orders, it.incarnation(), it.reachableVoters(), it.needsPosition(), it.successorAwaitsWal(), it.lastLeaderPosition());
   }
 
   public ElectionStep step(ElectionState state, ElectionInput input) {
@@ -78,7 +78,7 @@ public final class MutantRules {
     return switch (input) {
       case ElectionInput.Received(_, ElectionMessage.Refused refused, _)
           when mutation == Mutation.DOES_NOT_STAND_AGAIN
-              && state.standing() instanceof ElectionRole.Leading
+              && state.role() instanceof ElectionRole.Leading
               && refused.retryAfterMs() == 0 ->
           new ElectionStep(state, Optional.empty(), List.of());
       case ElectionInput.Received(var now, var message, var jitter) ->
@@ -100,7 +100,7 @@ public final class MutantRules {
           ElectionInput.LocalChanged _,
           ElectionInput.Propose _,
           ElectionInput.Force _,
-          ElectionInput.GiveUp _,
+          ElectionInput.StepDown _,
           ElectionInput.Resign _ ->
           after(state, input, machine.step(before(state, input), input));
     };
@@ -129,8 +129,8 @@ public final class MutantRules {
       ElectionStep step, ElectionInput.Received input, ElectionMessage.Promise promise) {
     var last = step.state().voter().record().flatMap(ClusterRecord::elected);
     if (last.isEmpty()
-        || !(step.state().standing() instanceof ElectionRole.Preparing preparing)
-        || !(preparing.purpose() instanceof ElectionRole.Purpose.Care(var request))
+        || !(step.state().role() instanceof ElectionRole.Preparing preparing)
+        || !(preparing.purpose() instanceof ElectionRole.Purpose.Caretaker(var request))
         || !(request.change() instanceof RecordChange.Replace)
         || preparing.promises().containsKey(last.get())) {
       return step;
@@ -187,7 +187,7 @@ public final class MutantRules {
             it.primary());
       }
       case ElectionMessage.Granted it when mutation == Mutation.BEAT_NUMBERS_REPEAT -> {
-        var sent = MutantState.leading(state).map(leading -> leading.beats().keySet());
+        var sent = MutantState.leading(state).map(leading -> leading.heartbeats().keySet());
         var number =
             sent.stream()
                 .flatMap(numbers -> numbers.stream())
@@ -247,7 +247,7 @@ public final class MutantRules {
         var accept = input instanceof ElectionInput.Received(_, ElectionMessage.Accept _, _);
         var grant = accept ? state.grant() : step.state().grant();
         yield MutantState.with(
-            step, MutantState.with(step.state(), grant, step.state().silentUntil()));
+            step, MutantState.with(step.state(), grant, step.state().quietUntil()));
       }
       case LEASE_FROM_THE_ANSWER -> leaseFromNow(state, input.now(), step);
       case LONGER_TTL_BEFORE_CHOSEN -> longerAtOnce(step);
@@ -333,11 +333,11 @@ public final class MutantRules {
 
   /** Applies PostgreSQL's own rule: the newest local timeline, plus one. */
   private static ElectionStep ownTimeline(ElectionState before, ElectionStep step) {
-    if (!(step.state().standing() instanceof ElectionRole.Accepting accepting)
-        || before.standing() instanceof ElectionRole.Accepting
+    if (!(step.state().role() instanceof ElectionRole.Accepting accepting)
+        || before.role() instanceof ElectionRole.Accepting
         || before.local().primaryOn().isPresent()
         || before.local().position().isEmpty()
-        || accepting.purpose() instanceof ElectionRole.Purpose.Care) {
+        || accepting.purpose() instanceof ElectionRole.Purpose.Caretaker) {
       return step;
     }
     var version = accepting.proposal().value().version();

@@ -25,30 +25,30 @@ public final class MutantState {
         grant,
         silentUntil,
         state.local(),
-        state.hearing(),
+        state.leaderContact(),
         state.suspicion(),
         state.fencing(),
         state.unfencedTerm(),
         state.highestTerm(),
         state.rounds(),
-        state.standing(),
+        state.role(),
         state.address(),
         state.latency());
   }
 
-  public static ElectionState with(ElectionState state, VoterState voter, ElectionRole standing) {
+  public static ElectionState with(ElectionState state, VoterState voter, ElectionRole role) {
     return new ElectionState(
         voter,
         state.grant(),
-        state.silentUntil(),
+        state.quietUntil(),
         state.local(),
-        state.hearing(),
+        state.leaderContact(),
         state.suspicion(),
         state.fencing(),
         state.unfencedTerm(),
         state.highestTerm(),
         state.rounds(),
-        standing,
+        role,
         state.address(),
         state.latency());
   }
@@ -57,15 +57,15 @@ public final class MutantState {
     return new ElectionState(
         state.voter(),
         state.grant(),
-        state.silentUntil(),
+        state.quietUntil(),
         local,
-        state.hearing(),
+        state.leaderContact(),
         state.suspicion(),
         state.fencing(),
         unfencedTerm,
         state.highestTerm(),
         state.rounds(),
-        state.standing(),
+        state.role(),
         state.address(),
         state.latency());
   }
@@ -74,21 +74,21 @@ public final class MutantState {
     return new ElectionState(
         state.voter(),
         state.grant(),
-        state.silentUntil(),
+        state.quietUntil(),
         state.local(),
-        state.hearing(),
+        state.leaderContact(),
         suspicion,
         state.fencing(),
         state.unfencedTerm(),
         state.highestTerm(),
         state.rounds(),
-        state.standing(),
+        state.role(),
         state.address(),
         state.latency());
   }
 
   static ElectionState promised(ElectionState state, Ballot ballot) {
-    return with(state, state.voter().promising(ballot), state.standing());
+    return with(state, state.voter().promising(ballot), state.role());
   }
 
   static ElectionStep with(ElectionStep step, ElectionState state) {
@@ -107,10 +107,10 @@ public final class MutantState {
     return new ElectionRole.Leading(
         chosen,
         lease,
-        was.beats(),
+        was.heartbeats(),
         was.nextNumber(),
-        was.nextBeatAt(),
-        was.inVain(),
+        was.nextHeartbeatAt(),
+        was.unanswered(),
         was.proposal(),
         was.queue());
   }
@@ -118,20 +118,20 @@ public final class MutantState {
   /** Applies {@code change} to every record in the result of a step. */
   static ElectionStep mapped(ElectionStep step, UnaryOperator<VersionedRecord> change) {
     var state = step.state();
-    var standing =
-        switch (state.standing()) {
-          case ElectionRole.Accepting(var proposal, var purpose, var held) ->
-              new ElectionRole.Accepting(mapped(proposal, change), purpose, held);
+    var role =
+        switch (state.role()) {
+          case ElectionRole.Accepting(var proposal, var purpose, var previousLease) ->
+              new ElectionRole.Accepting(mapped(proposal, change), purpose, previousLease);
           case ElectionRole.Leading it -> mapped(it, change);
           case ElectionRole.Idle _,
               ElectionRole.PreVoting _,
               ElectionRole.Waiting _,
               ElectionRole.Preparing _ ->
-              state.standing();
+              state.role();
         };
     var effects = step.effects().stream().map(it -> mapped(it, change)).toList();
     return new ElectionStep(
-        with(state, mapped(state.voter(), change), standing),
+        with(state, mapped(state.voter(), change), role),
         step.save().map(it -> mapped(it, change)),
         effects);
   }
@@ -152,10 +152,10 @@ public final class MutantState {
     return new ElectionRole.Leading(
         change.apply(it.chosen()),
         it.lease(),
-        it.beats(),
+        it.heartbeats(),
         it.nextNumber(),
-        it.nextBeatAt(),
-        it.inVain(),
+        it.nextHeartbeatAt(),
+        it.unanswered(),
         it.proposal().map(proposal -> mapped(proposal, change)),
         it.queue());
   }
@@ -187,6 +187,6 @@ public final class MutantState {
   }
 
   static Optional<ElectionRole.Leading> leading(ElectionState state) {
-    return state.standing() instanceof ElectionRole.Leading it ? Optional.of(it) : Optional.empty();
+    return state.role() instanceof ElectionRole.Leading it ? Optional.of(it) : Optional.empty();
   }
 }

@@ -42,7 +42,7 @@ final class MutantVoter {
               .orElse(state);
       case FENCE_THAT_WAS_TAKEN_BACK -> MutantState.with(state, state.local(), 0);
       case SHORTER_WAL_KEEPS_ITS_NAME ->
-          MutantState.with(state, nothingReported(state.voter()), state.standing());
+          MutantState.with(state, nothingReported(state.voter()), state.role());
       default -> state;
     };
   }
@@ -74,7 +74,7 @@ final class MutantVoter {
   static LocalPostgres fencedFor(LocalPostgres local, Ballot ballot) {
     var it = local.replication();
     return new LocalPostgres(
-        local.able(),
+        local.promotable(),
         local.hasData(),
         local.primaryOn(),
         local.position(),

@@ -50,7 +50,7 @@ public final class NodeMutant {
             was.settings(),
             was.proven());
     return new LocalPostgres(
-        it.able(),
+        it.promotable(),
         it.hasData(),
         primaryOn,
         it.position(),

@@ -11,7 +11,7 @@ public final class StateText {
     var voter = state.voter();
     return "%s | promised %s stored %s%s | grant %s until %s ms | primary %s at %s"
         .formatted(
-            standing(state.standing()),
+            standing(state.role()),
             voter.promised(),
             voter.version(),
             voter
@@ -24,10 +24,10 @@ public final class StateText {
             state.local().position());
   }
 
-  private static String standing(ElectionRole standing) {
-    return switch (standing) {
+  private static String standing(ElectionRole role) {
+    return switch (role) {
       case ElectionRole.Idle(var tryAfter) -> "idle until " + tryAfter.toMillis() + " ms";
-      case ElectionRole.PreVoting it -> "canvassing " + it.opinions().keySet();
+      case ElectionRole.PreVoting it -> "canvassing " + it.replies().keySet();
       case ElectionRole.Waiting(var until, _) -> "waiting until " + until.toMillis() + " ms";
       case ElectionRole.Preparing it ->
           "preparing %s, promised by %s".formatted(it.ballot(), it.promises().keySet());

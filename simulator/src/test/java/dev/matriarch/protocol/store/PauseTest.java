@@ -81,7 +81,7 @@ class PauseTest {
     var it = node.local;
     node.reports(
         new LocalPostgres(
-            it.able(),
+            it.promotable(),
             it.hasData(),
             it.primaryOn(),
             it.position(),

@@ -278,7 +278,7 @@ class SynchronousLeadershipTest {
   private static LocalPostgres numbered(long number) {
     var it = standby(2, 100);
     return new LocalPostgres(
-        it.able(),
+        it.promotable(),
         it.hasData(),
         it.primaryOn(),
         it.position(),

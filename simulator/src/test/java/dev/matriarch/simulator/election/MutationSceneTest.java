@@ -73,8 +73,8 @@ class MutationSceneTest {
     Scene(Mutation mutation, VersionedRecord record) {
       this.record = record;
       var members = new TreeSet<>(List.of(A, B, C));
-      var founding = new BootstrapConfig(TTL_MS, Map.of());
-      var machine = new ElectionMachine(A, members, ElectionTiming.FAST, founding);
+      var bootstrap = new BootstrapConfig(TTL_MS, Map.of());
+      var machine = new ElectionMachine(A, members, ElectionTiming.FAST, bootstrap);
       rules = new MutantRules(machine, mutation);
       var stored = VoterState.fresh(A, store(A), 1);
       state = rules.booted(stored.accepting(record), now);
@@ -131,15 +131,15 @@ class MutationSceneTest {
 
     /** Campaigns after c has confirmed the loss of the leader, up to its own fence and promise. */
     Ballot stands() {
-      for (var i = 0; i < 100 && !(state.standing() instanceof ElectionRole.Preparing); i++) {
+      for (var i = 0; i < 100 && !(state.role() instanceof ElectionRole.Preparing); i++) {
         now = now.plusMillis(50);
         takes(new ElectionInput.Tick(now, Duration.ZERO));
-        if (state.standing() instanceof ElectionRole.PreVoting preVoting) {
+        if (state.role() instanceof ElectionRole.PreVoting preVoting) {
           var c = new Candidacy(C, true, Optional.of(true), false, Optional.of(BEHIND), 1, false);
           takes(new ElectionMessage.Opinion(C, preVoting.round(), true, 5, c));
         }
       }
-      var ballot = ((ElectionRole.Preparing) state.standing()).ballot();
+      var ballot = ((ElectionRole.Preparing) state.role()).ballot();
       reports(Optional.of(ballot));
       return ballot;
     }
@@ -349,10 +349,10 @@ class MutationSceneTest {
     var ballot = scene.stands();
     var newer = ballot(ballot.term() + 1, C);
     scene.isPromised(ballot, new Incarnation(C, 1));
-    assertThat(scene.state.standing()).isInstanceOf(ElectionRole.Accepting.class);
+    assertThat(scene.state.role()).isInstanceOf(ElectionRole.Accepting.class);
     assertThat(scene.asks(newer).reports(Optional.of(newer)).promisesFenced()).isTrue();
     scene.takes(new ElectionMessage.Accepted(C, store(C), new Version(ballot, 1)));
-    return scene.state.standing() instanceof ElectionRole.Leading;
+    return scene.state.role() instanceof ElectionRole.Leading;
   }
 
   @Test
@@ -371,7 +371,7 @@ class MutationSceneTest {
     var replace = new RecordChange.Replace(1, "7002", 18, 1, List.of(A, C));
     var upgrade = new RecordChange.Upgrade(replace, won.term() - termsAgo);
     scene.takes(new ElectionInput.Propose(scene.now, 1, upgrade));
-    var ballot = ((ElectionRole.Preparing) scene.state.standing()).ballot();
+    var ballot = ((ElectionRole.Preparing) scene.state.role()).ballot();
     scene.reports(Optional.of(ballot)).isPromised(ballot, new Incarnation(C, 1));
     return scene.state.voter().record().filter(replace::isIn).isPresent();
   }

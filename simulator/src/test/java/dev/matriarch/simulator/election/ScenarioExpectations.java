@@ -182,7 +182,7 @@ final class ScenarioExpectations {
   private Optional<ElectionHost> leader() {
     return world.hosts().stream()
         .filter(it -> it.lease().isPresent())
-        .filter(it -> it.agent.state.standing() instanceof ElectionRole.Leading)
+        .filter(it -> it.agent.state.role() instanceof ElectionRole.Leading)
         .max(Comparator.comparingLong(it -> it.disk.record().map(ClusterRecord::term).orElse(0L)));
   }
 
@@ -221,7 +221,7 @@ final class ScenarioExpectations {
   /** Considers all leaders, since a deposed one may not have noticed yet. */
   private Optional<Long> terms() {
     return world.hosts().stream()
-        .filter(it -> it.agent.state.standing() instanceof ElectionRole.Leading)
+        .filter(it -> it.agent.state.role() instanceof ElectionRole.Leading)
         .map(it -> it.disk.version().ballot().term())
         .max(Long::compare);
   }
@@ -319,7 +319,7 @@ final class ScenarioExpectations {
     var chosen =
         leader()
             .flatMap(it ->
-                it.agent.state.standing() instanceof ElectionRole.Leading leading
+                it.agent.state.role() instanceof ElectionRole.Leading leading
                     ? Optional.of(leading.chosen().record())
                     : Optional.empty());
     return chosen.or(() ->

@@ -216,9 +216,9 @@ final class Draft {
         model.saw(Sight.VOTERS_SETTLED);
       }
     }
-    if (before.state().standing()
-            instanceof ElectionRole.Accepting(_, ElectionRole.Purpose.Care _, _)
-        && after.state().standing() instanceof ElectionRole.Idle
+    if (before.state().role()
+            instanceof ElectionRole.Accepting(_, ElectionRole.Purpose.Caretaker _, _)
+        && after.state().role() instanceof ElectionRole.Idle
         && before.disk().promised().equals(after.disk().promised())) {
       model.saw(Sight.CARETAKER_WON);
     }

@@ -29,16 +29,16 @@ record Facts(Optional<Won> won, Optional<VersionedRecord> stored, Optional<Ballo
       VoterState diskBefore,
       VoterState disk) {
     var won =
-        after.standing() instanceof ElectionRole.Accepting it
-                && before.standing() instanceof ElectionRole.Preparing preparing
+        after.role() instanceof ElectionRole.Accepting it
+                && before.role() instanceof ElectionRole.Preparing preparing
             ? Optional.of(
                 new Won(
                     it.proposal().value().version().ballot(), adopted(preparing, before, heard)))
             : Optional.<Won>empty();
     var stored = disk.accepted().filter(_ -> !disk.version().equals(diskBefore.version()));
     var led =
-        after.standing() instanceof ElectionRole.Leading it
-                && !(before.standing() instanceof ElectionRole.Leading)
+        after.role() instanceof ElectionRole.Leading it
+                && !(before.role() instanceof ElectionRole.Leading)
             ? Optional.of(it.lease().ballot())
             : Optional.<Ballot>empty();
     return new Facts(won, stored, led);

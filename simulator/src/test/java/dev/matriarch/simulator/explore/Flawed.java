@@ -82,23 +82,23 @@ final class Flawed {
       return machine.step(state, input);
     }
     var forgetful = state.voter().promising(value.version().ballot());
-    return machine.step(Normal.with(state, forgetful, state.standing()), input);
+    return machine.step(Normal.with(state, forgetful, state.role()), input);
   }
 
   private static ElectionStep withoutOutgoing(ElectionStep step) {
     var state = step.state();
-    var standing =
-        state.standing() instanceof ElectionRole.Leading it
+    var role =
+        state.role() instanceof ElectionRole.Leading it
             ? new ElectionRole.Leading(
                 it.chosen(),
                 it.lease(),
-                it.beats(),
+                it.heartbeats(),
                 it.nextNumber(),
-                it.nextBeatAt(),
-                it.inVain(),
+                it.nextHeartbeatAt(),
+                it.unanswered(),
                 it.proposal().map(Flawed::withoutOutgoing),
                 it.queue())
-            : state.standing();
+            : state.role();
     var effects =
         step.effects().stream()
             .map(it ->
@@ -108,7 +108,7 @@ final class Flawed {
                     : it)
             .toList();
     return new ElectionStep(
-        Normal.with(state, withoutOutgoing(state.voter()), standing),
+        Normal.with(state, withoutOutgoing(state.voter()), role),
         step.save().map(Flawed::withoutOutgoing),
         effects);
   }

@@ -77,7 +77,7 @@ final class Machines {
   }
 
   boolean follows(int node, int site) {
-    return machines.get(node).view(sites.value(site).state(), Normal.NOW)
+    return machines.get(node).leaseView(sites.value(site).state(), Normal.NOW)
         instanceof LeaseView.Theirs;
   }
 
@@ -189,13 +189,13 @@ final class Machines {
   }
 
   private Optional<Reaction> cares(int node, Site site) {
-    if (!(site.state().standing() instanceof ElectionRole.Idle)) {
+    if (!(site.state().role() instanceof ElectionRole.Idle)) {
       return Optional.empty();
     }
     var change = new RecordChange.Configure(Map.of("n", 1), TTL_MS);
     var reaction = step(node, site, new ElectionInput.Propose(Normal.LATE, CARE, change));
     return Optional.of(reaction)
-        .filter(it -> sites.value(it.site()).state().standing() instanceof ElectionRole.Preparing);
+        .filter(it -> sites.value(it.site()).state().role() instanceof ElectionRole.Preparing);
   }
 
   /**
@@ -208,15 +208,15 @@ final class Machines {
       Set<Voter> present,
       Function<ElectionRole.Leading, ElectionInput> input) {
     var was = site.leading().orElseThrow();
-    var beats = new TreeMap<>(Map.of(BEAT, new ElectionRole.SentBeat(Normal.NOW, TTL_MS, present)));
+    var beats = new TreeMap<>(Map.of(BEAT, new ElectionRole.SentHeartbeat(Normal.NOW, TTL_MS, present)));
     var heard =
         new ElectionRole.Leading(
             was.chosen(),
             was.lease(),
             beats,
             BEAT + 1,
-            was.nextBeatAt(),
-            was.inVain(),
+            was.nextHeartbeatAt(),
+            was.unanswered(),
             was.proposal(),
             was.queue());
     var state = Normal.with(site.state(), site.state().voter(), heard);
@@ -239,14 +239,14 @@ final class Machines {
       var step = machine.step(state, new ElectionInput.Tick(now, Duration.ZERO));
       decided |= step.effects().stream().anyMatch(ElectionEffect.Decided.class::isInstance);
       for (var other : Scene.NODES) {
-        if (step.state().standing() instanceof ElectionRole.PreVoting it
+        if (step.state().role() instanceof ElectionRole.PreVoting it
             && !other.equals(machine.self())) {
           var opinion = new ElectionInput.Received(now, lost(other, it.round()), Duration.ZERO);
           step = machine.step(step.state(), opinion);
         }
       }
       state = step.state();
-      if (state.standing() instanceof ElectionRole.Preparing it
+      if (state.role() instanceof ElectionRole.Preparing it
           && !before.equals(Optional.of(it.ballot()))) {
         var stage = decided ? Site.Stage.NONE : site.stage();
         return Optional.of(reaction(site.at(stage), Optional.empty(), saved(site.disk(), step)));

@@ -52,7 +52,7 @@ record Mail(NodeId to, ElectionMessage message) {
   }
 
   private static boolean isPreparing(Site site, Ballot ballot) {
-    return site.state().standing() instanceof ElectionRole.Preparing it
+    return site.state().role() instanceof ElectionRole.Preparing it
         && it.ballot().equals(ballot);
   }
 
@@ -64,7 +64,7 @@ record Mail(NodeId to, ElectionMessage message) {
   }
 
   private static boolean isAwaited(Site site, ElectionMessage.Accepted accepted) {
-    return switch (site.state().standing()) {
+    return switch (site.state().role()) {
       case ElectionRole.Accepting it -> it.proposal().value().version().equals(accepted.version());
       case ElectionRole.Leading it ->
           it.proposal().filter(p -> p.value().version().equals(accepted.version())).isPresent();

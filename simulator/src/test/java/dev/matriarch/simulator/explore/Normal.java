@@ -49,30 +49,30 @@ final class Normal {
         state.unfencedTerm(),
         state.highestTerm(),
         0,
-        of(state.standing()),
+        of(state.role()),
         AddressLease.since(LONG_AGO),
         Latency.NONE);
   }
 
-  static ElectionState with(ElectionState state, VoterState voter, ElectionRole standing) {
+  static ElectionState with(ElectionState state, VoterState voter, ElectionRole role) {
     return new ElectionState(
         voter,
         state.grant(),
-        state.silentUntil(),
+        state.quietUntil(),
         state.local(),
-        state.hearing(),
+        state.leaderContact(),
         state.suspicion(),
         state.fencing(),
         state.unfencedTerm(),
         state.highestTerm(),
         state.rounds(),
-        standing,
+        role,
         AddressLease.since(LONG_AGO),
         Latency.NONE);
   }
 
-  private static ElectionRole of(ElectionRole standing) {
-    return switch (standing) {
+  private static ElectionRole of(ElectionRole role) {
+    return switch (role) {
       case ElectionRole.Idle _, ElectionRole.PreVoting _, ElectionRole.Waiting _ ->
           new ElectionRole.Idle(LONG_AGO);
       case ElectionRole.Preparing it ->
@@ -104,7 +104,7 @@ final class Normal {
       case ElectionRole.Purpose.Lead(_, var acceptsLoss) ->
           new ElectionRole.Purpose.Lead("the leader is lost", acceptsLoss);
       case ElectionRole.Purpose.Inherit it -> it;
-      case ElectionRole.Purpose.Care care -> care;
+      case ElectionRole.Purpose.Caretaker caretaker -> caretaker;
     };
   }
 

@@ -55,12 +55,12 @@ record Site(
   }
 
   Optional<ElectionRole.Leading> leading() {
-    return state.standing() instanceof ElectionRole.Leading it ? Optional.of(it) : Optional.empty();
+    return state.role() instanceof ElectionRole.Leading it ? Optional.of(it) : Optional.empty();
   }
 
   /** The ballot of this node's candidacy or leadership. */
   Optional<Ballot> ballot() {
-    return switch (state.standing()) {
+    return switch (state.role()) {
       case ElectionRole.Preparing it -> Optional.of(it.ballot());
       case ElectionRole.Accepting it -> Optional.of(it.proposal().value().version().ballot());
       case ElectionRole.Leading it -> Optional.of(it.lease().ballot());

@@ -96,7 +96,7 @@ final class Spare {
       var site = draft.site(holder);
       add(known, site.disk().accepted());
       site.lost().ifPresent(it -> add(known, it.accepted()));
-      switch (site.state().standing()) {
+      switch (site.state().role()) {
         case ElectionRole.Preparing it ->
             it.promises().values().forEach(promise -> add(known, promise.accepted()));
         case ElectionRole.Accepting it -> add(known, Optional.of(it.proposal().value()));

@@ -7,7 +7,7 @@ final class StandingText {
   private StandingText() {}
 
   static String of(Site site) {
-    return switch (site.state().standing()) {
+    return switch (site.state().role()) {
       case ElectionRole.Idle _, ElectionRole.PreVoting _, ElectionRole.Waiting _ -> "follower";
       case ElectionRole.Preparing it -> "candidate " + it.ballot();
       case ElectionRole.Accepting it -> "winner " + it.proposal().value().version().ballot();

@@ -10,7 +10,7 @@ import java.util.Optional;
 /**
  * The facts by which candidates are ranked. Sent between agents.
  *
- * @param able whether the node is eligible to be the leader
+ * @param promotable whether the node is eligible to be the leader
  * @param hasData whether it has PostgreSQL data of any cluster; empty if not inspected yet
  * @param primary whether its PostgreSQL is running as a primary
  * @param position the end of its WAL; empty if unknown or without data
@@ -61,7 +61,7 @@ public record Candidacy(
    * positions show only which one sampled later, and each would wait for the other. Positions are
    * then compared only in the promises.
    */
-  public boolean goesBefore(Candidacy other) {
+  public boolean outranks(Candidacy other) {
     var order = receives && other.receives ? PREFERRED_FIRST : BEST_FIRST;
     return order.compare(this, other) < 0;
   }

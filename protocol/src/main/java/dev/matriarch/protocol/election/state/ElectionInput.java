@@ -36,17 +36,17 @@ public sealed interface ElectionInput {
   /**
    * The local PostgreSQL has stopped, and the leader is to release its lease.
    *
-   * @param upTo the end of its WAL after a clean shutdown; empty if unknown
-   * @param because the failure that makes the leader step down; empty if there is none
-   * @param occasion the reason for a planned step-down, for the history
+   * @param walEnd the end of its WAL after a clean shutdown; empty if unknown
+   * @param failure the failure that makes the leader step down; empty if there is none
+   * @param plannedReason the reason for a planned step-down, for the history
    * @param stopTook how long PostgreSQL took to stop, for the history; empty if unknown
    */
-  record GiveUp(
+  record StepDown(
       Duration now,
       Optional<NodeId> successor,
-      Optional<Position> upTo,
-      Optional<String> because,
-      Optional<String> occasion,
+      Optional<Position> walEnd,
+      Optional<String> failure,
+      Optional<String> plannedReason,
       Optional<Duration> stopTook,
       Duration jitter)
       implements ElectionInput {}

@@ -42,7 +42,7 @@ public sealed interface ElectionMessage {
    *
    * @param version of the newest record that the leader has stored
    * @param number unique within a leadership, so that a late reply cannot renew a later heartbeat
-   * @param ttlMs the requested lease in milliseconds, or {@link #NOTHING}
+   * @param ttlMs the requested lease in milliseconds, or {@link #NO_LEASE}
    * @param position the end of the leader's WAL, if its PostgreSQL is running
    * @param primary whether its PostgreSQL is running as a primary
    */
@@ -55,7 +55,7 @@ public sealed interface ElectionMessage {
       boolean primary)
       implements ElectionMessage {
     /** As {@code ttlMs}: requests only a reply. Voters treat the leader as silent. */
-    public static final long NOTHING = 0;
+    public static final long NO_LEASE = 0;
   }
 
   /**
@@ -76,7 +76,7 @@ public sealed interface ElectionMessage {
       boolean address)
       implements ElectionMessage {
     /** As {@code number}: nothing is granted, because the voter lacks the leader's record. */
-    public static final long NOTHING = 0;
+    public static final long NOT_GRANTED = 0;
 
     /** From an agent of this version. */
     public Granted(
@@ -138,7 +138,7 @@ public sealed interface ElectionMessage {
    *
    * @param accepted the newest record that it has stored
    * @param position the end of its WAL; empty if not known yet or without data
-   * @param able whether the voter is eligible to be the leader itself
+   * @param promotable whether the voter is eligible to be the leader itself
    * @param fenced whether it gets WAL from no node other than the candidate under this promise
    * @param forgetful whether it has no record, but may have lost one with an earlier state file
    */
@@ -204,10 +204,10 @@ public sealed interface ElectionMessage {
    * The leader's PostgreSQL has stopped, and the leader releases its lease.
    *
    * @param upTo the end of its WAL after a clean shutdown; empty if unknown
-   * @param because the failure that made it step down; empty if there is none
-   * @param occasion the reason for a planned step-down, for the history
+   * @param releaseReason the failure that made it step down; empty if there is none
+   * @param plannedReason the reason for a planned step-down, for the history
    * @param stopMs the milliseconds that PostgreSQL took to stop, for the history; empty if unknown
-   * @param last the leader's final chosen record; empty if a later proposal is in flight
+   * @param finalVersion the leader's final chosen record; empty if a later proposal is in flight
    */
   record Release(
       Ballot ballot,

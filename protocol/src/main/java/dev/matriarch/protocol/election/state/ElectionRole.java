@@ -30,7 +30,7 @@ public sealed interface ElectionRole {
   record PreVoting(
       long round,
       Duration startedAt,
-      Map<NodeId, ElectionMessage.Opinion> opinions,
+      Map<NodeId, ElectionMessage.Opinion> replies,
       Duration askAgainAt)
       implements ElectionRole {}
 
@@ -40,7 +40,7 @@ public sealed interface ElectionRole {
   /**
    * Collecting promises (Paxos phase 1).
    *
-   * @param held in a re-election, the lease of this node's previous term
+   * @param previousLease in a re-election, the lease of this node's previous term
    * @param fence whether the voters were told to fence first
    * @param askAgainAt when to ask each voter again that has not promised
    */
@@ -51,11 +51,11 @@ public sealed interface ElectionRole {
       Map<NodeId, ElectionMessage.Promise> promises,
       Map<NodeId, Duration> askAgainAt,
       boolean fence,
-      Optional<Held> held)
+      Optional<PreviousLease> previousLease)
       implements ElectionRole {}
 
   /** Waiting for a quorum to store the first record of this node's term (Paxos phase 2). */
-  record Accepting(Proposal proposal, Purpose purpose, Optional<Held> held)
+  record Accepting(Proposal proposal, Purpose purpose, Optional<PreviousLease> previousLease)
       implements ElectionRole {}
 
   /**
@@ -63,18 +63,18 @@ public sealed interface ElectionRole {
    *
    * @param chosen the newest record that a quorum has stored
    * @param lease the lease as of the newest heartbeat that a quorum answered
-   * @param beats recent and unanswered heartbeats, by number
-   * @param inVain the number of heartbeats sent since a quorum last replied, capped
+   * @param heartbeats recent and unanswered heartbeats, by number
+   * @param unanswered the number of heartbeats sent since a quorum last replied, capped
    * @param proposal the next record, while it is in flight
    * @param queue the requests that wait for that proposal
    */
   record Leading(
       VersionedRecord chosen,
       Lease lease,
-      SortedMap<Long, SentBeat> beats,
+      SortedMap<Long, SentHeartbeat> heartbeats,
       long nextNumber,
-      Duration nextBeatAt,
-      int inVain,
+      Duration nextHeartbeatAt,
+      int unanswered,
       Optional<Proposal> proposal,
       List<Request> queue)
       implements ElectionRole {}
@@ -94,7 +94,7 @@ public sealed interface ElectionRole {
    *
    * @param chosen the last chosen record of that term; a later proposal may never be chosen
    */
-  record Held(Lease lease, VersionedRecord chosen) {}
+  record PreviousLease(Lease lease, VersionedRecord chosen) {}
 
   /** Why a node campaigns. */
   sealed interface Purpose {
@@ -120,7 +120,7 @@ public sealed interface ElectionRole {
     /**
      * To act as a caretaker: to apply one change while there is no leader, without becoming one.
      */
-    record Care(Request request) implements Purpose {}
+    record Caretaker(Request request) implements Purpose {}
   }
 
   /** A requested change of the record; {@code id} identifies it in the outcome. */
@@ -139,5 +139,5 @@ public sealed interface ElectionRole {
       Duration sendAgainAt) {}
 
   /** A heartbeat, and the voters that have replied to it. */
-  record SentBeat(Duration sentAt, long ttlMs, Set<Voter> answeredBy) {}
+  record SentHeartbeat(Duration sentAt, long ttlMs, Set<Voter> answeredBy) {}
 }

@@ -8,7 +8,7 @@ import java.util.Optional;
 /**
  * The state of one node's election machine. Only {@code voter} survives a crash.
  *
- * @param silentUntil the end of the quiet period after a restart, in which the voter honors a grant
+ * @param quietUntil the end of the quiet period after a restart, in which the voter honors a grant
  *     that it may have forgotten
  * @param fencing the ballot to promise as soon as PostgreSQL is fenced for it
  * @param unfencedTerm the last term whose fence request was withdrawn. No term up to it is
@@ -19,15 +19,15 @@ import java.util.Optional;
 public record ElectionState(
     VoterState voter,
     Grant grant,
-    Duration silentUntil,
+    Duration quietUntil,
     LocalPostgres local,
-    LeaderContact hearing,
+    LeaderContact leaderContact,
     Suspicion suspicion,
     Optional<Fencing> fencing,
     long unfencedTerm,
     long highestTerm,
     long rounds,
-    ElectionRole standing,
+    ElectionRole role,
     AddressLease address,
     Latency latency) {
 
@@ -42,15 +42,15 @@ public record ElectionState(
     return new ElectionState(
         voter,
         grant,
-        silentUntil,
+        quietUntil,
         local,
-        hearing,
+        leaderContact,
         suspicion,
         fencing,
         unfencedTerm,
         highestTerm,
         rounds,
-        standing,
+        role,
         address,
         timed);
   }

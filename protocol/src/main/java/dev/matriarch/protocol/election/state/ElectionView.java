@@ -12,15 +12,15 @@ import java.util.Set;
  *
  * @param incarnation the number of the data directory as last reported to the election; if the
  *     directory has another one now, an order to renumber it is outdated
- * @param present on a leader, the voters that have answered a recent heartbeat, including itself
- * @param quiet whether a fresh WAL position will soon be needed: the leader has been silent for
+ * @param reachableVoters on a leader, the voters that have answered a recent heartbeat, including itself
+ * @param needsPosition whether a fresh WAL position will soon be needed: the leader has been silent for
  *     half of {@code suspicion}, or this node is seeking re-election
- * @param heir whether this node is the named successor, and is waiting for an observation that
+ * @param successorAwaitsWal whether this node is the named successor, and is waiting for an observation that
  *     shows all WAL of the old leader
- * @param lost while there is no leader, the last position that a leader reported
+ * @param lastLeaderPosition while there is no leader, the last position that a leader reported
  * @param overdueSince when the leader's last heartbeat arrived, if the next one is overdue
  * @param departure while there is no leader, how another member's leadership ended, if known
- * @param storeFull etcd is full, so no member could take over a lease that this node released
+ * @param dcsFull etcd is full, so no member could take over a lease that this node released
  * @param addressUntil until when this leader may hold the virtual IP addresses
  * @param saveTime for operators: how long a recent write of the voter state took; zero if there was
  *     none
@@ -29,19 +29,19 @@ public record ElectionView(
     LeaseView lease,
     ElectionOrders orders,
     Optional<Long> incarnation,
-    Set<NodeId> present,
-    boolean quiet,
-    boolean heir,
-    Optional<Position> lost,
+    Set<NodeId> reachableVoters,
+    boolean needsPosition,
+    boolean successorAwaitsWal,
+    Optional<Position> lastLeaderPosition,
     Optional<Duration> overdueSince,
     Optional<Departure> departure,
-    boolean storeFull,
+    boolean dcsFull,
     Optional<Duration> addressUntil,
     Duration saveTime) {
   private static final Duration SLOW_SAVE = Duration.ofSeconds(1);
 
   public ElectionView {
-    present = OrderedCopy.set(present);
+    reachableVoters = OrderedCopy.set(reachableVoters);
   }
 
   /** No leader has departed. */
@@ -49,19 +49,19 @@ public record ElectionView(
       LeaseView lease,
       ElectionOrders orders,
       Optional<Long> incarnation,
-      Set<NodeId> present,
-      boolean quiet,
-      boolean heir,
-      Optional<Position> lost,
+      Set<NodeId> reachableVoters,
+      boolean needsPosition,
+      boolean successorAwaitsWal,
+      Optional<Position> lastLeaderPosition,
       Optional<Duration> overdueSince) {
     this(
         lease,
         orders,
         incarnation,
-        present,
-        quiet,
-        heir,
-        lost,
+        reachableVoters,
+        needsPosition,
+        successorAwaitsWal,
+        lastLeaderPosition,
         overdueSince,
         Optional.empty(),
         false,
@@ -74,11 +74,11 @@ public record ElectionView(
       LeaseView lease,
       ElectionOrders orders,
       Optional<Long> incarnation,
-      Set<NodeId> present,
-      boolean quiet,
-      boolean heir,
-      Optional<Position> lost) {
-    this(lease, orders, incarnation, present, quiet, heir, lost, Optional.empty());
+      Set<NodeId> reachableVoters,
+      boolean needsPosition,
+      boolean successorAwaitsWal,
+      Optional<Position> lastLeaderPosition) {
+    this(lease, orders, incarnation, reachableVoters, needsPosition, successorAwaitsWal, lastLeaderPosition, Optional.empty());
   }
 
   public ElectionView withAddressUntil(Optional<Duration> until) {
@@ -86,13 +86,13 @@ public record ElectionView(
         lease,
         orders,
         incarnation,
-        present,
-        quiet,
-        heir,
-        lost,
+        reachableVoters,
+        needsPosition,
+        successorAwaitsWal,
+        lastLeaderPosition,
         overdueSince,
         departure,
-        storeFull,
+        dcsFull,
         until,
         saveTime);
   }
@@ -102,13 +102,13 @@ public record ElectionView(
         lease,
         orders,
         incarnation,
-        present,
-        quiet,
-        heir,
-        lost,
+        reachableVoters,
+        needsPosition,
+        successorAwaitsWal,
+        lastLeaderPosition,
         overdueSince,
         departure,
-        storeFull,
+        dcsFull,
         addressUntil,
         time);
   }
@@ -128,13 +128,13 @@ public record ElectionView(
         next,
         orders,
         incarnation,
-        newer.present,
-        quiet,
-        heir,
-        lost,
+        newer.reachableVoters,
+        needsPosition,
+        successorAwaitsWal,
+        lastLeaderPosition,
         overdueSince,
         departure,
-        storeFull,
+        dcsFull,
         newer.addressUntil,
         saveTime);
   }

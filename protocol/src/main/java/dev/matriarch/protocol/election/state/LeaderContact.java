@@ -11,19 +11,19 @@ import java.util.Optional;
  * @param widestGap a decaying maximum of the gaps between heartbeats, each capped at the timeout
  *     then in effect; negative until the first heartbeat
  * @param released whether the leader has released its lease
- * @param handOver the switchover that the release began, while it determines who campaigns first
- * @param because the reason for the release; empty if unknown
+ * @param succession the switchover that the release began, while it determines who campaigns first
+ * @param releaseReason the reason for the release; empty if unknown
  * @param leaderPosition the last WAL position that a leader reported
- * @param hasLetGo whether this node has yielded to a better candidate since the last contact
+ * @param hasYielded whether this node has yielded to a better candidate since the last contact
  */
 public record LeaderContact(
     Duration lastAt,
     Duration widestGap,
     boolean released,
-    Optional<HandOver> handOver,
-    Optional<String> because,
+    Optional<Succession> succession,
+    Optional<String> releaseReason,
     Optional<Position> leaderPosition,
-    boolean hasLetGo) {
+    boolean hasYielded) {
 
   private static final int FADE = 64;
   private static final Duration NOTHING_HEARD = Duration.ofNanos(-1);
@@ -34,7 +34,7 @@ public record LeaderContact(
   }
 
   /** A leadership has begun; the silence before it says nothing about the link. */
-  public LeaderContact begun(Duration now) {
+  public LeaderContact withNewLeader(Duration now) {
     return new LeaderContact(
         now, widestGap, false, Optional.empty(), Optional.empty(), leaderPosition, false);
   }
@@ -42,7 +42,7 @@ public record LeaderContact(
   public LeaderContact heard(Duration now, Optional<Position> position, Duration suspicion) {
     // The time since this agent started says nothing about the link either.
     var gap =
-        widestGap.isNegative() ? Duration.ZERO : shorter(now.minus(lastAt), patience(suspicion));
+        widestGap.isNegative() ? Duration.ZERO : shorter(now.minus(lastAt), timeout(suspicion));
     var faded = widestGap.minus(widestGap.dividedBy(FADE));
     return new LeaderContact(
         now,
@@ -54,28 +54,28 @@ public record LeaderContact(
         false);
   }
 
-  public LeaderContact releasedBy(Optional<HandOver> word) {
-    return new LeaderContact(lastAt, widestGap, true, word, because, leaderPosition, hasLetGo);
+  public LeaderContact releasedBy(Optional<Succession> word) {
+    return new LeaderContact(lastAt, widestGap, true, word, releaseReason, leaderPosition, hasYielded);
   }
 
-  public LeaderContact goneFor(Optional<String> cause) {
+  public LeaderContact withReleaseReason(Optional<String> cause) {
     return new LeaderContact(
-        lastAt, widestGap, released, handOver, cause, leaderPosition, hasLetGo);
+        lastAt, widestGap, released, succession, cause, leaderPosition, hasYielded);
   }
 
   /** Records the end of WAL from a lease release, if the leader knew it. */
-  public LeaderContact endedAt(Optional<Position> end) {
+  public LeaderContact withWalEnd(Optional<Position> end) {
     return new LeaderContact(
-        lastAt, widestGap, released, handOver, because, end.or(() -> leaderPosition), hasLetGo);
+        lastAt, widestGap, released, succession, releaseReason, end.or(() -> leaderPosition), hasYielded);
   }
 
   /** Appends the reason for the release to {@code what}, for the history. */
-  public String whyGone(String what) {
-    return because.map(it -> what + ": " + it).orElse(what);
+  public String appendReleaseReason(String what) {
+    return releaseReason.map(it -> what + ": " + it).orElse(what);
   }
 
-  public LeaderContact lettingGo() {
-    return new LeaderContact(lastAt, widestGap, released, handOver, because, leaderPosition, true);
+  public LeaderContact yielded() {
+    return new LeaderContact(lastAt, widestGap, released, succession, releaseReason, leaderPosition, true);
   }
 
   /**
@@ -86,7 +86,7 @@ public record LeaderContact(
    * heartbeats, so it is capped. Each gap thus extends the timeout by half at most. An overloaded
    * host reaches the maximum after a few gaps, while a single partition is soon forgotten.
    */
-  public Duration patience(Duration suspicion) {
+  public Duration timeout(Duration suspicion) {
     var earned = widestGap.plus(widestGap.dividedBy(2));
     return shorter(longer(earned, suspicion), suspicion.multipliedBy(4));
   }

@@ -13,7 +13,7 @@ import java.util.Set;
 /**
  * What the election needs to know about the local PostgreSQL.
  *
- * @param able whether this node is promotable: its tags allow it, and it has usable data or none at
+ * @param promotable whether this node is promotable: its tags allow it, and it has usable data or none at
  *     all; never true on a witness
  * @param hasData whether it has PostgreSQL data of any cluster; empty if not inspected yet
  * @param primaryOn the timeline on which PostgreSQL is running as a primary or is being promoted
@@ -28,7 +28,7 @@ import java.util.Set;
  * @param generation the ID in the data directory, or {@link Generation#NONE}
  */
 public record LocalPostgres(
-    boolean able,
+    boolean promotable,
     Optional<Boolean> hasData,
     Optional<Integer> primaryOn,
     Optional<Position> position,
@@ -41,7 +41,7 @@ public record LocalPostgres(
     long generation) {
 
   /** Nothing is known yet. */
-  public static final LocalPostgres NOTHING =
+  public static final LocalPostgres UNKNOWN =
       new LocalPostgres(
           false,
           Optional.empty(),
@@ -54,7 +54,7 @@ public record LocalPostgres(
 
   /** Outside of a pause. */
   public LocalPostgres(
-      boolean able,
+      boolean promotable,
       Optional<Boolean> hasData,
       Optional<Integer> primaryOn,
       Optional<Position> position,
@@ -63,7 +63,7 @@ public record LocalPostgres(
       long lagMaxBytes,
       Replication replication) {
     this(
-        able,
+        promotable,
         hasData,
         primaryOn,
         position,
@@ -117,7 +117,7 @@ public record LocalPostgres(
   }
 
   /** Whether this node is known to have no data. */
-  public boolean hasNothing() {
+  public boolean hasNoData() {
     return !hasData.orElse(true);
   }
 }

@@ -66,7 +66,7 @@ public sealed interface NodeEffect {
   /** Record where {@code timeline} began: by its history file, or else at {@code planned}. */
   record RecordFork(int timeline, Optional<Lsn> planned) implements OnElection {}
 
-  /** See {@link dev.matriarch.protocol.election.state.ElectionInput.GiveUp}. */
+  /** See {@link dev.matriarch.protocol.election.state.ElectionInput.StepDown}. */
   record ReleaseLease(
       Optional<NodeId> successor,
       Optional<Position> upTo,

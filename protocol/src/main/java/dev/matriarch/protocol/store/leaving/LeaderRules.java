@@ -77,7 +77,7 @@ final class LeaderRules {
     var until = members.until();
     var record = members.record();
     var unreachable = new TreeSet<>(note.members().keySet());
-    unreachable.removeAll(state.byMembers().orElseThrow().present());
+    unreachable.removeAll(state.byMembers().orElseThrow().reachableVoters());
     if (!unreachable.isEmpty()) {
       return Optional.of(
           unreachable.stream()

@@ -209,10 +209,10 @@ public record LeavingMachine(NodeId self) {
             .filter(it -> turn.local.primaryOn().equals(Optional.of(it.timeline())))
             .filter(it -> it.systemIdentifier().isPresent());
     if (!turn.hasLeft() && origin.isPresent()) {
-      var founding = BootstrapConfig.of(origin.get());
-      if (!turn.founding.equals(Optional.of(founding))) {
-        turn.founding = Optional.of(founding);
-        turn.effects.add(new LeavingEffect.Found(founding));
+      var bootstrap = BootstrapConfig.of(origin.get());
+      if (!turn.founding.equals(Optional.of(bootstrap))) {
+        turn.founding = Optional.of(bootstrap);
+        turn.effects.add(new LeavingEffect.Found(bootstrap));
       }
     }
     var local = turn.hasLeft() || origin.isPresent() ? turn.local : ineligible(turn.local);
@@ -277,10 +277,10 @@ public record LeavingMachine(NodeId self) {
                 new LeaseView.Mine(ballot, turn.ownUntil, record),
                 view.orders(),
                 view.incarnation(),
-                view.present(),
-                view.quiet(),
-                view.heir(),
-                view.lost())
+                view.reachableVoters(),
+                view.needsPosition(),
+                view.successorAwaitsWal(),
+                view.lastLeaderPosition())
             .withAddressUntil(
                 view.addressUntil().map(it -> Collections.min(List.of(it, turn.ownUntil))))
         : view;

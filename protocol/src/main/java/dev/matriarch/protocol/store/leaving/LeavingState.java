@@ -50,7 +50,7 @@ public record LeavingState(
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),
-        LocalPostgres.NOTHING,
+        LocalPostgres.UNKNOWN,
         Optional.empty(),
         now,
         Duration.ZERO,

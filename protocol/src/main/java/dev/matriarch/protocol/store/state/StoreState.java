@@ -50,7 +50,7 @@ public record StoreState(
   /** The state of an agent that has just started. */
   public static StoreState started() {
     return new StoreState(
-        LocalPostgres.NOTHING,
+        LocalPostgres.UNKNOWN,
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),

@@ -74,17 +74,17 @@ class LeaderContactTest {
 
   @Test
   void aWideGapFadesAway() {
-    var hearing = heard(heard(heard(fresh, 590), 1_290), 2_290);
-    assertThat(isLost(hearing, at(2_290 + 1_499))).isFalse();
+    var leaderContact = heard(heard(heard(fresh, 590), 1_290), 2_290);
+    assertThat(isLost(leaderContact, at(2_290 + 1_499))).isFalse();
     for (var ms = 2_390; ms <= 12_290; ms += 100) {
-      hearing = heard(hearing, ms);
+      leaderContact = heard(leaderContact, ms);
     }
-    assertThat(isLost(hearing, at(12_790))).isTrue();
+    assertThat(isLost(leaderContact, at(12_790))).isTrue();
   }
 
   @Test
   void theTimeWithoutALeaderIsNoGap() {
-    var next = fresh.begun(at(9_000)).heard(at(9_100), Optional.empty(), SUSPICION);
+    var next = fresh.withNewLeader(at(9_000)).heard(at(9_100), Optional.empty(), SUSPICION);
     assertThat(isLost(next, at(9_600))).isTrue();
   }
 
@@ -95,11 +95,11 @@ class LeaderContactTest {
   }
 
   private static boolean isLost(LeaderContact contact, Duration now) {
-    return now.minus(contact.lastAt()).compareTo(contact.patience(SUSPICION)) >= 0;
+    return now.minus(contact.lastAt()).compareTo(contact.timeout(SUSPICION)) >= 0;
   }
 
-  private static LeaderContact heard(LeaderContact hearing, long ms) {
-    return hearing.heard(at(ms), Optional.empty(), SUSPICION);
+  private static LeaderContact heard(LeaderContact leaderContact, long ms) {
+    return leaderContact.heard(at(ms), Optional.empty(), SUSPICION);
   }
 
   private static Duration at(long ms) {

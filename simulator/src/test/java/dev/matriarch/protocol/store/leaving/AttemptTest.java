@@ -123,7 +123,7 @@ class AttemptTest {
 
   private boolean isElected() {
     var a = agent(A);
-    return a.machine().view(a.state(), now) instanceof LeaseView.Mine;
+    return a.machine().leaseView(a.state(), now) instanceof LeaseView.Mine;
   }
 
   @Test

@@ -144,13 +144,13 @@ class LeavingMachineTest {
         CONFIG);
   }
 
-  private static ElectionView mine(Duration until, ClusterRecord record, Set<NodeId> present) {
+  private static ElectionView mine(Duration until, ClusterRecord record, Set<NodeId> reachableVoters) {
     var ballot = new Ballot(1, A, new StoreId("sa"));
     return new ElectionView(
         new LeaseView.Mine(ballot, until, record),
         ElectionOrders.NONE,
         Optional.empty(),
-        present,
+        reachableVoters,
         false,
         false,
         Optional.empty());
@@ -160,12 +160,12 @@ class LeavingMachineTest {
     return mine(until, record(VoterSet.ofUnheard(Set.of())), Set.of());
   }
 
-  private static ElectionView byMembers(Duration until, Set<NodeId> present, SyncSet... sync) {
+  private static ElectionView byMembers(Duration until, Set<NodeId> reachableVoters, SyncSet... sync) {
     var voters =
         VoterSet.ofUnheard(Set.of())
             .with(new Voter(A, new StoreId("sa")))
             .with(new Voter(B, new StoreId("sb")));
-    return mine(until, record(voters).withSync(Stream.of(sync).findFirst()), present);
+    return mine(until, record(voters).withSync(Stream.of(sync).findFirst()), reachableVoters);
   }
 
   /**
@@ -368,10 +368,10 @@ class LeavingMachineTest {
   void whoFindsNoStoreAfterItWasInvitedIsToldWhatToWriteShouldTheOthersHaveLeft() {
     var note = new LeavingNote(1, Map.of(A, new Endpoint("a", 7400)), false);
     state = LeavingState.started(Optional.of(note), now);
-    takes(new LeavingInput.LocalChanged(now, LocalPostgres.NOTHING));
+    takes(new LeavingInput.LocalChanged(now, LocalPostgres.UNKNOWN));
     assertThat(effect(LeavingEffect.Say.class)).isEmpty();
     now = now.plusSeconds(10);
-    takes(new LeavingInput.LocalChanged(now, LocalPostgres.NOTHING));
+    takes(new LeavingInput.LocalChanged(now, LocalPostgres.UNKNOWN));
     assertThat(effect(LeavingEffect.Say.class).orElseThrow().text())
         .contains("etcd is unavailable", "'members: {a: a:7400}'");
   }
@@ -379,7 +379,7 @@ class LeavingMachineTest {
   @Test
   void aFollowerCannotBeElectedBesideTheStore() {
     isBeside();
-    assertThat(state.toldMembers().orElseThrow().able()).isTrue();
+    assertThat(state.toldMembers().orElseThrow().promotable()).isTrue();
     var theirs =
         new ElectionView(
             new LeaseView.Theirs(B, record(VoterSet.ofUnheard(Set.of()))),
@@ -390,6 +390,6 @@ class LeavingMachineTest {
             false,
             Optional.empty());
     takes(new LeavingInput.StoreSays(now, theirs));
-    assertThat(effect(LeavingEffect.Tell.class).orElseThrow().local().able()).isFalse();
+    assertThat(effect(LeavingEffect.Tell.class).orElseThrow().local().promotable()).isFalse();
   }
 }

@@ -30,7 +30,7 @@ public record HeardElection(ElectionView view, Present present, Optional<NodeId>
   public HeardElection heard(ElectionView next, Duration now) {
     return new HeardElection(
         next,
-        present.heard(next.present(), now),
+        present.heard(next.reachableVoters(), now),
         next.lease() instanceof LeaseView.Theirs(var leader, _)
             ? Optional.of(leader)
             : predecessor);
@@ -44,8 +44,8 @@ public record HeardElection(ElectionView view, Present present, Optional<NodeId>
         && record.equals(oldRecord)
         && next.orders().equals(view.orders())
         && next.incarnation().equals(view.incarnation())
-        && next.quiet() == view.quiet()
-        && next.storeFull() == view.storeFull()
-        && next.present().containsAll(present.nodes());
+        && next.needsPosition() == view.needsPosition()
+        && next.dcsFull() == view.dcsFull()
+        && next.reachableVoters().containsAll(present.nodes());
   }
 }

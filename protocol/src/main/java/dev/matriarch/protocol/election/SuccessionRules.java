@@ -3,46 +3,46 @@ package dev.matriarch.protocol.election;
 import dev.matriarch.protocol.election.state.Candidacy;
 import dev.matriarch.protocol.election.state.ElectionMessage;
 import dev.matriarch.protocol.election.state.ElectionRole;
-import dev.matriarch.protocol.election.state.HandOver;
+import dev.matriarch.protocol.election.state.Succession;
 import dev.matriarch.protocol.model.Position;
 import dev.matriarch.protocol.record.Ballot;
 import dev.matriarch.protocol.record.ClusterRecord;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Who campaigns when after a leader has named a successor. {@link HandOver} defines the order. */
-final class HandOverRules {
-  private HandOverRules() {}
+/** Who campaigns when after a leader has named a successor. {@link Succession} defines the order. */
+final class SuccessionRules {
+  private SuccessionRules() {}
 
-  static boolean isHeir(Transition turn) {
+  static boolean isPendingSuccessor(Transition turn) {
     return isSuccessor(turn, false);
   }
 
   /**
    * Whether this node has begun to campaign as the named successor, which gives it a longer round.
    */
-  static boolean hasSucceeded(Transition turn) {
+  static boolean isCampaigningSuccessor(Transition turn) {
     return isSuccessor(turn, true);
   }
 
   private static boolean isSuccessor(Transition turn, boolean taken) {
-    return turn.hearing
-        .handOver()
-        .filter(it -> it.successor().equals(turn.self()) && it.taken() == taken)
+    return turn.leaderContact
+        .succession()
+        .filter(it -> it.successor().equals(turn.self()) && it.started() == taken)
         .isPresent();
   }
 
-  static boolean hasHandedOver(Transition turn) {
-    return turn.hearing.handOver().filter(it -> it.from().equals(turn.self())).isPresent();
+  static boolean isOldLeader(Transition turn) {
+    return turn.leaderContact.succession().filter(it -> it.from().equals(turn.self())).isPresent();
   }
 
   /** Whether this node must still wait for the successor or the old leader to campaign. */
-  static boolean keepsBack(Transition turn) {
-    return turn.hearing
-        .handOver()
+  static boolean mustDefer(Transition turn) {
+    return turn.leaderContact
+        .succession()
         .filter(it -> !it.successor().equals(turn.self()))
         .filter(
-            it -> !LatencyRules.isOver(turn, it.at().plus(it.turnOf(turn.self(), turn.timing()))))
+            it -> !LatencyRules.isOver(turn, it.at().plus(it.campaignDelay(turn.self(), turn.timing()))))
         .isPresent();
   }
 
@@ -54,9 +54,9 @@ final class HandOverRules {
    * what it is missing. In asynchronous mode a successor that still lacks WAL declines, so that the
    * old leader goes first and no commit is lost.
    */
-  static void succeed(Transition turn) {
-    var switchover = turn.hearing.handOver().orElseThrow();
-    var walWaitIsOver = turn.reached(switchover.lookedAgainBy(turn.timing()));
+  static void takeOver(Transition turn) {
+    var switchover = turn.leaderContact.succession().orElseThrow();
+    var walWaitIsOver = turn.reached(switchover.walDeadline(turn.timing()));
     if (maySkipPrepare(turn, switchover) && hasFinalWal(turn, switchover)) {
       WinRules.inherit(turn, switchover.from(), markStarted(turn, switchover));
     } else if (walWaitIsOver || !maySkipPrepare(turn, switchover)) {
@@ -65,27 +65,27 @@ final class HandOverRules {
   }
 
   private static void campaignOrDecline(
-      Transition turn, HandOver switchover, boolean walWaitIsOver) {
+      Transition turn, Succession switchover, boolean walWaitIsOver) {
     if (turn.isSynchronous() || hasReportedWal(turn, switchover)) {
       var reason = markStarted(turn, switchover);
       CandidateRules.prepare(turn, ElectionRole.Purpose.Lead.because(reason), Optional.empty());
     } else if (walWaitIsOver) {
-      turn.hearing = turn.hearing.releasedBy(Optional.of(switchover.declined()));
+      turn.leaderContact = turn.leaderContact.releasedBy(Optional.of(switchover.declined()));
     }
   }
 
   /** Whether this node is the successor, and may be waiting only for a fresh WAL position. */
   static boolean awaitsWal(Transition turn) {
-    return isHeir(turn)
-        && turn.hearing
-            .handOver()
-            .filter(it -> !turn.reached(it.lookedAgainBy(turn.timing())))
+    return isPendingSuccessor(turn)
+        && turn.leaderContact
+            .succession()
+            .filter(it -> !turn.reached(it.walDeadline(turn.timing())))
             .isPresent();
   }
 
-  private static String markStarted(Transition turn, HandOver switchover) {
-    turn.hearing = turn.hearing.releasedBy(Optional.of(switchover.asTaken()));
-    return turn.hearing.whyGone("the leader handed over");
+  private static String markStarted(Transition turn, Succession switchover) {
+    turn.leaderContact = turn.leaderContact.releasedBy(Optional.of(switchover.asStarted()));
+    return turn.leaderContact.appendReleaseReason("the leader handed over");
   }
 
   /**
@@ -96,14 +96,14 @@ final class HandOverRules {
    * its promotion has not ended the previous timeline: other nodes may have more of it, and the
    * previous primary may still be running, even on this node.
    */
-  private static boolean maySkipPrepare(Transition turn, HandOver switchover) {
+  private static boolean maySkipPrepare(Transition turn, Succession switchover) {
     var timeline = turn.voter.record().map(ClusterRecord::timeline);
-    return switchover.upTo().map(Position::timeline).equals(timeline)
+    return switchover.walEnd().map(Position::timeline).equals(timeline)
         && turn.voter.record().filter(ClusterRecord::followsSource).isEmpty()
         // A primary with that timeline number was promoted manually, and has other WAL.
         && !turn.local.primaryOn().equals(timeline)
         && switchover
-            .last()
+            .finalVersion()
             .filter(it -> it.equals(turn.voter.version()))
             .filter(it -> it.ballot().term() + 1 == CandidateRules.nextBallot(turn).term())
             .isPresent();
@@ -113,20 +113,20 @@ final class HandOverRules {
    * Whether this node has all WAL of the old leader. That leader was the only writer and has
    * stopped, so fenced voters could not report more.
    */
-  private static boolean hasFinalWal(Transition turn, HandOver switchover) {
-    var end = switchover.upTo().orElseThrow();
+  private static boolean hasFinalWal(Transition turn, Succession switchover) {
+    var end = switchover.walEnd().orElseThrow();
     return turn.position()
         .filter(it -> it.timeline() == end.timeline() && it.compareTo(end) >= 0)
         .isPresent();
   }
 
   /** Whether this node has reached the old leader's final, or else last reported, position. */
-  private static boolean hasReportedWal(Transition turn, HandOver switchover) {
+  private static boolean hasReportedWal(Transition turn, Succession switchover) {
     var known = turn.voter.record();
     return known.isEmpty()
         || switchover
-            .upTo()
-            .or(turn.hearing::leaderPosition)
+            .walEnd()
+            .or(turn.leaderContact::leaderPosition)
             .filter(it -> CandidateRules.loss(turn.local.position(), it, known.get()) > 0)
             .isEmpty();
   }
@@ -137,17 +137,17 @@ final class HandOverRules {
   static void onPreVote(Transition turn, ElectionMessage.PreVote preVote) {
     if (preVote.round() == ElectionMessage.PreVote.INQUIRY
         && preVote.knownTerm() > turn.voter.promised().term()) {
-      turn.hearing
-          .handOver()
+      turn.leaderContact
+          .succession()
           .filter(it -> it.successor().equals(preVote.from()))
           .ifPresent(
-              it -> turn.hearing = turn.hearing.releasedBy(Optional.of(it.renewedAt(turn.now))));
+              it -> turn.leaderContact = turn.leaderContact.releasedBy(Optional.of(it.renewedAt(turn.now))));
     }
   }
 
   /** Lets the successor try again, since its WAL position may now have reached the old leader's. */
   static void onLocal(Transition turn) {
-    if (turn.standing instanceof ElectionRole.Idle && isHeir(turn)) {
+    if (turn.role instanceof ElectionRole.Idle && isPendingSuccessor(turn)) {
       CandidateRules.tick(turn); // at once, because clients are waiting
     }
   }
@@ -155,19 +155,19 @@ final class HandOverRules {
   /**
    * Whether {@code other} ranks higher. A leader that has stepped down wins ties in WAL position.
    */
-  static boolean goesBefore(Transition turn, Candidacy other, Candidacy mine) {
-    return other.goesBefore(mine)
-        && !(hasHandedOver(turn) && other.position().equals(mine.position()));
+  static boolean outranks(Transition turn, Candidacy other, Candidacy mine) {
+    return other.outranks(mine)
+        && !(isOldLeader(turn) && other.position().equals(mine.position()));
   }
 
   /**
    * How long a voter for {@code ballot} refrains from campaigning. A named successor gets longer.
    */
-  static Duration patience(Transition turn, Ballot ballot, Duration otherwise) {
-    return turn.hearing
-        .handOver()
+  static Duration voterBackOff(Transition turn, Ballot ballot, Duration otherwise) {
+    return turn.leaderContact
+        .succession()
         .filter(it -> it.successor().equals(ballot.candidate()))
-        .map(it -> it.roundFor(turn.self(), turn.timing()))
+        .map(it -> it.backOffFor(turn.self(), turn.timing()))
         .orElse(otherwise);
   }
 }

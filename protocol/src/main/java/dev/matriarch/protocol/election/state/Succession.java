@@ -11,24 +11,24 @@ import java.util.Optional;
  *
  * <p>The successor campaigns at once. If it fails, the old leader is next because it has all WAL,
  * and then the others. Each node applies this order by itself. It is only a preference: safety does
- * not depend on it, and no node waits longer than {@link #turnOf} for one that is down.
+ * not depend on it, and no node waits longer than {@link #campaignDelay} for one that is down.
  *
- * @param upTo the end of the old leader's WAL; empty if unknown
- * @param last the old leader's final record; empty if a newer one may exist
+ * @param walEnd the end of the old leader's WAL; empty if unknown
+ * @param finalVersion the old leader's final record; empty if a newer one may exist
  * @param at when this node learned of the switchover, or last heard that the successor is still
  *     saving its record
- * @param taken whether this node is the successor and has begun to take over
+ * @param started whether this node is the successor and has begun to take over
  */
-public record HandOver(
+public record Succession(
     NodeId from,
     NodeId successor,
-    Optional<Position> upTo,
-    Optional<Version> last,
+    Optional<Position> walEnd,
+    Optional<Version> finalVersion,
     Duration at,
-    boolean taken) {
+    boolean started) {
 
   /** How long after {@code at} the node may campaign. */
-  public Duration turnOf(NodeId node, ElectionTiming timing) {
+  public Duration campaignDelay(NodeId node, ElectionTiming timing) {
     if (node.equals(successor)) {
       return Duration.ZERO;
     }
@@ -38,30 +38,30 @@ public record HandOver(
   }
 
   /** Makes the old leader the successor, on a successor that has found that it lacks WAL. */
-  public HandOver declined() {
-    return new HandOver(from, from, upTo, Optional.empty(), at, false);
+  public Succession declined() {
+    return new Succession(from, from, walEnd, Optional.empty(), at, false);
   }
 
-  public HandOver renewedAt(Duration now) {
-    return new HandOver(from, successor, upTo, last, now, taken);
+  public Succession renewedAt(Duration now) {
+    return new Succession(from, successor, walEnd, finalVersion, now, started);
   }
 
-  public HandOver asTaken() {
-    return new HandOver(from, successor, upTo, last, at, true);
+  public Succession asStarted() {
+    return new Succession(from, successor, walEnd, finalVersion, at, true);
   }
 
   /** The timeout of the successor's prepare phase, which allows for a slow fence. */
-  public static Duration round(ElectionTiming timing) {
+  public static Duration prepareTimeout(ElectionTiming timing) {
     return timing.roundTimeout().multipliedBy(2);
   }
 
   /** How long {@code node} backs off after it has received the successor's Prepare. */
-  public Duration roundFor(NodeId node, ElectionTiming timing) {
-    return node.equals(from) ? round(timing) : round(timing).plus(timing.roundTimeout());
+  public Duration backOffFor(NodeId node, ElectionTiming timing) {
+    return node.equals(from) ? prepareTimeout(timing) : prepareTimeout(timing).plus(timing.roundTimeout());
   }
 
   /** Until when a successor that seems to lack WAL waits for a newer position. */
-  public Duration lookedAgainBy(ElectionTiming timing) {
+  public Duration walDeadline(ElectionTiming timing) {
     return at.plus(timing.rankStep());
   }
 }

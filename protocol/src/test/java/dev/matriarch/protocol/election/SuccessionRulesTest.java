@@ -29,7 +29,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** The order in which members campaign after the leader has stepped down. */
-class HandOverRulesTest {
+class SuccessionRulesTest {
   private static final ElectionTiming TIMING = ElectionTiming.FAST;
   private static final long OLD_LEADERS_TURN_MS = TIMING.rankStep().multipliedBy(4).toMillis();
   private static final long OTHERS_TURN_MS = TIMING.roundTimeout().multipliedBy(2).toMillis();
@@ -37,7 +37,7 @@ class HandOverRulesTest {
   @Test
   void aSuccessorThatHasAllStandsAtOnce() {
     var node = Bench.following(B).hears(beatAt(100)).hears(release(A, 100));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
     assertThat(node.sent(C, ElectionMessage.Release.class))
         .as("c may not have heard of it, and would refuse")
         .containsExactly(release(A, 100));
@@ -46,11 +46,11 @@ class HandOverRulesTest {
   @Test
   void aSuccessorThatLacksWalStandsOnceItHasLookedAgain() {
     var node = Bench.following(B).hears(beatAt(90)).hears(release(A, 101));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
     node.reports(standby(100));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
     node.reports(standby(101));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
   }
 
   @Test
@@ -58,11 +58,11 @@ class HandOverRulesTest {
     var node = Bench.following(B).hears(beatAt(100)).hears(release(A, 101));
     node.ticksAfter(TIMING.rankStep().toMillis());
     node.reports(standby(102));
-    assertThat(node.state.standing()).as("too late").isInstanceOf(ElectionRole.Idle.class);
+    assertThat(node.state.role()).as("too late").isInstanceOf(ElectionRole.Idle.class);
     node.ticksAfter(OTHERS_TURN_MS - TIMING.rankStep().toMillis() - 1);
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
     node.ticksAfter(1);
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.PreVoting.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.PreVoting.class);
   }
 
   @Test
@@ -71,15 +71,15 @@ class HandOverRulesTest {
         new ElectionMessage.Release(
             ballot(5, B), Optional.of(A), Optional.empty(), Optional.empty(), Optional.empty());
     var lacks = Bench.following(B).hears(beatAt(101)).hears(word);
-    assertThat(lacks.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(lacks.state.role()).isInstanceOf(ElectionRole.Idle.class);
     var has = Bench.following(B).hears(beatAt(100)).hears(word);
-    assertThat(has.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(has.state.role()).isInstanceOf(ElectionRole.Preparing.class);
   }
 
   @Test
   void inSynchronousModeTheSuccessorStandsWhateverItIsKnownToHold() {
     var node = Bench.synchronous(set(2, A, B, C)).hears(beatAt(500)).hears(release(A, 500));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
     assertThat(node.sent(C, ElectionMessage.Prepare.class)).hasSize(1);
   }
 
@@ -87,9 +87,9 @@ class HandOverRulesTest {
   void aSuccessorWhoseFenceTakesLongGoesOnForTwoRounds() {
     var node = Bench.synchronous(set(2, A, B, C)).hears(beatAt(500)).hears(release(A, 500));
     node.ticksAfter(TIMING.roundTimeout().multipliedBy(2).toMillis() - 1);
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
     node.ticksAfter(1);
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
   }
 
   @Test
@@ -97,12 +97,12 @@ class HandOverRulesTest {
     var node = Bench.synchronous(set(2, A, B, C)).hears(beatAt(500)).hears(release(A, 500));
     var mine = node.ballot();
     node.reports(held(100, Optional.of(mine))).hears(fenced(mine, B, 500));
-    assertThat(node.state.standing())
+    assertThat(node.state.role())
         .as("b holds more, and goes first")
         .isInstanceOf(ElectionRole.Idle.class);
     var other = Bench.synchronous(set(2, A, B, C)).hears(beatAt(500)).hears(release(A, 500));
     other.reports(held(500, Optional.of(other.ballot()))).hears(fenced(other.ballot(), B, 500));
-    assertThat(other.state.standing()).isInstanceOf(ElectionRole.Accepting.class);
+    assertThat(other.state.role()).isInstanceOf(ElectionRole.Accepting.class);
   }
 
   @Test
@@ -142,18 +142,18 @@ class HandOverRulesTest {
     assertThat(inherited.record().timeline()).isEqualTo(4);
     assertThat(inherited.record().history().getLast().fork()).isEqualTo(new Lsn(100));
     node.hears(new ElectionMessage.Accepted(C, Bench.store(C), inherited.version()));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Leading.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Leading.class);
   }
 
   @Test
   void inSynchronousModeItNeedsNoFenceOnceItHoldsAllWal() {
     var node = Bench.synchronous(set(2, A, B, C)).hears(beatAt(500)).hears(leaving(500));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
     assertThat(isHeir(node)).isTrue();
     node.reports(held(499, Optional.empty()));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
     node.reports(held(500, Optional.empty()));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Accepting.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Accepting.class);
     assertThat(node.orders().fenceFor()).isEmpty();
     assertThat(isHeir(node)).isFalse();
   }
@@ -162,7 +162,7 @@ class HandOverRulesTest {
   void withoutAllWalItIsFencedAndStandsLikeAnybody() {
     var node = Bench.synchronous(set(2, A, B, C)).hears(beatAt(500)).hears(leaving(500));
     node.reports(held(499, Optional.empty())).ticksAfter(TIMING.rankStep().toMillis());
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
     assertThat(node.orders().fenceFor()).contains(node.ballot());
   }
 
@@ -170,7 +170,7 @@ class HandOverRulesTest {
   void aTermThatOthersHaveUsedMeanwhileIsNotInherited() {
     var node = Bench.following(B).hears(beatAt(100)).hears(new ElectionMessage.PreVote(C, 1, 6));
     node.hears(leaving(100));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
     assertThat(node.ballot()).isEqualTo(ballot(7, A));
   }
 
@@ -178,7 +178,7 @@ class HandOverRulesTest {
   void aRecordThatIsNotHereIsNotInherited() {
     var newer = new Version(ballot(5, B), 2);
     var node = Bench.following(B).hears(beatAt(100)).hears(leaving(100, newer));
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
   }
 
   @Test
@@ -187,12 +187,12 @@ class HandOverRulesTest {
     node.ticksAfter(TIMING.resend().toMillis());
     assertThat(node.sent(C, ElectionMessage.Inherit.class)).as("the voters may be slow").hasSize(1);
     node.ticksAfter(TIMING.roundTimeout().toMillis());
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
     assertThat(node.ballot()).isEqualTo(ballot(7, A));
   }
 
   private static boolean isHeir(Bench node) {
-    return node.machine.outlook(node.state, node.now).heir();
+    return node.machine.view(node.state, node.now).successorAwaitsWal();
   }
 
   /** The message by which b, whose WAL ends at {@code upTo}, releases its lease to a. */
@@ -216,9 +216,9 @@ class HandOverRulesTest {
   void theOthersGiveTheSuccessorAndTheOldLeaderTheirTime() {
     var node = Bench.following(B).hears(beatAt(100)).hears(release(C, 100));
     node.ticksAfter(OTHERS_TURN_MS - 1);
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
     node.ticksAfter(1);
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.PreVoting.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.PreVoting.class);
   }
 
   @Test
@@ -234,7 +234,7 @@ class HandOverRulesTest {
         new ElectionMessage.Beat(
             C, new Version(ballot, 1), 1, Bench.TTL_MS, Optional.empty(), false));
     node.ticksAfter(TIMING.suspicion().toMillis());
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.PreVoting.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.PreVoting.class);
   }
 
   @Test
@@ -244,7 +244,7 @@ class HandOverRulesTest {
             ballot(5, B), Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
     var node =
         Bench.following(B).hears(beatAt(100)).hears(word).ticksAfter(TIMING.rankStep().toMillis());
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.PreVoting.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.PreVoting.class);
   }
 
   @Test
@@ -258,15 +258,15 @@ class HandOverRulesTest {
             Optional.empty());
     var node = Bench.following(B).hears(beatAt(100)).hears(word);
     node.ticksAfter(TIMING.rankStep().toMillis() - 1);
-    assertThat(node.state.standing())
+    assertThat(node.state.role())
         .as("c has a head start")
         .isInstanceOf(ElectionRole.Idle.class);
     node.ticksAfter(1);
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.PreVoting.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.PreVoting.class);
     var old = Bench.leading();
     handsOver(old, Optional.of("the disk hangs"));
     old.reports(Bench.local(Optional.empty(), at(4, 200))).ticksAfter(OTHERS_TURN_MS);
-    assertThat(old.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(old.state.role()).isInstanceOf(ElectionRole.Idle.class);
   }
 
   @Test
@@ -282,7 +282,7 @@ class HandOverRulesTest {
   void aLeaderThatIsHeardEndsTheOrder() {
     var node = Bench.following(B).hears(beatAt(100)).hears(release(C, 100));
     node.hears(new ElectionMessage.Accept(Bench.value(ballot(6, C), 1, Bench.record(6, C, 4))));
-    assertThat(node.state.hearing().handOver()).isEmpty();
+    assertThat(node.state.leaderContact().succession()).isEmpty();
   }
 
   @Test
@@ -290,11 +290,11 @@ class HandOverRulesTest {
     var old = oldLeader();
     old.ticksAfter(OLD_LEADERS_TURN_MS - 100);
     old.hears(new ElectionMessage.Prepare(ballot(9, C), Optional.empty(), false));
-    assertThat(old.state.standing())
+    assertThat(old.state.role())
         .isEqualTo(new ElectionRole.Idle(old.now.plus(TIMING.roundTimeout().multipliedBy(2))));
     var other = Bench.following(B).hears(beatAt(100)).hears(release(C, 100));
     other.hears(new ElectionMessage.Prepare(ballot(9, C), Optional.empty(), false));
-    assertThat(other.state.standing())
+    assertThat(other.state.role())
         .isEqualTo(new ElectionRole.Idle(other.now.plus(TIMING.roundTimeout().multipliedBy(3))));
   }
 
@@ -302,9 +302,9 @@ class HandOverRulesTest {
   void theOldLeaderStandsOnceTheSuccessorHasHadItsTime() {
     var node = oldLeader();
     node.ticksAfter(OLD_LEADERS_TURN_MS - 1);
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Idle.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Idle.class);
     node.ticksAfter(1);
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.PreVoting.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.PreVoting.class);
   }
 
   @Test
@@ -312,11 +312,11 @@ class HandOverRulesTest {
     var preferred = new Candidacy(B, true, Optional.of(true), false, at(4, 200), 9, false);
     var node = oldLeader().ticksAfter(OLD_LEADERS_TURN_MS);
     answer(node, preferred);
-    assertThat(node.state.standing()).isInstanceOf(ElectionRole.Preparing.class);
+    assertThat(node.state.role()).isInstanceOf(ElectionRole.Preparing.class);
     var ahead = new Candidacy(B, true, Optional.of(true), false, at(4, 201), 1, false);
     var other = oldLeader().ticksAfter(OLD_LEADERS_TURN_MS);
     answer(other, ahead);
-    assertThat(other.state.standing()).isInstanceOf(ElectionRole.Waiting.class);
+    assertThat(other.state.role()).isInstanceOf(ElectionRole.Waiting.class);
   }
 
   @Test
@@ -334,7 +334,7 @@ class HandOverRulesTest {
   private static void handsOver(Bench node, Optional<String> because) {
     node.reports(Bench.local(Optional.empty(), Optional.empty()));
     node.takes(
-        new ElectionInput.GiveUp(
+        new ElectionInput.StepDown(
             node.now,
             Optional.of(C),
             at(4, 200),
@@ -345,7 +345,7 @@ class HandOverRulesTest {
   }
 
   private static void answer(Bench node, Candidacy ofB) {
-    var round = ((ElectionRole.PreVoting) node.state.standing()).round();
+    var round = ((ElectionRole.PreVoting) node.state.role()).round();
     node.hears(opinion(B, round, true, ofB));
     node.hears(opinion(C, round, true, nothing(C)));
   }
